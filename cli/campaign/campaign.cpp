@@ -1,13 +1,11 @@
 #include <cli/campaign/campaign.hpp>
 
 #include <algorithm>
-#include <functional>
 
 #include <CLI/CLI.hpp>
 
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
-#include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -53,9 +51,7 @@ random_search read_explore(const session& invocation, const line_arguments& args
     if (args.commands != 0 && (args.trial.file || !args.trial.lines.empty()))
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     subject target = subject_of(invocation, args.trial);
-    const fault_plan plan =
-        with_overlay(with_custom(plan_of(args.plan, usual_fault_kinds()), target.app, args.plan),
-                     target.app, target.base.application, args.plan);
+    const fault_plan plan = random_plan_of(args.plan, target);
     const auto [first, last] = parse_seeds(args.seeds);
     return {std::move(target), plan, first, last, args.trials, args.commands};
 }
@@ -69,21 +65,14 @@ exhaustive_search read_exhaust(const session& invocation, const line_arguments& 
 
 regression_search read_regress(const line_arguments& args, const fs::path& directory) {
     const fs::path path = directory / args.from;
-    regression_search search;
-    if (fs::is_directory(path)) {
-        for (const fs::path& file : schedule_files_in(path)) {
-            search.schedules.push_back(read_schedule(file));
-            search.commands.push_back({"replay", (fs::path(args.from) / file.filename()).string()});
+    regression_search search{read_schedules(path), {}};
+    const bool is_directory = fs::is_directory(path);
+    for (const stored_schedule& each : search.schedules) {
+        if (is_directory) {
+            search.commands.push_back({"replay", args.from / fs::path(each.name).filename()});
+        } else {
+            search.commands.push_back({"replay", each.name, "--corpus", args.from});
         }
-        return search;
-    }
-    const corpus store = value_or_throw(corpus::open(path, corpus::access::read));
-    for (counterexample& each : value_or_throw(store.list())) {
-        stored_schedule& stored = search.schedules.emplace_back();
-        stored.schedule = each.schedule;
-        stored.name = each.id;
-        search.commands.push_back({"replay", each.id, "--corpus", args.from});
-        stored.finding = std::move(each);
     }
     return search;
 }
@@ -110,7 +99,7 @@ std::string parse_words(std::vector<std::string> words, line_arguments& args) {
     root.require_subcommand(1);
     declaration parser(root);
     declare_all(parser, args);
-    std::reverse(words.begin(), words.end());  // CLI11 expects reverse order
+    std::ranges::reverse(words);  // CLI11 expects reverse order
     try {
         root.parse(std::move(words));
     } catch (const CLI::ParseError& error) {
@@ -149,10 +138,8 @@ std::string external_input(const campaign_line& line) {
     if (const auto* const search = std::get_if<random_search>(&line.search))
         return search->target.has_schedule ? to_json(search->target.base) : "";
     std::string all;
-    if (const auto* const search = std::get_if<regression_search>(&line.search)) {
-        for (const stored_schedule& each : search->schedules)
-            all += each.finding ? to_text(*each.finding) : to_json(each.schedule) + "\n";
-    }
+    for (const stored_schedule& each : std::get<regression_search>(line.search).schedules)
+        all += each.finding ? to_text(*each.finding) : to_json(each.schedule) + "\n";
     return all;
 }
 

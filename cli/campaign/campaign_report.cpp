@@ -1,11 +1,9 @@
 #include <cli/campaign/campaign_report.hpp>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <span>
 
-#include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
@@ -15,7 +13,6 @@
 #include <partita/schedules/signature.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
-#include <partita/text/quote.hpp>
 
 namespace partita::cli {
 namespace {
@@ -96,13 +93,10 @@ std::string format_shards(const campaign_results& all) {
 
 /// Returns the first file that contains `id`.
 const std::string& file_with(const campaign_report& report, const std::string& id) {
-    const auto place =
-        std::find_if(report.files.begin(), report.files.end(), [&](const auto& file) {
-            const auto& found = file.results.found;
-            return std::any_of(found.begin(), found.end(),
-                               [&](const counterexample& each) { return each.id == id; });
-        });
-    return place == report.files.end() ? report.files.front().name : place->name;
+    for (const named_results& file : report.files) {
+        if (std::ranges::count(file.results.found, id, &counterexample::id) != 0) return file.name;
+    }
+    return report.files.front().name;
 }
 
 std::string shortest_id(const std::string& file, const std::string& id) {
@@ -131,15 +125,12 @@ std::vector<const counterexample*> campaign_report::news() const {
 int exit_code_of(const campaign_report& report) {
     const campaign_results& all = report.all;
     const auto any = [&](unit_end end) {
-        return std::any_of(all.units.begin(), all.units.end(),
-                           [&](const campaign_unit& each) { return each.end == end; });
+        return std::ranges::count(all.units, end, &campaign_unit::end) != 0;
     };
     if (any(unit_end::nondeterministic)) return exit_code::nondeterministic;
     const auto found = report.news();
-    const bool violated = std::any_of(found.begin(), found.end(), [](const auto* each) {
-        return each->verdict == verdict::violated;
-    });
-    if (violated) return exit_code::violated;
+    if (std::ranges::count(found, verdict::violated, &counterexample::verdict) != 0)
+        return exit_code::violated;
     const bool open = !found.empty() || any(unit_end::cut_short) || !all.shards.empty();
     return open ? exit_code::inconclusive : exit_code::holds;
 }
@@ -153,20 +144,11 @@ campaign_report read_report(const std::vector<std::string>& files) {
 }
 
 std::set<std::string> known_signatures(const std::string& corpus_or_directory) {
-    std::vector<counterexample> all;
-    if (std::filesystem::is_directory(corpus_or_directory)) {
-        for (const auto& file : schedule_files_in(corpus_or_directory)) {
-            if (auto read = read_schedule(file); read.finding) all.push_back(*read.finding);
-        }
-    } else {
-        all = value_or_throw(
-            value_or_throw(corpus::open(corpus_or_directory, corpus::access::read)).list());
-    }
     std::set<std::string> signatures;
-    for (const counterexample& each : all) {
+    for (const stored_schedule& each : read_schedules(corpus_or_directory)) {
         // Recompute it: the stored signature may come from another version.
-        if (each.status != counterexample_status::fixed)
-            signatures.insert(signature_of(each.schedule, each.violation));
+        if (each.finding && each.finding->status != counterexample_status::fixed)
+            signatures.insert(signature_of(each.schedule, each.finding->violation));
     }
     return signatures;
 }
@@ -186,7 +168,7 @@ std::string progress_in_words(const campaign_results& all) {
     return text;
 }
 
-std::string news_in_words(const session& store, const campaign_report& report) {
+std::string news_in_words(const session& invocation, const campaign_report& report) {
     const auto found = report.news();
     const std::string qualifier = report.known.empty() ? "" : "new ";
     if (found.empty()) return "nothing " + qualifier + "found\n";
@@ -201,7 +183,7 @@ std::string news_in_words(const session& store, const campaign_report& report) {
     }
     if (found.size() > shown_max) text += "  and " + grouped(found.size() - shown_max) + " more\n";
     const std::string& file = file_with(report, found.front()->id);
-    return text + replay_line(store, shortest_id(file, found.front()->id), file);
+    return text + replay_line(invocation, shortest_id(file, found.front()->id), file);
 }
 
 std::string json_of(const campaign_report& report) {

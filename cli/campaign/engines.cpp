@@ -33,21 +33,14 @@ constexpr std::array engines{
     engine{"Kubernetes Indexed Job", "JOB_COMPLETION_INDEX", nullptr},
 };
 
-std::uint64_t number_in(const char* variable, const std::string& value, std::uint64_t minimum,
-                        std::uint64_t maximum) {
-    const auto number = parse_number(value, minimum, maximum);
-    if (!number) {
-        throw failure(std::string(variable) + "=" + value + ": expected a number from " +
-                      std::to_string(minimum) + " to " + std::to_string(maximum));
-    }
-    return *number;
-}
-
 std::optional<std::uint64_t> number_variable(const environment_function& variable, const char* name,
                                              std::uint64_t minimum,
                                              std::uint64_t maximum = shards_max) {
     const auto value = name == nullptr ? std::nullopt : variable(name);
-    return value ? std::optional(number_in(name, *value, minimum, maximum)) : std::nullopt;
+    if (!value) return std::nullopt;
+    if (const auto number = parse_number(*value, minimum, maximum)) return number;
+    throw failure(std::string(name) + "=" + *value + ": expected a number from " +
+                  std::to_string(minimum) + " to " + std::to_string(maximum));
 }
 
 struct task_numbering {

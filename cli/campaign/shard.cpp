@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
-#include <stdexcept>
 
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
-#include <cli/report/provenance.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -28,10 +26,9 @@ struct unit_outcome {
 };
 
 /// Omits the date so that results are reproducible.
-provenance undated(std::string strategy, std::string seed = {}) {
-    provenance origin = provenance_of(std::move(strategy), std::move(seed));
-    origin.found_at.clear();
-    return origin;
+counterexample undated(counterexample finding) {
+    finding.provenance.found_at.clear();
+    return finding;
 }
 
 void record_nondeterminism(const std::optional<nondeterminism>& leak, unit_outcome& result) {
@@ -80,23 +77,12 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
     result.unit.inconclusive = summary.outcome.inconclusive;
     result.unit.digest = summary.outcome.digest;
     result.unit.failing = summary.outcome.found ? 1 : 0;
-    if (summary.smallest) {
-        const trial_report& report = summary.smallest->report;
-        result.found.push_back(
-            make_counterexample(summary.smallest->smallest, report.verdict,
-                                report.violation.value_or(violation{"bounds", "inconclusive", ""}),
-                                report.trace_hash, undated("random", std::to_string(seed))));
+    if (const auto& shrunk = summary.smallest) {
+        result.found = {undated(
+            counterexample_of(shrunk->smallest, shrunk->report, "random", std::to_string(seed)))};
     }
     record_nondeterminism(leak_in(app, summary, isolation), result);
     return result;
-}
-
-/// Stores the findings of one part. Minimality is known only when it ends.
-void store_findings(const certificate& found, findings& store, const process_runner& trials,
-                    const schedule& base) {
-    for (const failing_trial& each : found.minimal_failing) {
-        store.add(each, [&](const decision_set& set) { return trials.describe({&base, set}); });
-    }
 }
 
 unit_outcome run_unit(const session&, const exhaustive_search& search,
@@ -116,7 +102,9 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
     try {
         found = exhaust_dynamic(trials, base,
                                 {.decisions_max = decisions_most(search.plan), .part = part});
-        store_findings(found, store, trials, base);
+        // Which findings of a part are minimal is known only when it ends.
+        for (const failing_trial& each : found.minimal_failing)
+            store.add(each, [&](const decision_set& set) { return trials.describe({&base, set}); });
         result.unit.trials = found.trials;
         result.unit.failing = found.failing;
         result.unit.inconclusive = found.inconclusive;
@@ -131,8 +119,7 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
         result.unit.note =
             "nothing tried beyond " + counted(found.lost, "trial") + " that ended their worker";
     }
-    result.found = store.all();
-    for (counterexample& each : result.found) each.provenance.found_at.clear();
+    for (const counterexample& each : store.all()) result.found.push_back(undated(each));
     for (const auto& each : {leak, store.leak(), trials.leak()})
         record_nondeterminism(each, result);
     return result;
@@ -155,9 +142,7 @@ unit_outcome run_unit(const session& invocation, const regression_search& search
     if (input.finding) {
         result.found.push_back(*input.finding);
     } else if (trial.reproduces()) {
-        result.found.push_back(make_counterexample(input.schedule, report.verdict,
-                                                   *report.violation, report.trace_hash,
-                                                   undated("scenario")));
+        result.found.push_back(undated(counterexample_of(input.schedule, report, "scenario")));
     }
     for (counterexample& each : result.found) each.status = status_of(trial);
     return result;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <vector>
+#include <string>
 
 #include <cli/campaign/campaign.hpp>
 #include <cli/report/session.hpp>

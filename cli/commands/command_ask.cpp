@@ -1,4 +1,4 @@
-#include <chrono>
+#include <algorithm>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -25,8 +25,6 @@ struct ask_arguments {
     bool json = false;
 };
 
-using clock = std::chrono::steady_clock;
-
 /// Sends commands to one node. Connects and reconnects on demand.
 class command_client {
    public:
@@ -38,7 +36,7 @@ class command_client {
     /// Returns an `unknown` response if the command may or may not have run, and an error if it was
     /// refused. Throws failure if the node is unreachable.
     [[nodiscard]] tl::expected<response, std::string> ask(const command& request) {
-        const clock::time_point deadline = clock::now() + timeout_;
+        const time_point deadline = steady_now() + timeout_;
         std::string reason;
         do {
             if (auto answer = try_once(request, deadline, reason)) {
@@ -49,15 +47,14 @@ class command_client {
             }
             if (!retries_) break;
             std::this_thread::sleep_for(100ms);
-        } while (clock::now() < deadline);
+        } while (steady_now() < deadline);
         return response::unknown(reason);
     }
 
    private:
     [[nodiscard]] std::optional<asked_response> try_once(const command& request,
-                                                         clock::time_point deadline,
-                                                         std::string& reason) {
-        const auto left = [&] { return std::max<duration>(deadline - clock::now(), 1ms); };
+                                                         time_point deadline, std::string& reason) {
+        const auto left = [&] { return std::max<duration>(deadline - steady_now(), 1ms); };
         if (connected_ && !connected_->is_connected()) connected_.reset();
         if (!connected_) {
             options_.connect_max = left();
@@ -118,10 +115,9 @@ int ask(const ask_arguments& args) {
         command request;
         request.name = args.words.front();
         request.arguments.assign(args.words.begin() + 1, args.words.end());
-        const auto answer = requester.ask(request);
-        if (!answer) throw failure(answer.error());
-        print_response(*answer, args.json);
-        return code_for(*answer);
+        const response reply = value_or_throw(requester.ask(request));
+        print_response(reply, args.json);
+        return code_for(reply);
     }
     int code = exit_code::holds;
     bool any_refused = false;

@@ -1,4 +1,3 @@
-#include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>

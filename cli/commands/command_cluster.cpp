@@ -1,4 +1,4 @@
-#include <chrono>
+#include <algorithm>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
@@ -12,7 +12,6 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
-#include <cli/report/scenario_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -25,7 +24,7 @@ struct cluster_arguments {
     trial_options trial;
     std::vector<std::string> parameters;
     std::optional<std::string> record;
-    std::optional<std::chrono::nanoseconds> watchdog;
+    duration watchdog = 10s;
     bool trace = false;
     bool json = false;
     bool no_color = false;
@@ -41,8 +40,7 @@ cluster_run run_cluster(const subject& target, const cluster_arguments& args) {
     const interruptions signal_guard;
     const std::optional<std::string>& record = args.record;
     cluster_run result;
-    cluster_venue cluster(target.app, target.base,
-                          args.watchdog.value_or(std::chrono::seconds(10)));
+    cluster_venue cluster(target.app, target.base, args.watchdog);
     cluster.start();
     result.trial = drive(target.app, target.base, cluster);
     result.trial.met = cluster.met();
@@ -50,10 +48,10 @@ cluster_run run_cluster(const subject& target, const cluster_arguments& args) {
     if (record && interruptions::came() == 0) {
         const std::string text = to_json(recording_of(target.base, result.trial, cluster.all(),
                                                       cluster.step_times(), cluster.over()));
-        const std::size_t most = parse_bounds{}.bytes_max;
-        if (text.size() > most) {
+        const std::size_t bytes_max = parse_bounds{}.bytes_max;
+        if (text.size() > bytes_max) {
             throw failure(*record + ": the recording has " + std::to_string(text.size()) +
-                          " bytes, expected at most " + std::to_string(most));
+                          " bytes, expected at most " + std::to_string(bytes_max));
         }
         write_file(*record, text);
     }
@@ -108,7 +106,7 @@ int cluster_command(const session& invocation, cluster_arguments args) {
                           "their traces");
         }
     }
-    const bool compares = target.story && target.story->has_expectations();
+    const bool compares = target.has_expectations();
     const auto shows_notes = [](const scenario_block& block) {
         return std::ranges::count(block.directives, scenario_directive::kind::shows_notes,
                                   &scenario_directive::what) != 0;
@@ -121,22 +119,19 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     if (interruptions::came() != 0) interruptions::obey();
     process_runner trials(target.app, {}, {});
     value_or_throw(check_message_types(target.app, target.base, result.trial, trials));
+    const int code = target.exit_code_for(result.trial);
     if (args.json) {
         print_json(cluster_report{{target.base, result.trial, args.trace}, result.processes});
-        if (compares)
-            return mismatch(*target.story, result.trial) ? exit_code::violated : exit_code::holds;
-    } else {
-        const table_options table = table_for_output(args.no_color);
-        const std::string events =
-            args.trace ? table_of(target.app, target.base, result.trial, table) : "";
-        print(compares
-                  ? events
-                  : format_trial(target.app, result.trial, target.base, events, result.processes));
-        if (compares) return print_scenario(*target.story, result.trial);
-        if (result.trial.verdict != verdict::holds)
-            print(replay_command(invocation, target, args.record));
+        return code;
     }
-    return exit_code_of(result.trial.verdict);
+    std::string table;
+    if (args.trace)
+        table = table_of(target.app, target.base, result.trial, table_for_output(args.no_color));
+    print(compares ? table + format_scenario(*target.story, result.trial)
+                   : format_trial(target.app, result.trial, target.base, table, result.processes));
+    if (!compares && code != exit_code::holds)
+        print(replay_command(invocation, target, args.record));
+    return code;
 }
 
 }  // namespace

@@ -14,7 +14,6 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
-#include <cli/report/provenance.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/number.hpp>
 #include "commands.hpp"
@@ -165,8 +164,7 @@ int add_file(const session& invocation, const corpus_arguments& args) {
     if (!args.json) print(note_on_steps(app, read));
     if (result.verdict == verdict::holds || !result.violation)
         return finish(args, add_report{}, "holds: nothing to keep\n");
-    const counterexample found = make_counterexample(input, result.verdict, *result.violation,
-                                                     result.trace_hash, provenance_of("scenario"));
+    const counterexample found = counterexample_of(input, result, "scenario");
     corpus store = open_corpus(args, corpus::access::write);
     const bool is_new = value_or_throw(store.add(found));
     const std::string name = short_id(store, found.id);

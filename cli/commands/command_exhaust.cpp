@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <stdexcept>
 
 #include <cli/campaign/engines.hpp>
 #include <cli/campaign/shard.hpp>
@@ -14,14 +13,11 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/certificate_text.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/occurrences.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/report/uncontrolled.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/resumable_runner.hpp>
-#include <cli/searches/search_report.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -59,19 +55,19 @@ struct exhaust_arguments {
 /// Rejects meaningless combinations of flags.
 void check(const exhaust_arguments& args, const fault_plan& plan) {
     const bool is_static = args.space == "static";
-    if (args.reduce && !is_static) throw failure("--reduce: expected --space static");
-    if (args.symmetry && args.space != "dynamic")
-        throw failure("--symmetry: expected --space dynamic");
-    if (args.part && args.space != "dynamic") throw failure("--part: expected --space dynamic");
-    if (args.resume && args.space != "dynamic") throw failure("--resume: expected --space dynamic");
-    if (args.original && args.space != "worklist")
-        throw failure("--original: expected --space worklist");
+    const auto require_space = [&](bool is_set, const std::string& flag, const char* space) {
+        if (is_set && args.space != space) throw failure(flag + ": expected --space " + space);
+    };
+    require_space(args.reduce, "--reduce", "static");
+    require_space(args.symmetry, "--symmetry", "dynamic");
+    require_space(args.part.has_value(), "--part", "dynamic");
+    require_space(args.resume.has_value(), "--resume", "dynamic");
+    require_space(args.original, "--original", "worklist");
     const auto kinds = kinds_of(plan);
-    const bool of_nodes = std::any_of(kinds.begin(), kinds.end(), [](fault_kind each) {
-        return std::any_of(row_of(each).sites.begin(), row_of(each).sites.end(),
-                           [](const site_form& one) { return one.at_node(); });
+    const bool has_node_faults = std::ranges::any_of(kinds, [](fault_kind kind) {
+        return std::ranges::any_of(row_of(kind).sites, &site_form::at_node);
     });
-    if (args.reduce && of_nodes) {
+    if (args.reduce && has_node_faults) {
         throw failure(
             "--reduce: expected faults of messages only: a node fault changes which later events "
             "occur");
@@ -89,7 +85,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
         return;
     }
     if (kinds.empty()) throw failure("--kinds: expected at least one allowed fault");
-    const bool bounded = std::any_of(kinds.begin(), kinds.end(), [&](fault_kind kind) {
+    const bool bounded = std::ranges::any_of(kinds, [&](fault_kind kind) {
         return plan.most_of(kind) != fault_plan::unbounded || kind == fault_kind::crash ||
                kind == fault_kind::pause || kind == fault_kind::partition;
     });
@@ -104,9 +100,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
 /// application distinguishes them.
 std::vector<std::string> unnamed_nodes(const subject& target) {
     std::vector<std::string> names;
-    for (const node_id each :
-         nodes_of(value_or_throw(settings_of(target.app, target.base.application))))
-        names.push_back(each.name());
+    for (const node_id each : nodes_of(target.config())) names.push_back(each.name());
     const schedule work{{}, target.base.steps, target.base.deviations};
     for (const std::string& word : words_in(to_text(work))) std::erase(names, word);
     return names;
@@ -147,7 +141,7 @@ struct search_result {
     certificate found;
     std::vector<occurrence_report> sometimes;
     std::optional<nondeterminism> leak;
-    std::optional<worklist_counts> both;
+    std::optional<worklist_counts> variants;
     std::vector<schedule> minimal;
     std::vector<nullable<violation>> violations;  ///< one per minimal schedule
     std::vector<std::string> never_crashed;
@@ -176,8 +170,8 @@ search_result run_search(const exhaust_arguments& args, const subject& target,
                          const failing_function& failing) {
     search_result result;
     if (args.space == "worklist") {
-        result.both = search_worklist(args, target, trials, show, failing);
-        result.found = args.original ? result.both->original : result.both->corrected;
+        result.variants = search_worklist(args, target, trials, show, failing);
+        result.found = args.original ? result.variants->original : result.variants->corrected;
     } else {
         const auto exhaust = args.space == "static"    ? exhaust_static
                              : args.space == "sampled" ? exhaust_sampled
@@ -216,45 +210,43 @@ search_result search(const exhaust_arguments& args, const subject& target, const
         return trials.describe({&target.base, set});
     };
     // The reported rate excludes the time spent verifying and storing findings.
-    double storing = 0;
+    double storing_seconds = 0;
     const auto failing = [&](const failing_trial& each) {
         const double start = bar.seconds();
         store.add(each, describe);
-        storing += bar.seconds() - start;
+        storing_seconds += bar.seconds() - start;
     };
-    double reading = 0;  // time spent reading the --resume file; not part of the budget
-    std::uint64_t read = 0;
+    // The budget excludes the time spent reading the --resume file.
+    double reading_seconds = 0;
+    std::uint64_t trials_read = 0;
     const auto show = [&](const progress& status) {
         bar.show(status);
         if (resumable && resumable->is_reading()) {
-            reading = bar.seconds();
-            read = status.trials;
-        } else if (args.budget &&
-                   bar.seconds() - reading >= std::chrono::duration<double>(*args.budget).count())
+            reading_seconds = bar.seconds();
+            trials_read = status.trials;
+        } else if (args.budget && bar.seconds() - reading_seconds >=
+                                      std::chrono::duration<double>(*args.budget).count())
             throw interrupted("out of time");
     };
     try {
-        // Which findings of a part are minimal is known only in the end.
-        const bool at_once = !args.part;
+        // Which findings of a part are minimal is known only when it ends.
         result =
             run_search(args, target, plan, resumable ? static_cast<runner&>(*resumable) : trials,
-                       show, at_once ? failing : failing_function{});
-        if (!at_once)
-            std::for_each(result.found.minimal_failing.begin(), result.found.minimal_failing.end(),
-                          failing);
+                       show, args.part ? failing_function{} : failing);
+        if (args.part) std::ranges::for_each(result.found.minimal_failing, failing);
     } catch (const trial_diverged& error) {
-        // The search detected nondeterminism before the sentinel did.
+        // The search detected nondeterminism before a repeated trial did.
         if (!trials.leak())
             result.leak =
                 nondeterminism{target.base, {0, error.what(), "another trial of the search"}};
     }
-    result.seconds = std::max(bar.seconds() - storing, 1e-6);
+    result.seconds = std::max(bar.seconds() - storing_seconds, 1e-6);
     if (!result.leak && interruptions::came() == 0) trials.compare_with_twin();
     if (trials.leak()) result.leak = trials.leak();
     certificate& found = result.found;
     if (!found.asymmetry.empty()) throw failure("--symmetry: " + found.asymmetry);
     result.trials_per_second =
-        static_cast<double>(found.trials - std::min(read, found.trials)) / result.seconds;
+        static_cast<double>(found.trials - std::min(trials_read, found.trials)) / result.seconds;
     if (plan.allows(fault_kind::crash))
         result.never_crashed = events_without_crash(trials.words(), found.tried);
     if (found.lost != 0) {
@@ -274,13 +266,15 @@ search_result search(const exhaust_arguments& args, const subject& target, const
     return result;
 }
 
-/// Returns the plan for the certificate. In a complete static search, the number of messages in the
-/// undisturbed run bounds the omissions.
+/// Returns the plan for the certificate. In a complete static search of one kind, the number of
+/// sites in the undisturbed run bounds the faults.
 fault_plan bounds_of(const exhaust_arguments& args, fault_plan plan, const certificate& found) {
+    const auto kinds = kinds_of(plan);
     const bool whole_powerset =
         args.space == "static" && found.complete && !found.by_decisions.empty();
-    if (whole_powerset && plan.most_of(fault_kind::omission) == fault_plan::unbounded)
-        limit_to_sites(plan, found);
+    if (whole_powerset && kinds.size() == 1 &&
+        plan.most_of(fault_kind::omission) == fault_plan::unbounded)
+        (void)plan.allow(kinds.front(), static_cast<std::uint32_t>(found.by_decisions.size() - 1));
     return plan;
 }
 
@@ -303,7 +297,7 @@ struct exhaust_report : search_result {
     std::string space = args.space;
     flattened<certificate_report> counts{report_on<certificate_report>(&found, frame)};
     std::optional<std::string> part = args.part;
-    flattened<worklist_counts> worklist{both};
+    flattened<worklist_counts> worklist{variants};
     std::vector<std::vector<std::string>> minimal_failing = deviation_lines(minimal);
     bool interrupted = interruptions::came() != 0;
     std::uint64_t jobs = args.workers.jobs;
@@ -317,13 +311,22 @@ std::string text_of(const search_result& result, const certificate_frame& frame,
                     const findings& store) {
     std::string text = headline(result.found);
     if (!result.minimal.empty())
-        text += "minimal counterexamples:\n" + format_findings(store, result.minimal);
+        text += "minimal counterexamples:\n" + store.format(result.minimal.size());
     text += "\n" + format_certificate(result.found, frame);
-    if (result.both) {
-        text += "corrected " + passed_and_failed(result.both->corrected) + "; original " +
-                passed_and_failed(result.both->original) + "\n";
+    if (result.variants) {
+        text += "corrected " + passed_and_failed(result.variants->corrected) + "; original " +
+                passed_and_failed(result.variants->original) + "\n";
     }
     return text + format_occurrences(result.sometimes, result.found.trials);
+}
+
+/// Returns the command that replays the first counterexample; empty if there is none.
+std::string closing_line(const session& invocation, const subject& target,
+                         const search_result& result, const findings& store) {
+    if (store.all().empty() && result.minimal.empty()) return "";
+    const schedule& first = store.all().empty() ? result.minimal[0] : store.all()[0].schedule;
+    return store.replay_of_first(invocation)
+        .value_or(run_line(invocation, target.words, first.deviations));
 }
 
 int exit_code_for(const search_result& result) {
@@ -334,16 +337,12 @@ int exit_code_for(const search_result& result) {
     return open ? exit_code::inconclusive : exit_code::holds;
 }
 
-trial_frame frame_of(const subject& target, const plan_options& options) {
-    const settings config = value_or_throw(settings_of(target.app, target.base.application));
-    const auto commands =
-        std::count_if(target.base.steps.begin(), target.base.steps.end(),
-                      [](const step& each) { return std::holds_alternative<command>(each); });
-    const std::string workload =
-        target.app.script ? "the commands of its script"
-                          : counted(static_cast<std::uint64_t>(commands), "command") +
-                                (target.replaces_workload ? " in place of the usual" : "");
-    return {config.number("nodes"), workload, !config.is("overlay", "none"), options.membership};
+std::string workload_of(const subject& target) {
+    if (target.app.script) return "the commands of its script";
+    const auto commands = std::ranges::count_if(
+        target.base.steps, [](const step& it) { return std::holds_alternative<command>(it); });
+    return counted(static_cast<std::uint64_t>(commands), "command") +
+           (target.replaces_workload ? " in place of the usual" : "");
 }
 
 /// The usual kinds of fault that the plan does not allow, and the orders that are out of bounds.
@@ -416,18 +415,16 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
     if (store.leak() && !result.leak) result.leak = store.leak();
     // The file has reports that another run would contradict.
     if (result.leak && args.resume) std::filesystem::remove(*args.resume);
-    const trial_frame scope = frame_of(target, args.plan);
+    const trial_frame scope = frame_of(target, args.plan, workload_of(target));
     const certificate_frame frame = frame_of(args, target, result, plan, scope);
     if (args.json) {
         print_json(exhaust_report{
             result, args, frame, {scope, plan}, store.stored_ids(), uncontrolled_in(target.app)});
+    } else if (result.leak) {
+        print(target.note + format_nondeterminism(invocation, *result.leak));
     } else {
-        print(target.note);
-        if (!result.leak) print(text_of(result, frame, store) + format_uncontrolled(target.app));
-        print(result.leak
-                  ? in_words(*result.leak) +
-                        "replay: " + run_document(invocation, result.leak->schedule, "--twice")
-                  : replay_of_first(invocation, target.words, store, result.minimal, args.corpus));
+        print(target.note + text_of(result, frame, store) + format_uncontrolled(target.app) +
+              closing_line(invocation, target, result, store));
     }
     store.warn_if_unsaved();
     return exit_code_for(result);

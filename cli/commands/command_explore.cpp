@@ -1,21 +1,16 @@
 #include <random>
 
-#include <partita/schedules/codec.hpp>
-
 #include <cli/options/plan_options.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/certificate_text.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/occurrences.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/report/uncontrolled.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/why/page.hpp>
 #include <partita/text/number.hpp>
-#include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
 
@@ -27,8 +22,7 @@ struct explore_arguments {
     plan_options plan;
     worker_options workers;
     std::optional<std::uint64_t> seed;
-    std::uint64_t trials = 10'000;
-    std::uint64_t commands = 0;
+    explore_options options;
     std::optional<std::chrono::nanoseconds> budget;
     bool no_shrink = false;
     bool no_save = false;
@@ -41,10 +35,8 @@ struct explore_arguments {
 
 exploration search(const subject& target, const fault_plan& plan, const explore_arguments& args,
                    findings& store) {
-    explore_options options;
+    explore_options options = args.options;
     options.seed = *args.seed;
-    options.trials_max = args.trials;
-    options.commands_max = args.commands;
     if (target.has_schedule) options.base = target.base;
     // Store it before shrinking, which may take long.
     options.found = [&](const schedule& failing, const trial_report& report) {
@@ -120,14 +112,11 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         sometimes, counterexamples, seconds, trials_per_second, nondeterminism,
                         not_controlled)
 
-trial_frame frame_of(const subject& target, const explore_arguments& args) {
-    const settings config = value_or_throw(settings_of(target.app, target.base.application));
-    const std::uint64_t most = args.commands != 0 ? args.commands : target.app.commands_most;
-    return {config.number("nodes"),
-            target.has_schedule ? "the given schedule"
-            : target.app.script ? "the commands of its script"
-                                : "up to " + counted(most, "command"),
-            !config.is("overlay", "none"), args.plan.membership};
+std::string workload_of(const subject& target, std::size_t commands_max) {
+    if (target.has_schedule) return "the given schedule";
+    if (target.app.script) return "the commands of its script";
+    return "up to " +
+           counted(commands_max != 0 ? commands_max : target.app.commands_most, "command");
 }
 
 /// Names the world parameters that the search varies because the user did not set them.
@@ -177,22 +166,12 @@ std::string format_search(const explore_report& report) {
            format_uncontrolled(report.target.app);
 }
 
-std::string closing_line(const session& invocation, const findings& store,
-                         const std::string& corpus_file) {
-    const counterexample& first = store.all().front();
-    if (const auto name = store.name_of(first)) return replay_line(invocation, *name, corpus_file);
-    return "replay: " + run_document(invocation, first.schedule);
-}
-
 void write_finding(const explore_report& report, const findings& store) {
     const explore_arguments& args = report.args;
     if (store.all().empty() || report.interrupted)
         return complain(*args.html + ": not written: no shrunk counterexample");
     const counterexample& first = store.all().front();
-    const stored_schedule input{.schedule = first.schedule,
-                                .finding = first,
-                                .story = {},
-                                .name = store.name_of(first).value_or("-")};
+    const stored_schedule input = as_stored(first, store.name_of(first).value_or("-"));
     const isolation_options isolation = isolation_of(args.workers);
     const replayed replay = replay_stored(report.invocation, input, isolation);
     write_page(*args.html, diagnose(replayed_subject(report.invocation, input, replay, args.corpus,
@@ -202,10 +181,8 @@ void write_finding(const explore_report& report, const findings& store) {
 int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
-    const fault_plan plan =
-        with_overlay(with_custom(plan_of(args.plan, usual_fault_kinds()), target.app, args.plan),
-                     target.app, target.base.application, args.plan);
-    if (args.commands != 0 && (args.trial.file || !args.trial.lines.empty()))
+    const fault_plan plan = random_plan_of(args.plan, target);
+    if (args.options.commands_max != 0 && (args.trial.file || !args.trial.lines.empty()))
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     const isolation_options isolation = isolation_of(args.workers);
     findings store(target.app, isolation,
@@ -219,20 +196,25 @@ int explore_with(const session& invocation, explore_arguments args) {
     } else if (result.smallest) {
         (void)store.replace(result.smallest->smallest, result.smallest->report);
     }
+    const std::string workload = workload_of(target, args.options.commands_max);
     const explore_report report{.invocation = invocation,
                                 .args = args,
                                 .target = target,
                                 .result = result,
-                                .bounds = {frame_of(target, args), plan},
+                                .bounds = {frame_of(target, args.plan, workload), plan},
                                 .counterexamples = store.stored_ids(),
                                 .nondeterminism = leak};
     if (args.json) {
         print_json(report);
     } else if (leak) {
-        print(in_words(*leak) + "replay: " + run_document(invocation, leak->schedule, "--twice"));
+        print(format_nondeterminism(invocation, *leak));
     } else {
         print(format_result(report) + "\n" + format_search(report));
-        if (!store.all().empty()) print(closing_line(invocation, store, args.corpus));
+        if (!store.all().empty()) {
+            print(
+                store.replay_of_first(invocation)
+                    .value_or("replay: " + run_document(invocation, store.all().front().schedule)));
+        }
     }
     store.warn_if_unsaved();
     if (args.html) write_finding(report, store);
@@ -250,11 +232,12 @@ void add_explore(declaration& parser, session& invocation) {
     declare(command, args.plan);
     command.number({"--seed", "S", "Seed that makes the search repeatable (random; printed)"}, {},
                    args.seed);
-    command.number({"--trials", "N", "At most N trials (10000)"}, {1, UINT64_MAX}, args.trials);
+    command.number({"--trials", "N", "At most N trials (10000)"}, {1, UINT64_MAX},
+                   args.options.trials_max);
     command.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"},
                      {1ms, 24h * 365}, args.budget);
     command.number({"--commands", "N", "At most N commands in one workload"}, {1, 10'000},
-                   args.commands);
+                   args.options.commands_max);
     command.toggle("--no-shrink", "Do not shrink further than RapidCheck does", args.no_shrink);
     command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
     command.toggle("--all-occur", "Exit 4 if a 'sometimes' condition never occurred",

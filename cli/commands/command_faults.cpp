@@ -1,9 +1,7 @@
-#include <algorithm>
 #include <optional>
 
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
-#include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/list.hpp>

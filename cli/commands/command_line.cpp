@@ -8,9 +8,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/layout.hpp>
-#include <cli/report/provenance.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>

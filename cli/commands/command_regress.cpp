@@ -38,36 +38,15 @@ struct regress_arguments {
 /// A counterexample and its replay.
 struct regression {
     stored_schedule input;
-    std::string name;       ///< argument for `replay`: id prefix or file
     std::string program{};  ///< the replaying program; empty for this one
     replayed replay{};
     double seconds = 0;
     std::string page{};  ///< see publish_failure()
 };
 
-std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
-    std::vector<regression> all;
-    for (counterexample& each : readable_entries(store, &damaged)) {
-        regression entry;
-        entry.name = short_id(store, each.id);
-        entry.input.schedule = each.schedule;
-        entry.input.name = entry.name;
-        entry.input.finding = std::move(each);
-        all.push_back(std::move(entry));
-    }
-    return all;
-}
-
-std::vector<regression> read_directory(const std::string& directory) {
-    std::vector<regression> all;
-    for (const auto& file : schedule_files_in(directory))
-        all.push_back({read_schedule(file), file.string()});
-    return all;
-}
-
 std::string line_of(const regression& regression) {
     std::string line = regression.program + (regression.program.empty() ? "" : "  ") +
-                       regression.name + "  " + replay_summary(regression.replay);
+                       regression.input.name + "  " + replay_summary(regression.replay);
     const auto& found = regression.input.finding;
     if (regression.replay.reproduces() && found && found->status == counterexample_status::fixed)
         line += " again";
@@ -79,7 +58,7 @@ struct regression_report : replay_fields {
     const regression& entry;
     std::optional<std::string> program = only_if(!entry.program.empty(), entry.program);
     const std::string* id = entry.input.finding ? &entry.input.finding->id : nullptr;
-    std::string name = entry.name;
+    std::string name = entry.input.name;
     std::string application = entry.input.schedule.application.name;
     counterexample_status status = status_of(entry.replay);
 };
@@ -89,11 +68,11 @@ PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, repla
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
     if (!regression.program.empty()) invocation.program = as_operand(regression.program);
-    return replay_line(invocation, regression.name, corpus_file);
+    return replay_line(invocation, regression.input.name, corpus_file);
 }
 
 std::string test_name_of(const regression& regression) {
-    return regression.name + (regression.program.empty() ? "" : " in " + regression.program);
+    return regression.input.name + (regression.program.empty() ? "" : " in " + regression.program);
 }
 
 junit_case test_case_of(const session& invocation, const regression& regression,
@@ -116,6 +95,18 @@ junit_case test_case_of(const session& invocation, const regression& regression,
     return entry;
 }
 
+std::string junit_of(const session& invocation, const std::vector<regression>& all,
+                     const std::vector<regression>& skipped, const std::string& corpus_file) {
+    std::vector<junit_case> cases;
+    cases.reserve(all.size() + skipped.size());
+    for (const regression& each : all) cases.push_back(test_case_of(invocation, each, corpus_file));
+    for (const regression& each : skipped) {
+        cases.push_back({test_name_of(each), each.input.schedule.application.name,
+                         junit_case::result::skipped, "interrupted", "", 0});
+    }
+    return junit_report(cases);
+}
+
 /// Replays the entries in order. Removes and returns those skipped after an interruption.
 std::vector<regression> replay_all(const session& invocation, std::vector<regression>& all,
                                    const regress_arguments& args) {
@@ -128,8 +119,9 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
             each.replay = replay_stored(invocation, each.input, isolation);
             if (!each.replay.is_stale() && exit_code_of(each.replay) != exit_code::holds) {
                 each.page = publish_failure(
-                    each.name, replayed_subject(invocation, each.input, each.replay,
-                                                args.corpus.value_or(corpus_usual), isolation));
+                    each.input.name,
+                    replayed_subject(invocation, each.input, each.replay,
+                                     args.corpus.value_or(corpus_usual), isolation));
             }
         } catch (const interrupted&) {
             break;
@@ -140,9 +132,10 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
         bar.show(status);
     }
     const auto left = all.begin() + static_cast<std::ptrdiff_t>(status.trials);
-    std::vector<regression> out(std::make_move_iterator(left), std::make_move_iterator(all.end()));
+    std::vector<regression> skipped(std::make_move_iterator(left),
+                                    std::make_move_iterator(all.end()));
     all.erase(left, all.end());
-    return out;
+    return skipped;
 }
 
 /// Replaces each entry with one per program, and replays them. Removes and returns those of the
@@ -153,7 +146,7 @@ std::vector<regression> replay_all_in(const std::vector<std::string>& programs,
     std::vector<stored_schedule> inputs;
     inputs.reserve(entries.size());
     for (const regression& each : entries) inputs.push_back(each.input);
-    std::vector<regression> left_out;
+    std::vector<regression> skipped;
     for (const std::string& program : programs) {
         for (regression& each : entries) each.program = program;
         try {
@@ -161,10 +154,10 @@ std::vector<regression> replay_all_in(const std::vector<std::string>& programs,
             for (std::size_t index = 0; index < entries.size(); ++index)
                 all.emplace_back(entries[index]).replay = std::move(replays[index]);
         } catch (const interrupted&) {
-            left_out.insert(left_out.end(), entries.begin(), entries.end());
+            skipped.insert(skipped.end(), entries.begin(), entries.end());
         }
     }
-    return left_out;
+    return skipped;
 }
 
 int entry_code(const regression& entry) { return exit_code_of(entry.replay); }
@@ -193,7 +186,7 @@ void print_text(const session& invocation, const std::vector<regression>& all,
 /// Stores the statuses and returns the number of updated trace hashes. A hash is updated only if
 /// the counterexample reproduces without repairs.
 std::size_t update(corpus& store, const std::vector<regression>& all) {
-    std::size_t moved = 0;
+    std::size_t updated = 0;
     for (const regression& each : all) {
         const counterexample& stored = *each.input.finding;
         value_or_throw(store.set_status(stored.id, status_of(each.replay)));
@@ -201,16 +194,16 @@ std::size_t update(corpus& store, const std::vector<regression>& all) {
         const bool same = each.replay.reproduces() && each.replay.outcome.fit == replay_fit::exact;
         if (!same || hash == stored.trace_hash) continue;
         value_or_throw(store.set_trace_hash(stored.id, hash));
-        ++moved;
+        ++updated;
     }
-    return moved;
+    return updated;
 }
 
 int regress(const session& invocation, const regress_arguments& args) {
     if (args.directory && args.corpus) throw failure("--from, --corpus: expected one of the two");
     if (args.directory && args.target) throw failure("--from, ID: expected one of the two");
     const std::string corpus_file = args.corpus.value_or(corpus_usual);
-    const bool elsewhere = !args.programs.empty();
+    const bool uses_programs = !args.programs.empty();
     std::optional<corpus> store;
     if (!args.directory && !(args.target && is_file(*args.target))) {
         // Open read-only first: a regression run must not create a corpus.
@@ -218,22 +211,19 @@ int regress(const session& invocation, const regress_arguments& args) {
     }
     std::size_t damaged = 0;
     std::vector<regression> all;
-    if (args.target) all.push_back({find_schedule(*args.target, corpus_file), *args.target});
-    if (!args.target) all = store ? read_corpus(*store, damaged) : read_directory(*args.directory);
-    const interruptions signal_guard;
-    const std::vector<regression> left_out =
-        elsewhere ? replay_all_in(args.programs, all) : replay_all(invocation, all, args);
-    if (args.junit) {
-        std::vector<junit_case> cases;
-        cases.reserve(all.size() + left_out.size());
-        for (const regression& each : all)
-            cases.push_back(test_case_of(invocation, each, corpus_file));
-        for (const regression& each : left_out) {
-            cases.push_back({test_name_of(each), each.input.schedule.application.name,
-                             junit_case::result::skipped, "interrupted", "", 0});
-        }
-        write_file(*args.junit, junit_report(cases));
+    if (args.target) {
+        all.push_back({find_schedule(*args.target, corpus_file)});
+    } else if (store) {
+        for (const counterexample& each : readable_entries(*store, &damaged))
+            all.push_back({as_stored(each, short_id(*store, each.id))});
+    } else {
+        for (const auto& file : schedule_files_in(*args.directory))
+            all.push_back({read_schedule(file)});
     }
+    const interruptions signal_guard;
+    const std::vector<regression> skipped =
+        uses_programs ? replay_all_in(args.programs, all) : replay_all(invocation, all, args);
+    if (args.junit) write_file(*args.junit, junit_of(invocation, all, skipped, corpus_file));
     if (args.json) {
         std::vector<regression_report> reports;
         reports.reserve(all.size());
@@ -242,21 +232,21 @@ int regress(const session& invocation, const regress_arguments& args) {
     } else {
         print_text(invocation, all, corpus_file);
     }
-    if (store && !elsewhere) {
+    if (store && !uses_programs) {
         store.reset();
         try {
             corpus writable = value_or_throw(corpus::open(corpus_file, corpus::access::write));
-            const std::size_t moved = update(writable, all);
-            if (moved != 0 && !args.json)
-                print(counted(moved, "stored trace") + " updated to match this build\n");
+            const std::size_t updated = update(writable, all);
+            if (updated != 0 && !args.json)
+                print(counted(updated, "stored trace") + " updated to match this build\n");
         } catch (const failure& error) {
             complain(std::string("warning: not saved: ") + error.what());
         }
     }
-    if (!left_out.empty()) {
+    if (!skipped.empty()) {
         complain("interrupted: " +
-                 (elsewhere ? counted(left_out.size(), "replay") + " skipped"
-                            : counted(left_out.size(), "counterexample") + " not replayed"));
+                 (uses_programs ? counted(skipped.size(), "replay") + " skipped"
+                                : counted(skipped.size(), "counterexample") + " not replayed"));
         return exit_code::inconclusive;
     }
     const int code = exit_code_for(all);

@@ -1,7 +1,5 @@
 #include <algorithm>
 
-#include <partita/schedules/codec.hpp>
-
 #include <cli/cluster/recording_replay.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
@@ -9,11 +7,9 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/report/uncontrolled.hpp>
 #include <cli/why/page.hpp>
-#include <partita/text/number.hpp>
 #include "commands.hpp"
-#include "trial_here.hpp"
+#include "debugging.hpp"
 
 namespace partita::cli {
 namespace {
@@ -22,13 +18,10 @@ struct replay_arguments {
     std::string target;
     worker_options workers;
     std::string corpus;
-    here_options here;
+    debug_options debug;
     std::optional<std::string> html;
-    bool trace = false;
-    bool all = false;
     bool log_stderr = false;
     bool json = false;
-    bool no_color = false;
 };
 
 /// A replay and its final trial, run again with a full trace.
@@ -62,14 +55,10 @@ PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
     const traced_replay& answer = report.answer;
     std::string text = indented(report.schedule) + format_replay(answer.replay);
-    if (answer.trial && (args.trace || args.all || args.here.until)) {
-        table_options options = table_for_output(args.no_color);
-        options.all = args.all;
-        end_at(args.here, options);
-        text += table_of(*answer.replay.app, report.schedule, *answer.trial, options);
-    }
     if (!answer.trial) return format_verdict(report.verdict, report.violation.value_or_null) + text;
-    text = format_trial(*answer.replay.app, *answer.trial, report.schedule, text);
+    const application& app = *answer.replay.app;
+    text += table_if_wanted(app, report.schedule, *answer.trial, args.debug);
+    text = format_trial(app, *answer.trial, report.schedule, text);
     if (report.stored && !args.log_stderr &&
         report.stored->trace_hash != answer.trial->trace_hash) {
         text += "the trace differs from the stored one (" + *report.stored_trace_hash +
@@ -80,19 +69,18 @@ std::string text_of(const replay_report& report, const replay_arguments& args) {
 
 /// Runs the schedule once, without repairs.
 traced_replay replay_here(const session& invocation, const stored_schedule& input,
-                          const here_options& options) {
+                          const debug_options& options) {
     replayed result;
     const application& app =
         *value_or_throw(find_application(invocation, input.schedule.application.name));
     value_or_throw(check_schedule(app, input.schedule));
-    result.app =
-        input.finding ? focused(app, input.finding->violation.property).value_or(app) : app;
+    result.app = application_for(app, input);
     result.outcome.replayed = effective_schedule(app, input);
     result.note = note_on_steps(app, input);
     outcome trial = run_here(*result.app, result.outcome.replayed, options);
     result.outcome.report = static_cast<const trial_report&>(trial);
     result.outcome.trials = 1;
-    const bool fits = std::find(trial.met.begin(), trial.met.end(), false) == trial.met.end();
+    const bool fits = std::count(trial.met.begin(), trial.met.end(), false) == 0;
     result.outcome.fit = fits ? replay_fit::exact : replay_fit::stale;
     if (!fits)
         result.outcome.edits = {
@@ -115,26 +103,28 @@ int replay_one(const session& invocation, const replay_arguments& args) {
     const isolation_options isolation = isolation_of(args.workers);
     if (const auto text = recording_in(args.target)) {
         if (args.log_stderr) throw failure("--log-stderr: expected a schedule, not a recording");
-        if (args.here.wanted())
+        if (args.debug.runs_here())
             throw failure("--here, --until: expected a schedule, not a recording");
         if (args.html) {
             write_page(*args.html,
                        diagnose(recorded_subject(invocation, *text, args.target, isolation).first));
         }
-        return replay_recording(invocation, *text, args.target,
-                                {isolation.watchdog, args.trace, args.json, args.no_color});
+        return replay_recording(
+            invocation, *text, args.target,
+            {isolation.watchdog, args.debug.trace, args.json, args.debug.no_color});
     }
     stored_schedule input = find_schedule(args.target, args.corpus);
     if (args.log_stderr) log_programs(invocation, input);
-    const traced_replay result = args.here.wanted() ? replay_here(invocation, input, args.here)
-                                                    : replay_isolated(invocation, input, isolation);
+    const traced_replay result = args.debug.runs_here()
+                                     ? replay_here(invocation, input, args.debug)
+                                     : replay_isolated(invocation, input, isolation);
     if (args.html) {
         why_subject trial =
             replayed_subject(invocation, input, result.replay, args.corpus, isolation);
         if (args.log_stderr && !trial.words.empty()) trial.words.emplace_back("--log-stderr");
         write_page(*args.html, diagnose(std::move(trial)));
     }
-    const replay_report report{{result.replay.outcome}, result, args.trace};
+    const replay_report report{{result.replay.outcome}, result, args.debug.trace};
     print(args.json ? as_json(report) + "\n" : text_of(report, args));
     const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.replay);
     if (code != exit_code::holds && !args.json)
@@ -160,14 +150,11 @@ void add_replay(declaration& parser, session& invocation) {
         args.target);
     declare(command, args.workers, false);
     declare_corpus(command, args.corpus);
-    declare(command, args.here);
-    command.toggle("--trace", "Print the trace as a table with one column per node", args.trace);
-    declare_all_events(command, args.all);
+    declare(command, args.debug);
     command.toggle("--log-stderr", "Show the standard error of nodes that are programs",
                    args.log_stderr);
     declare_html(command, args.html);
     command.toggle("--json", "Print JSON", args.json);
-    command.toggle("--no-color", "Disable colours", args.no_color);
 }
 
 }  // namespace partita::cli

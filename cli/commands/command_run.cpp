@@ -1,4 +1,3 @@
-#include <partita/schedules/codec.hpp>
 #include <partita/trials/scenario.hpp>
 
 #include <cli/options/files.hpp>
@@ -7,15 +6,12 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
-#include <cli/report/scenario_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/report/uncontrolled.hpp>
 #include <cli/why/page.hpp>
-#include <partita/text/number.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
 #include "commands.hpp"
-#include "trial_here.hpp"
+#include "debugging.hpp"
 
 namespace partita::cli {
 namespace {
@@ -24,13 +20,10 @@ struct run_arguments {
     trial_options trial;
     worker_options workers;
     bool rewrite = false;
-    here_options here;
+    debug_options debug;
     bool twice = false;
     std::optional<std::string> html;
-    bool trace = false;
-    bool all = false;
     bool json = false;
-    bool no_color = false;
 };
 
 struct run_report : outcome_fields {
@@ -88,13 +81,14 @@ std::optional<outcome> run_without_trace(const subject& target,
 }
 
 outcome trial_of(const subject& target, const run_arguments& args) {
-    if (args.here.wanted()) return run_here(target.app, target.base, args.here);
+    if (args.debug.runs_here()) return run_here(target.app, target.base, args.debug);
     const isolation_options isolation = isolation_of(args.workers);
-    std::optional<outcome> brief;
+    std::optional<outcome> untraced;
     const bool prints_notes = !target.app.told.empty();  // notes need the trace
-    if (!target.story && !args.trace && !args.all && !prints_notes)
-        brief = run_without_trace(target, isolation);
-    outcome result = brief ? std::move(*brief) : run_isolated(target.app, target.base, isolation);
+    if (!target.story && !args.debug.trace && !args.debug.all && !prints_notes)
+        untraced = run_without_trace(target, isolation);
+    outcome result =
+        untraced ? std::move(*untraced) : run_isolated(target.app, target.base, isolation);
     process_runner trials(target.app, {}, isolation);
     value_or_throw(check_message_types(target.app, target.base, result, trials));
     return result;
@@ -124,41 +118,36 @@ why_subject why_subject_of(const session& invocation, const subject& target,
 
 int run_command(const session& invocation, const run_arguments& args) {
     const subject target = subject_of(invocation, args.trial);
-    const bool compares = target.story && target.story->has_expectations();
+    const bool compares = target.has_expectations();
     const outcome result = trial_of(target, args);
     if (result.violation && result.violation->kind == "bad argument")
         throw failure(result.violation->explanation);
     if (args.html) write_page(*args.html, diagnose(why_subject_of(invocation, target, args)));
     std::optional<nondeterminism> leak;
-    if ((compares && !args.here.wanted()) || args.twice || args.rewrite)
+    if ((compares && !args.debug.runs_here()) || args.twice || args.rewrite)
         leak = find_nondeterminism(target.app, target.base, result, isolation_of(args.workers));
     if (args.rewrite) {
         if (!target.story || !is_unaltered(args.trial))
             throw failure("--rewrite: expected a scenario file, and no options");
         return rewrite(*target.story, result, leak);
     }
-    int code = exit_code_of(result.verdict);
-    if (compares) code = mismatch(*target.story, result) ? exit_code::violated : exit_code::holds;
+    int code = target.exit_code_for(result);
     const auto as_expected = only_if(compares, code == exit_code::holds);
     if (leak) code = exit_code::nondeterministic;
     std::string page;
     if (as_expected == false)
         page = publish_failure(target.story->source, why_subject_of(invocation, target, args));
     if (args.json) {
-        print_json(run_report{
-            {target.base, result, args.trace}, as_expected, leak, uncontrolled_in(target.app)});
+        print_json(run_report{{target.base, result, args.debug.trace},
+                              as_expected,
+                              leak,
+                              uncontrolled_in(target.app)});
         return code;
     }
     print(target.note);
-    std::string events;
-    if (args.trace || args.all || args.here.until) {
-        table_options table = table_for_output(args.no_color);
-        table.all = args.all;
-        end_at(args.here, table);
-        events = table_of(target.app, target.base, result, table);
-    }
-    print(compares ? events : format_trial(target.app, result, target.base, events));
-    if (compares) (void)print_scenario(*target.story, result);
+    const std::string table = table_if_wanted(target.app, target.base, result, args.debug);
+    print(compares ? table + format_scenario(*target.story, result)
+                   : format_trial(target.app, result, target.base, table));
     print(page);
     if (leak) print(in_words(*leak));
     if (!compares && code != exit_code::holds) {
@@ -180,13 +169,10 @@ void add_run(declaration& parser, session& invocation) {
     declare(command, args.workers, false);
     command.toggle("--rewrite", "Replace a scenario's expected output with the actual output",
                    args.rewrite);
-    declare(command, args.here);
+    declare(command, args.debug);
     command.toggle("--twice", "Run twice and compare; exit 3 if the runs differ", args.twice);
-    command.toggle("--trace", "Print the trace as a table with one column per node", args.trace);
-    declare_all_events(command, args.all);
     declare_html(command, args.html);
     command.toggle("--json", "Print JSON", args.json);
-    command.toggle("--no-color", "Disable colours", args.no_color);
 }
 
 }  // namespace partita::cli

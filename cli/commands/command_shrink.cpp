@@ -1,4 +1,3 @@
-#include <partita/schedules/codec.hpp>
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/explore.hpp>
 
@@ -20,7 +19,7 @@ namespace {
 struct shrink_arguments {
     std::string target;
     worker_options workers;
-    std::optional<std::uint64_t> trials;
+    shrink_options options;
     std::string corpus;
     bool save = false;
     bool json = false;
@@ -66,12 +65,10 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     if (baseline.outcome.report.verdict == verdict::holds) {
         throw failure(input.name + ": the schedule holds, so there is nothing to shrink");
     }
-    shrink_options options;
-    if (args.trials) options.trials_max = *args.trials;
+    shrink_options options = args.options;
     // Weakening runs a trial in this process to find the lost messages. A trial that kills its
     // worker would kill the program.
-    const bool survives = baseline.outcome.report.violation->property != "no failures";
-    if (survives) options.weaken = weakenings(*baseline.app);
+    if (!may_kill_worker(baseline.outcome.report)) options.weaken = weakenings(*baseline.app);
     options.last_resort = less_in_other_worlds;
     process_runner trials(*baseline.app, {}, isolation);
     const shrink_outcome result = shrink(baseline.outcome.replayed, trials, options);
@@ -105,7 +102,7 @@ void add_shrink(declaration& parser, session& invocation) {
                  args.target);
     command.toggle("--save", "Add the result to the corpus", args.save);
     command.number({"--trials", "N", "Give up after N trials (100000)"}, {1, UINT64_MAX},
-                   args.trials);
+                   args.options.trials_max);
     declare(command, args.workers, false);
     declare_corpus(command, args.corpus);
     command.toggle("--json", "Print JSON", args.json);

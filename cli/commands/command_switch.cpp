@@ -23,20 +23,18 @@ struct switch_arguments {
 constexpr duration answer_max = 10s;
 
 overlay_answer send_request(client& node, const overlay_request& request) {
-    const auto answer = node.ask<overlay_answer>(request, answer_max);
-    if (!answer) throw failure(answer.error());
-    if (!answer->refused.empty()) throw failure(answer->refused);
-    return *answer;
+    overlay_answer answer = value_or_throw(node.ask<overlay_answer>(request, answer_max));
+    if (!answer.refused.empty()) throw failure(answer.refused);
+    return answer;
 }
 
 int switch_cluster(const switch_arguments& args) {
-    const auto node = client::open(args.client.connection_to(args.address));
-    if (!node) throw failure(node.error());
-    const auto deadline = std::chrono::steady_clock::now() + args.wait.value_or(duration{0});
-    overlay_answer state = send_request(**node, {args.overlay, args.servers});
-    while (state.is_moving && std::chrono::steady_clock::now() < deadline) {
+    const auto node = value_or_throw(client::open(args.client.connection_to(args.address)));
+    const time_point deadline = steady_now() + args.wait.value_or(duration{0});
+    overlay_answer state = send_request(*node, {args.overlay, args.servers});
+    while (state.is_moving && steady_now() < deadline) {
         std::this_thread::sleep_for(200ms);
-        state = send_request(**node, {});
+        state = send_request(*node, {});
     }
     print((state.is_moving ? "moving to " : "") +
           (state.overlay.empty() ? "initial overlay" : state.overlay) + "\n");

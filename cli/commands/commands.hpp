@@ -9,7 +9,7 @@ namespace partita::cli {
 
 struct stored_schedule;
 
-/// For --log-stderr: sets the parameter with which the application notes the output of programs.
+/// For --log-stderr: sets the parameter that adds the output of programs to the trace.
 void log_programs(const session&, stored_schedule&);
 
 void add_list(declaration&, session&);

@@ -1,6 +1,5 @@
 #include "other_programs.hpp"
 
-#include <algorithm>
 #include <cstdio>
 #include <memory>
 
@@ -48,18 +47,18 @@ std::string output_of(const std::string& command) {
 std::vector<replayed> replay_in(const std::string& program,
                                 const std::vector<stored_schedule>& inputs) {
     if (interruptions::came() != 0) throw interrupted{};
-    const temporary_directory place;
+    const temporary_directory scratch;
     std::vector<std::string> files;
     for (std::size_t index = 0; index < inputs.size(); ++index) {
         const std::string number = std::to_string(index);
         const std::string name = std::string(20 - number.size(), '0') + number + ".schedule";
         const auto& found = inputs[index].finding;
-        files.push_back(place.path() / name);
+        files.push_back(scratch.path() / name);
         write_file(files.back(), found ? to_text(*found) : inputs[index].text);
     }
-    const std::string errors = place.path() / "errors";
+    const std::string errors = scratch.path() / "errors";
     const std::string output = output_of(
-        shell_line({as_operand(program), "regress", "--json", "--from", place.path().string()}) +
+        shell_line({as_operand(program), "regress", "--json", "--from", scratch.path().string()}) +
         " </dev/null 2>" + shell_line({errors}));
     if (interruptions::came() != 0) throw interrupted{};
     auto answers = read_json(output, program, {}, [](const json_reader& all) {

@@ -6,12 +6,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <fstream>
 #include <iostream>
 #include <system_error>
-
-#include <partita/schedules/codec.hpp>
 
 #include <cli/report/failure.hpp>
 
@@ -27,9 +24,9 @@ namespace fs = std::filesystem;
 /// A temporary file that is removed unless committed.
 class temporary_file {
    public:
-    explicit temporary_file(const fs::path& wanted)
-        : wanted_(wanted), path_(wanted.string() + ".XXXXXX"), handle_(::mkstemp(path_.data())) {
-        if (handle_ < 0) refuse(wanted_, "cannot be written", errno);
+    explicit temporary_file(const fs::path& target)
+        : target_(target), path_(target.string() + ".XXXXXX"), handle_(::mkstemp(path_.data())) {
+        if (handle_ < 0) refuse(target_, "cannot be written", errno);
     }
     ~temporary_file() {
         if (handle_ >= 0) ::close(handle_);
@@ -42,7 +39,7 @@ class temporary_file {
         while (!bytes.empty()) {
             const ssize_t written = ::write(handle_, bytes.data(), bytes.size());
             if (written < 0 && errno == EINTR) continue;
-            if (written < 0) refuse(wanted_, "cannot be written", errno);
+            if (written < 0) refuse(target_, "cannot be written", errno);
             bytes.remove_prefix(static_cast<std::size_t>(written));
         }
     }
@@ -51,13 +48,13 @@ class temporary_file {
         const mode_t mask = ::umask(0);
         ::umask(mask);
         const bool done = ::fchmod(handle_, 0666 & ~mask) == 0 && ::fsync(handle_) == 0 &&
-                          ::rename(path_.c_str(), wanted_.c_str()) == 0;
-        if (!done) refuse(wanted_, "cannot be written", errno);
+                          ::rename(path_.c_str(), target_.c_str()) == 0;
+        if (!done) refuse(target_, "cannot be written", errno);
         path_.clear();
     }
 
    private:
-    fs::path wanted_;
+    fs::path target_;
     std::string path_;
     int handle_;
 };

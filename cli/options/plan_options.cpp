@@ -4,7 +4,6 @@
 #include <sstream>
 
 #include <cli/report/failure.hpp>
-#include <cli/report/session.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -74,12 +73,13 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
         std::istringstream words(each.sizes);
         for (std::string word; std::getline(words, word, '+');) {
             const auto size = size_in(word);
-            const bool lasts = *kind == fault_kind::crash || *kind == fault_kind::partition;
-            const bool of_crash = size && (*size == until_quiet || *size == at_once);
-            if (!size || (of_crash && *kind != fault_kind::crash) ||
-                (*size == duration{0} && !lasts)) {
+            const bool may_be_permanent =
+                *kind == fault_kind::crash || *kind == fault_kind::partition;
+            const bool needs_crash = size && (*size == until_quiet || *size == at_once);
+            if (!size || (needs_crash && *kind != fault_kind::crash) ||
+                (*size == duration{0} && !may_be_permanent)) {
                 refuse("expected sizes such as 500ms+3s after ':'" +
-                       std::string(lasts ? ", or permanent" : "") +
+                       std::string(may_be_permanent ? ", or permanent" : "") +
                        (*kind == fault_kind::crash ? ", once (restart immediately), or quiet "
                                                      "(restart when no event is pending)"
                                                    : ""));
@@ -94,24 +94,18 @@ void limit(fault_plan& plan, fault_kind kind, const std::optional<std::uint64_t>
     if (most) (void)plan.allow(kind, static_cast<std::uint32_t>(*most));
 }
 
-}  // namespace
-
-void declare(declaration& parser, plan_options& options) {
-    constexpr number_range count{0, 1'000'000};
-    parser.word({"--kinds", "LIST",
-                 "Faults allowed, such as omission=2,delay:500ms, usual, or all,crash=1"},
-                options.kinds);
-    parser.number(
-        {"--omissions", "K", "At most K omissions per schedule; a lasting one counts once"}, count,
-        options.omissions);
-    parser.number({"--crashes", "F", "At most F crashes in one schedule"}, count, options.crashes);
-    parser.number({"--tolerance", "F", "At most F nodes that crash, pause or are cut off"},
-                  {0, 1'000}, options.tolerance);
-    parser.toggle("--membership", "Also inject faults into the overlay's messages",
-                  options.membership);
+/// Removes a kind from the plan. Throws failure if --kinds names it, other than through `all`.
+void exclude(fault_plan& plan, fault_kind kind, const plan_options& options,
+             const std::string& reason) {
+    if (!plan.allows(kind)) return;
+    const std::string name(to_text(kind));
+    if (std::ranges::count(parts_of(options.kinds.value_or("")), name, &kind_part::name) != 0)
+        throw failure("--kinds " + name + ": " + reason);
+    (void)plan.allow(kind, 0);
 }
 
-fault_plan plan_of(const plan_options& options, const std::vector<fault_kind>& usual) {
+fault_plan plan_of(const plan_options& options, const application& app,
+                   const std::vector<fault_kind>& usual) {
     fault_plan plan;
     if (options.kinds) {
         allow_kinds(plan, *options.kinds);
@@ -124,47 +118,10 @@ fault_plan plan_of(const plan_options& options, const std::vector<fault_kind>& u
     if (crashes != fault_plan::unbounded) plan.tolerance = std::max<std::uint32_t>(1, crashes);
     if (options.tolerance) plan.tolerance = static_cast<std::uint32_t>(*options.tolerance);
     plan.membership = options.membership;
-    return plan;
-}
-
-fault_plan with_custom(fault_plan plan, const application& application,
-                       const plan_options& options) {
-    const auto& own = application.custom_faults;
-    const bool any = std::any_of(own.begin(), own.end(),
-                                 [](const custom_fault& each) { return bool(each.words); });
-    if (any || !plan.allows(fault_kind::custom)) return plan;
-    if (cli::names(options, fault_kind::custom)) {
-        throw failure("--kinds " + *options.kinds + ": application " + application.name +
-                      " has no custom faults with an argument generator (custom_fault)");
-    }
-    return plan.allow(fault_kind::custom, 0);
-}
-
-fault_plan with_overlay(fault_plan plan, const application& application,
-                        const application_reference& reference, const plan_options& options) {
-    const auto config = value_or_throw(settings_of(application, reference));
-    if (!plan.allows(fault_kind::overlay_change) || !config.is("overlay", "none")) return plan;
-    if (cli::names(options, fault_kind::overlay_change)) {
-        throw failure("--kinds " + *options.kinds +
-                      ": the nodes have no overlay to change: expected --set overlay=full-mesh or "
-                      "another");
-    }
-    return plan.allow(fault_kind::overlay_change, 0);
-}
-
-namespace {
-
-/// Removes kinds that occur only between steps, which exhaustive search does not try. Naming one
-/// explicitly is an error.
-fault_plan at_sites(fault_plan plan, const plan_options& options) {
-    for (const fault_kind kind : kinds_of(plan)) {
-        if (!row_of(kind).sites.empty()) continue;
-        if (cli::names(options, kind)) {
-            throw failure("--kinds " + std::string(to_text(kind)) +
-                          ": expected faults that occur at a message or an event of a node; those "
-                          "between steps are for 'explore'");
-        }
-        (void)plan.allow(kind, 0);
+    if (std::ranges::none_of(app.custom_faults, [](const auto& it) { return bool(it.words); })) {
+        exclude(plan, fault_kind::custom, options,
+                "application " + app.name +
+                    " has no custom faults with an argument generator (custom_fault)");
     }
     return plan;
 }
@@ -184,10 +141,40 @@ fault_plan with_usual_bounds(fault_plan plan) {
 
 }  // namespace
 
-fault_plan exhaustive_plan_of(const plan_options& options, const application& application) {
-    fault_plan plan = plan_of(options, {fault_kind::omission});
+void declare(declaration& parser, plan_options& options) {
+    constexpr number_range count{0, 1'000'000};
+    parser.word({"--kinds", "LIST",
+                 "Faults allowed, such as omission=2,delay:500ms, usual, or all,crash=1"},
+                options.kinds);
+    parser.number(
+        {"--omissions", "K", "At most K omissions per schedule; a lasting one counts once"}, count,
+        options.omissions);
+    parser.number({"--crashes", "F", "At most F crashes in one schedule"}, count, options.crashes);
+    parser.number({"--tolerance", "F", "At most F nodes that crash, pause or are cut off"},
+                  {0, 1'000}, options.tolerance);
+    parser.toggle("--membership", "Also inject faults into the overlay's messages",
+                  options.membership);
+}
+
+fault_plan random_plan_of(const plan_options& options, const subject& target) {
+    fault_plan plan = plan_of(options, target.app, usual_fault_kinds());
+    if (target.config().is("overlay", "none")) {
+        exclude(plan, fault_kind::overlay_change, options,
+                "the nodes have no overlay to change: expected --set overlay=full-mesh or another");
+    }
+    return plan;
+}
+
+fault_plan exhaustive_plan_of(const plan_options& options, const application& app) {
+    fault_plan plan = plan_of(options, app, {fault_kind::omission});
     plan.skips_unobservable = true;
-    return with_usual_bounds(at_sites(with_custom(plan, application, options), options));
+    for (const fault_kind kind : kinds_of(plan)) {
+        if (!row_of(kind).sites.empty()) continue;
+        exclude(plan, kind, options,
+                "expected faults that occur at a message or an event of a node; those between "
+                "steps are for 'explore'");
+    }
+    return with_usual_bounds(plan);
 }
 
 std::uint32_t decisions_most(const fault_plan& plan) {
@@ -200,6 +187,14 @@ fault_plan plan_for_search(fault_plan plan) {
     const auto kinds = kinds_of(plan);
     if (kinds.size() == 1) (void)plan.allow(kinds.front());
     return plan;
+}
+
+trial_frame frame_of(const subject& target, const plan_options& options, std::string commands) {
+    const settings config = target.config();
+    return {.nodes = config.number("nodes"),
+            .commands = std::move(commands),
+            .overlay = !config.is("overlay", "none"),
+            .membership = options.membership};
 }
 
 std::string format_scope(const trial_frame& frame) {
@@ -226,12 +221,6 @@ std::vector<std::string> bound_lines(const fault_plan& plan, const std::string& 
     if (limits_nodes(plan))
         lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + qualifier);
     return lines;
-}
-
-bool names(const plan_options& options, fault_kind kind) {
-    const std::vector<kind_part> parts = parts_of(options.kinds.value_or(""));
-    return std::any_of(parts.begin(), parts.end(),
-                       [&](const kind_part& each) { return each.name == to_text(kind); });
 }
 
 std::vector<fault_kind> kinds_of(const fault_plan& plan) {

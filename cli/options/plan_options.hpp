@@ -7,8 +7,7 @@
 #include <cli/report/json_report.hpp>
 #include <partita/faults/plan.hpp>
 
-#include <cli/options/declaration.hpp>
-#include <partita/trials/application.hpp>
+#include <cli/options/trial_options.hpp>
 
 namespace partita::cli {
 
@@ -22,20 +21,10 @@ struct plan_options {
 };
 void declare(declaration&, plan_options&);
 
-/// Builds the fault plan. Without --kinds it allows `usual`; a bound for a kind also allows that
-/// kind. The bound on crashes is the default for --tolerance. Throws failure.
-[[nodiscard]] fault_plan plan_of(const plan_options&, const std::vector<fault_kind>& usual);
-
-/// Whether --kinds names the kind explicitly, not through `all`.
-[[nodiscard]] bool names(const plan_options&, fault_kind);
-
-/// Removes the kind `custom` if no custom fault of the application has an argument generator.
-/// Throws failure instead if --kinds names it.
-[[nodiscard]] fault_plan with_custom(fault_plan, const application&, const plan_options&);
-
-/// Removes overlay changes if there is no overlay, or throws failure if --kinds names them.
-[[nodiscard]] fault_plan with_overlay(fault_plan, const application&, const application_reference&,
-                                      const plan_options&);
+/// Builds the plan of a random search, by default with the usual kinds. A bound for a kind also
+/// allows that kind, and the bound on crashes is the default for --tolerance. Removes kinds that
+/// cannot affect the subject, or throws failure if --kinds names them.
+[[nodiscard]] fault_plan random_plan_of(const plan_options&, const subject&);
 /// Builds the plan of an exhaustive search, by default with omissions only. Removes faults between
 /// steps, or throws failure if --kinds names them. Faults that could repeat indefinitely get a
 /// default bound of two.
@@ -53,6 +42,7 @@ struct trial_frame {
     bool overlay = false;     ///< an overlay sends membership messages
     bool membership = false;  ///< faults may affect those messages
 };
+[[nodiscard]] trial_frame frame_of(const subject&, const plan_options&, std::string commands);
 /// `3 nodes, 1 command`.
 [[nodiscard]] std::string format_scope(const trial_frame&);
 struct kind_bounds {

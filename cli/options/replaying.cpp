@@ -17,18 +17,17 @@ replayed stale(const stored_schedule& input, std::string reason) {
     return result;
 }
 
-/// Restricts the application to the stored property, if it has that property.
-application application_for(const application& app, const stored_schedule& input) {
-    if (!input.finding) return app;
-    return focused(app, input.finding->violation.property).value_or(app);
-}
-
 result<void> check(const application& app, const schedule& input) {
     if (auto checked = check_schedule(app, input); !checked) return checked;
     return check_nodes(app, input);
 }
 
 }  // namespace
+
+application application_for(const application& app, const stored_schedule& input) {
+    if (!input.finding) return app;
+    return focused(app, input.finding->violation.property).value_or(app);
+}
 
 replayed replay_stored(const session& invocation, const stored_schedule& input,
                        const isolation_options& isolation) {

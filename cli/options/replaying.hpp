@@ -34,6 +34,9 @@ struct replay_fields : replay_outcome {
     nullable<partita::violation> violation{report.violation};
 };
 
+/// Restricts the application to the stored property, if it has that property.
+[[nodiscard]] application application_for(const application&, const stored_schedule&);
+
 /// Replays a schedule against the property it was stored for. If it names something the program
 /// lacks, a counterexample is stale; for any other file this throws failure.
 [[nodiscard]] replayed replay_stored(const session&, const stored_schedule&,

@@ -1,6 +1,7 @@
 #include <cli/options/reproduction.hpp>
 
-#include <cli/report/json_report.hpp>
+#include <ctime>
+
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/trial_options.hpp>
@@ -8,6 +9,37 @@
 #include <partita/text/quote.hpp>
 
 namespace partita::cli {
+namespace {
+
+std::string now_in_utc() {
+    const std::time_t now = std::time(nullptr);
+    std::tm parts{};
+    ::gmtime_r(&now, &parts);
+    char text[32];
+    const std::size_t size = std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts);
+    return std::string(text, size);
+}
+
+}  // namespace
+
+std::string build_in_words() {
+#if defined(__clang__)
+    const std::string compiler = "clang " __clang_version__;
+#else
+    const std::string compiler = "g++ " __VERSION__;
+#endif
+    std::string text = "partita " PARTITA_VERSION ", " + compiler;
+    text.resize(text.find_last_not_of(' ') + 1);
+    return text;
+}
+
+counterexample counterexample_of(schedule input, const trial_report& report, std::string strategy,
+                                 std::string seed) {
+    const violation problem = report.violation.value_or(violation{"bounds", "inconclusive", ""});
+    return make_counterexample(
+        std::move(input), report.verdict, problem, report.trace_hash,
+        {std::move(strategy), std::move(seed), build_in_words(), now_in_utc()});
+}
 
 std::string short_id(const corpus& store, const std::string& id) {
     for (std::size_t digits = 4; digits < id.size(); ++digits) {
@@ -36,10 +68,14 @@ std::string run_document(const session& invocation, const schedule& whole,
     return shell_line({invocation.program, "run", "-", flag}) + " <<'.'\n" + to_text(whole) + ".\n";
 }
 
+bool may_kill_worker(const trial_report& report) {
+    return report.violation && report.violation->property == "no failures";
+}
+
 std::optional<nondeterminism> find_nondeterminism(const application& app, const schedule& input,
                                                   const trial_report& report,
                                                   const isolation_options& isolation) {
-    if (report.violation && report.violation->property == "no failures") return std::nullopt;
+    if (may_kill_worker(report)) return std::nullopt;
     auto difference = isolated_determinism(app, input, isolation);
     if (!difference) return std::nullopt;
     return nondeterminism{input, std::move(*difference)};
@@ -49,6 +85,10 @@ std::string in_words(const nondeterminism& leak) {
     return "nondeterministic: two runs of one schedule differ, first at event " +
            std::to_string(leak.where.event) + "\n  one: " + leak.where.first +
            "\n  other: " + leak.where.second + "\nin the schedule\n" + indented(leak.schedule);
+}
+
+std::string format_nondeterminism(const session& invocation, const nondeterminism& leak) {
+    return in_words(leak) + "replay: " + run_document(invocation, leak.schedule, "--twice");
 }
 
 struct divergence_report : divergence {

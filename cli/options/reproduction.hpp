@@ -12,6 +12,13 @@
 
 namespace partita::cli {
 
+/// `partita 0.1.0, g++ 12.2.0`.
+[[nodiscard]] std::string build_in_words();
+
+/// Returns the counterexample for a trial that does not hold, found now by this build.
+[[nodiscard]] counterexample counterexample_of(schedule, const trial_report&, std::string strategy,
+                                               std::string seed = {});
+
 /// Returns the shortest unique prefix of `id`, at least four digits.
 [[nodiscard]] std::string short_id(const corpus&, const std::string& id);
 
@@ -26,6 +33,10 @@ namespace partita::cli {
 [[nodiscard]] std::string run_document(const session&, const schedule&,
                                        const std::string& flag = "--trace");
 
+/// Whether the trial ended in a crash, hang or exception. It then leaves no complete trace, and is
+/// not safe to run outside a worker.
+[[nodiscard]] bool may_kill_worker(const trial_report&);
+
 /// Runs the schedule twice more and compares the runs. Skips a trial whose worker died, which
 /// leaves no complete trace.
 [[nodiscard]] std::optional<nondeterminism> find_nondeterminism(const application&, const schedule&,
@@ -33,6 +44,8 @@ namespace partita::cli {
                                                                 const isolation_options&);
 /// Explains exit code 3: the schedule, and where its two runs diverge.
 [[nodiscard]] std::string in_words(const nondeterminism&);
+/// The same, followed by the command that repeats the comparison.
+[[nodiscard]] std::string format_nondeterminism(const session&, const nondeterminism&);
 [[nodiscard]] std::string to_json(const nondeterminism&);
 
 }  // namespace partita::cli

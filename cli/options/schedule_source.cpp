@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <sstream>
 
-#include <partita/corpus/corpus.hpp>
 #include <partita/corpus/located_counterexample.hpp>
 #include <partita/schedules/codec.hpp>
 
@@ -68,6 +67,10 @@ std::size_t offset_of(const std::string& word, std::string line) {
 
 }  // namespace
 
+stored_schedule as_stored(const counterexample& finding, std::string name) {
+    return {.schedule = finding.schedule, .finding = finding, .story = {}, .name = std::move(name)};
+}
+
 stored_schedule read_schedule(const fs::path& file) {
     stored_schedule read;
     read.text = read_text_file(file).text;
@@ -86,6 +89,18 @@ stored_schedule read_schedule(const fs::path& file) {
     return read;
 }
 
+std::vector<stored_schedule> read_schedules(const fs::path& path) {
+    std::vector<stored_schedule> all;
+    if (fs::is_directory(path)) {
+        for (const fs::path& file : schedule_files_in(path)) all.push_back(read_schedule(file));
+        return all;
+    }
+    const corpus store = value_or_throw(corpus::open(path, corpus::access::read));
+    for (const counterexample& each : value_or_throw(store.list()))
+        all.push_back(as_stored(each, each.id));
+    return all;
+}
+
 stored_schedule find_schedule(const std::string& id_or_file, const std::string& corpus_file) {
     if (is_file(id_or_file)) return read_schedule(id_or_file);
     const bool is_id = id_or_file.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
@@ -93,11 +108,7 @@ stored_schedule find_schedule(const std::string& id_or_file, const std::string& 
         throw failure(id_or_file +
                       ": no such file; expected the id of a counterexample, or a schedule file");
     const corpus store = value_or_throw(corpus::open(corpus_file, corpus::access::read));
-    stored_schedule found;
-    found.finding = value_or_throw(store.find(id_or_file));
-    found.schedule = found.finding->schedule;
-    found.name = id_or_file;
-    return found;
+    return as_stored(value_or_throw(store.find(id_or_file)), id_or_file);
 }
 
 const application& application_of(const session& invocation, const stored_schedule& read) {

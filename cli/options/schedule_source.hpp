@@ -22,8 +22,13 @@ struct stored_schedule {
     located_schedule exported{};            ///< set for `corpus export` output
 };
 
+[[nodiscard]] stored_schedule as_stored(const counterexample&, std::string name);
+
 /// Throws failure with file, line and column.
 [[nodiscard]] stored_schedule read_schedule(const std::filesystem::path&);
+
+/// Reads the `*.schedule` files of a directory, or else all entries of a corpus. Throws failure.
+[[nodiscard]] std::vector<stored_schedule> read_schedules(const std::filesystem::path&);
 
 /// Reads the named file, or else the corpus entry with this id prefix. Throws failure.
 [[nodiscard]] stored_schedule find_schedule(const std::string& id_or_file,

@@ -9,7 +9,6 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include <cli/report/session.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/worklist_notes.hpp>
@@ -21,7 +20,7 @@ namespace {
 /// Limit on probe trials, each of which omits one message.
 constexpr std::size_t probes_max = 256;
 
-/// The word before the ordinal.
+/// Returns the message type of a label: the word before the ordinal.
 std::string type_in(std::string_view label) {
     const auto words = words_in(label);
     return words.size() < 2 ? std::string{} : words[words.size() - 2];
@@ -83,7 +82,7 @@ result<void> check_nodes(const application& application, const schedule& input) 
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
         for (const std::string& node : nodes_in(each.site.text())) {
-            if (std::find(names.begin(), names.end(), node) != names.end()) continue;
+            if (std::ranges::count(names, node) != 0) continue;
             return fail_in(schedule_part::deviations, index,
                            {error_code::unknown_name,
                             "'" + to_text(each) + "': unknown node '" + node +
@@ -125,7 +124,7 @@ struct argument_error {
 };
 PARTITA_MESSAGE(argument_error, message, word, index)
 
-/// Discards the output of this process.
+/// Runs each command until it first waits. Call it in a worker: it discards all further output.
 std::optional<argument_error> first_bad_argument(application probe, const schedule& commands) {
     ::dup2(::dup2(::open("/dev/null", O_WRONLY), STDOUT_FILENO), STDERR_FILENO);
     std::optional<argument_error> first;

@@ -1,12 +1,7 @@
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include <partita/schedules/runner.hpp>
 #include <partita/trials/application.hpp>
-#include <partita/trials/run.hpp>
 
 namespace partita::cli {
 

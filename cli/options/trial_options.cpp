@@ -16,6 +16,7 @@
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/site_check.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
 
 namespace partita::cli {
 namespace {
@@ -24,7 +25,8 @@ constexpr std::uint64_t jobs_limit = 256;
 
 /// A parameter set by a flag.
 struct setting {
-    std::string flag;  ///< with its value, for errors
+    std::string flag;
+    std::string argument;  ///< of the flag
     std::string name;
     std::string value;
 };
@@ -33,7 +35,7 @@ std::vector<setting> settings_in(const trial_options& options) {
     std::vector<setting> all;
     const auto add = [&](const char* flag, const char* name,
                          const std::optional<std::string>& value) {
-        if (value) all.push_back({std::string(flag) + " " + *value, name, *value});
+        if (value) all.push_back({flag, *value, name, *value});
     };
     add("--nodes", "nodes", options.nodes);
     add("--variant", "variant", options.variant);
@@ -44,14 +46,14 @@ std::vector<setting> settings_in(const trial_options& options) {
         if (sign == 0 || sign == std::string::npos) {
             throw failure("--set " + each + ": expected NAME=VALUE");
         }
-        all.push_back({"--set " + each, each.substr(0, sign), each.substr(sign + 1)});
+        all.push_back({"--set", each, each.substr(0, sign), each.substr(sign + 1)});
     }
     return all;
 }
 
 void apply(const application& application, const setting& each, application_reference& reference) {
     const auto checked = settings_of(application, {application.name, {{each.name, each.value}}});
-    if (!checked) throw failure(each.flag + ": " + checked.error().message);
+    if (!checked) throw failure(each.flag + " " + each.argument + ": " + checked.error().message);
     reference.parameters[each.name] = each.value;
 }
 
@@ -81,11 +83,9 @@ bool add_lines(const trial_options& options, schedule& base, std::optional<scena
         text += line + "\n";
     }
     const schedule added = value_or_throw(parse_schedule(text, "--with"));
-    const bool has_commands =
-        std::any_of(added.steps.begin(), added.steps.end(), [](const step& each) {
-            return std::holds_alternative<command>(each) ||
-                   std::holds_alternative<check_step>(each);
-        });
+    const bool has_commands = std::ranges::any_of(added.steps, [](const step& each) {
+        return std::holds_alternative<command>(each) || std::holds_alternative<check_step>(each);
+    });
     // Faults and waits alone precede the default workload; commands replace it.
     const bool appends = has_commands && story && story->has_expectations();
     if (has_commands && !appends) base.steps.clear();
@@ -94,11 +94,6 @@ bool add_lines(const trial_options& options, schedule& base, std::optional<scena
     base.deviations.insert(base.deviations.end(), added.deviations.begin(), added.deviations.end());
     if (story && !appends) story->steps_before = added.steps.size();
     return has_commands && !appends;
-}
-
-bool names_file(const session& invocation, const trial_options& options) {
-    return options.files && !find_application(invocation, options.target) &&
-           is_file(options.target);
 }
 
 /// If the target is a cluster file of the application `processes`, returns its parameters.
@@ -129,19 +124,11 @@ std::map<std::string, std::string> cluster_parameters(const session& invocation,
 std::vector<std::string> words_for(const trial_options& options,
                                    const std::optional<std::string>& file) {
     std::vector<std::string> words{options.target};
-    const auto add = [&](const char* flag, const std::optional<std::string>& value) {
-        if (!value) return;
-        words.emplace_back(flag);
-        words.push_back(*value);
-    };
-    add("--nodes", options.nodes);
-    add("--variant", options.variant);
-    add("--latency", options.latency);
-    add("--world-seed", options.world_seed);
-    for (const std::string& each : options.set) add("--set", each);
-    if (file && *file != options.target) add("--schedule", file);
-    for (const std::string& each : options.lines) add("--with", each);
-    add("--property", options.property);
+    for (const setting& each : settings_in(options))
+        words.insert(words.end(), {each.flag, each.argument});
+    if (file && *file != options.target) words.insert(words.end(), {"--schedule", *file});
+    for (const std::string& each : options.lines) words.insert(words.end(), {"--with", each});
+    if (options.property) words.insert(words.end(), {"--property", *options.property});
     return words;
 }
 
@@ -172,17 +159,25 @@ void declare(declaration& parser, trial_options& options) {
     parser.word({"--property", "NAME", "Check this property only"}, options.property);
 }
 
+settings subject::config() const { return value_or_throw(settings_of(app, base.application)); }
+
+int subject::exit_code_for(const outcome& result) const {
+    if (!has_expectations()) return exit_code_of(result.verdict);
+    return mismatch(*story, result) ? exit_code::violated : exit_code::holds;
+}
+
 subject subject_of(const session& invocation, const trial_options& options) {
     std::optional<std::string> file = options.file;
     const auto cluster = cluster_parameters(invocation, options.target);
     const std::string name = cluster.empty() ? options.target : "processes";
-    if (cluster.empty() && names_file(invocation, options)) file = options.target;
+    const bool is_application = find_application(invocation, name).has_value();
+    const bool names_file = !is_application && is_file(options.target);
+    if (names_file && options.files && cluster.empty()) file = options.target;
     std::optional<stored_schedule> read;
     if (file) read = read_schedule(*file);
-    if (!find_application(invocation, options.target) && !is_file(options.target) &&
-        options.target.find_first_of("/.") != std::string::npos)
+    if (!is_application && !names_file && options.target.find_first_of("/.") != std::string::npos)
         throw failure(options.target + ": no such file");
-    if (!options.files && !find_application(invocation, name) && is_file(options.target)) {
+    if (names_file && !options.files) {
         throw failure(options.target + " is a file, not an application; use APP --schedule " +
                       options.target);
     }

@@ -45,6 +45,11 @@ struct subject {
     /// A line about assumed defaults, printed first; may be empty.
     std::string note{};
     bool has_schedule = false;  ///< from a file or from --with
+
+    [[nodiscard]] settings config() const;
+    /// Whether a scenario's expected output decides the result instead of the verdict.
+    [[nodiscard]] bool has_expectations() const { return story && story->has_expectations(); }
+    [[nodiscard]] int exit_code_for(const outcome&) const;
 };
 /// Validates the schedule. Throws failure for unknown names and invalid values.
 [[nodiscard]] subject subject_of(const session&, const trial_options&);

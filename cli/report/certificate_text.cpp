@@ -1,6 +1,7 @@
 #include <cli/report/certificate_text.hpp>
 
 #include <algorithm>
+#include <set>
 
 #include <cli/report/progress_bar.hpp>
 #include <partita/text/duration.hpp>
@@ -10,7 +11,7 @@
 namespace partita::cli {
 namespace {
 
-std::string right(const std::string& text, std::size_t width) {
+std::string right_aligned(const std::string& text, std::size_t width) {
     return std::string(width - std::min(width, text.size()), ' ') + text;
 }
 
@@ -20,20 +21,21 @@ std::uint64_t count_at(const std::vector<std::uint64_t>& counts, std::size_t ind
 
 std::string table_by_decisions(const certificate& result, const certificate_frame& frame) {
     constexpr std::size_t width = 12;
-    std::string text = right(frame.decision_name, width) + right(frame.counted, width) +
-                       right("failing", width) + right("minimal", width) + "\n";
+    std::string text = right_aligned(frame.decision_name, width) +
+                       right_aligned(frame.counted, width) + right_aligned("failing", width) +
+                       right_aligned("minimal", width) + "\n";
     for (std::size_t number = 0; number < result.by_decisions.size(); ++number) {
-        text += right(std::to_string(number), width);
+        text += right_aligned(std::to_string(number), width);
         for (const auto* counts :
              {&result.by_decisions, &result.failing_by_decisions, &result.minimal_by_decisions}) {
-            text += right(grouped(count_at(*counts, number)), width);
+            text += right_aligned(grouped(count_at(*counts, number)), width);
         }
         text += "\n";
     }
     return text;
 }
 
-std::string explored(const certificate& result, const certificate_frame& frame) {
+std::string coverage_text(const certificate& result, const certificate_frame& frame) {
     if (frame.space == "sampled")
         return result.stopped ? result.bound : "all: there is one schedule";
     if (frame.space == "worklist") return result.stopped ? result.bound : "the whole work list";
@@ -96,7 +98,29 @@ std::string longest_trial(const certificate& result) {
            " of virtual time";
 }
 
+/// Returns `receive commit` for `n2 at receive n1 -> n2 commit #1` and `command` for `n1 at command
+/// #2`. Empty if the label is not a node event.
+std::string event_kind_of(const std::string& label) {
+    const std::vector<std::string> words = words_in(label);
+    if (words.size() < 4 || words[1] != "at") return "";
+    return words.size() == 4 ? words[2] : words[2] + " " + words[words.size() - 2];
+}
+
 }  // namespace
+
+std::vector<std::string> events_without_crash(const vocabulary& words,
+                                              const std::vector<decision>& tried) {
+    std::set<std::string> kinds;
+    for (const auto& [site, label] : words.fresh()) kinds.insert(event_kind_of(label));
+    kinds.erase("");
+    for (const decision& each : tried) {
+        std::vector<deviation> taken;
+        words.spell({&each, 1}, taken);
+        if (taken.front().action == "crash" || taken.front().action == "restart")
+            kinds.erase(event_kind_of(taken.front().site.text()));
+    }
+    return {kinds.begin(), kinds.end()};
+}
 
 std::string passed_and_failed(const certificate& result) {
     return std::to_string(result.passed) + " passed, " + std::to_string(result.failed) + " failed";
@@ -116,7 +140,7 @@ std::string format_certificate(const certificate& result, const certificate_fram
     std::string text = fields("searched", {frame.searched});
     text += fields("faults", frame.faults);
     text += fields("not tried", {frame.not_tried});
-    text += fields("coverage", {explored(result, frame)});
+    text += fields("coverage", {coverage_text(result, frame)});
     text += fields("next", {next_bound(result, frame)});
     text += fields("left out", left_out(result));
     text += fields(
@@ -124,6 +148,25 @@ std::string format_certificate(const certificate& result, const certificate_fram
     if (!frame.never_crashed.empty())
         text += fields("no crash", {"at " + joined(frame.never_crashed)});
     return text + table_by_decisions(result, frame);
+}
+
+std::vector<occurrence_report> occurrences_of(const application& app,
+                                              const std::vector<std::uint64_t>& counts) {
+    std::vector<occurrence_report> all;
+    for (std::size_t index = 0; index < counts.size(); ++index)
+        all.push_back({app.occurrences[index], counts[index]});
+    return all;
+}
+
+std::string format_occurrences(const std::vector<occurrence_report>& all, std::uint64_t trials) {
+    const std::string total = counted(trials, "trial");
+    std::string text;
+    for (const occurrence_report& each : all) {
+        text += wrapped("sometimes " + each.name +
+                        (each.trials == 0 ? ": NEVER in " + total + " (" + each.about + ")"
+                                          : ": in " + grouped(each.trials) + " of " + total));
+    }
+    return text;
 }
 
 }  // namespace partita::cli

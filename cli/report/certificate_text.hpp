@@ -48,6 +48,11 @@ PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, mini
                         virtual_time_max_ns, overlapping_max, never_crashed, by_omissions,
                         failing_by_omissions, minimal_by_omissions)
 
+/// Returns the kinds of events (`receive commit`, `timer retry`) at which a search could have
+/// crashed a node, but never did.
+[[nodiscard]] std::vector<std::string> events_without_crash(const vocabulary&,
+                                                            const std::vector<decision>& tried);
+
 /// `violated: 4,096 schedules, 53 executions, 56 failing, 3 minimal`.
 [[nodiscard]] std::string headline(const certificate&);
 /// Formats the scope and coverage of a search in 80 columns, then a table of the counts by number
@@ -55,5 +60,17 @@ PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, mini
 [[nodiscard]] std::string format_certificate(const certificate&, const certificate_frame&);
 /// `6 passed, 1 failed`.
 [[nodiscard]] std::string passed_and_failed(const certificate&);
+
+/// In how many trials a `sometimes` condition occurred.
+struct occurrence_report : occurrence {
+    std::uint64_t trials = 0;
+};
+PARTITA_PARTIAL_MESSAGE(occurrence_report, name, about, trials)
+
+[[nodiscard]] std::vector<occurrence_report> occurrences_of(
+    const application&, const std::vector<std::uint64_t>& counts);
+/// One line per condition: `sometimes read-repaired: in 1,204 of 10,000 trials`.
+[[nodiscard]] std::string format_occurrences(const std::vector<occurrence_report>&,
+                                             std::uint64_t trials);
 
 }  // namespace partita::cli

@@ -8,7 +8,7 @@
 
 namespace partita::cli {
 
-/// Exit codes of the sub-commands (DESIGN.md section 8).
+/// Exit codes of the sub-commands.
 enum exit_code : int {
     holds = 0,
     violated = 1,

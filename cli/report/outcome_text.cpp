@@ -11,7 +11,6 @@
 #include <partita/trials/account.hpp>
 
 #include <cli/report/failure.hpp>
-#include <cli/report/uncontrolled.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -171,6 +170,30 @@ std::vector<std::string> unmet_deviations(const outcome& result, const schedule&
     return lines;
 }
 
+std::optional<std::string> uncontrolled_in(const application& app) {
+    return only_if(!app.uncontrolled.empty(), app.uncontrolled);
+}
+
+std::string format_uncontrolled(const application& app) {
+    return app.uncontrolled.empty() ? "" : wrapped("not controlled: " + app.uncontrolled);
+}
+
+std::string format_mismatch(const scenario& story, const outcome& result) {
+    const auto difference = mismatch(story, result);
+    if (!difference) return "";
+    return story.source + ":" + std::to_string(difference->line) + ": not as expected\n" +
+           difference->message + "\n";
+}
+
+std::string format_scenario(const scenario& story, const outcome& result) {
+    std::string text;
+    for (const auto& block : shown(story, result)) {
+        if (!text.empty() && !block.empty()) text += "\n";
+        for (const std::string& line : block) text += line + "\n";
+    }
+    return text + format_mismatch(story, result);
+}
+
 std::string table_of(const application& application, const schedule& input, const outcome& result,
                      table_options options) {
     const auto config = settings_of(application, input.application);
@@ -189,15 +212,8 @@ std::string table_of(const application& application, const schedule& input, cons
 }
 
 int exit_code_of(verdict value) {
-    switch (value) {
-        case verdict::holds:
-            return exit_code::holds;
-        case verdict::violated:
-            return exit_code::violated;
-        case verdict::inconclusive:
-            return exit_code::inconclusive;
-    }
-    return exit_code::inconclusive;
+    if (value == verdict::holds) return exit_code::holds;
+    return value == verdict::violated ? exit_code::violated : exit_code::inconclusive;
 }
 
 }  // namespace partita::cli

@@ -6,6 +6,7 @@
 #include <cli/report/json_report.hpp>
 #include <partita/sim/trace_table.hpp>
 #include <partita/trials/run.hpp>
+#include <partita/trials/scenario.hpp>
 
 namespace partita::cli {
 
@@ -28,6 +29,15 @@ namespace partita::cli {
 [[nodiscard]] std::string indented(const schedule&);
 
 [[nodiscard]] std::vector<std::string> unmet_deviations(const outcome&, const schedule&);
+
+/// The JSON member for application::uncontrolled.
+[[nodiscard]] std::optional<std::string> uncontrolled_in(const application&);
+[[nodiscard]] std::string format_uncontrolled(const application&);
+
+/// Formats the first difference from a scenario's expected output; empty if there is none.
+[[nodiscard]] std::string format_mismatch(const scenario&, const outcome&);
+/// Formats the output of each block of a scenario, then the mismatch.
+[[nodiscard]] std::string format_scenario(const scenario&, const outcome&);
 
 /// The base of the reports on one trial.
 struct outcome_fields {

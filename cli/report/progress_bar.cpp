@@ -98,7 +98,7 @@ static std::string progress_line(const progress_report& status, std::size_t colu
 progress_bar::progress_bar(std::string_view form)
     : as_json_(form == progress_json_form),
       as_line_(form == progress_line_form),
-      wanted_(as_json_ || (form != progress_no_form && errors_on_terminal())),
+      is_enabled_(as_json_ || (form != progress_no_form && errors_on_terminal())),
       begin_(clock::now()),
       due_(as_json_ ? begin_ : begin_ + refresh) {}
 
@@ -118,7 +118,7 @@ void progress_bar::show_completed(const progress& status) {
 
 void progress_bar::show(const progress& status) {
     if (status.deviations_completed > completed_) show_completed(status);
-    if (!wanted_ || clock::now() < due_) return;
+    if (!is_enabled_ || clock::now() < due_) return;
     due_ = clock::now() + refresh;
     const progress_report report{status, seconds()};
     if (as_json_) return complain(as_json(report));

@@ -37,7 +37,7 @@ class progress_bar {
 
     bool as_json_;
     bool as_line_;
-    bool wanted_;
+    bool is_enabled_;
     clock::time_point begin_;
     clock::time_point due_;  ///< time of the next update
     bool drawn_ = false;

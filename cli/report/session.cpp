@@ -1,8 +1,6 @@
 #include <cli/report/session.hpp>
 #include <partita/text/list.hpp>
 
-#include <algorithm>
-
 namespace partita::cli {
 
 result<const application*> find_application(const session& invocation, std::string_view name) {

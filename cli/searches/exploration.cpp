@@ -8,13 +8,50 @@
 #include <partita/runtime/trace_event.hpp>
 #include <partita/text/duration.hpp>
 
-#include <cli/report/certificate_text.hpp>
-#include <cli/report/occurrences.hpp>
 #include <cli/report/progress_bar.hpp>
-#include <cli/searches/timed_runner.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
+namespace {
+
+/// Runs slow trials in small slices, so that a search can end in the middle of a batch. Reports no
+/// more trials once the budget of real time is used up, or after stop().
+class timed_runner final : public runner {
+   public:
+    timed_runner(runner& trials, std::size_t jobs, std::chrono::nanoseconds budget)
+        : trials_(trials), slice_(4 * jobs - 3), budget_(budget) {}
+
+    void stop() { budget_ = {}; }
+
+    void run(std::span<const trial_request> requests, const sink& on_report) override {
+        constexpr std::chrono::milliseconds slow_trial(5);
+        for (std::size_t first = 0; first < requests.size();) {
+            const auto elapsed = std::chrono::steady_clock::now() - start_;
+            if (count_ > 0 && elapsed >= budget_) return;
+            const std::size_t size = std::min(requests.size() - first,
+                                              elapsed > count_ * slow_trial ? slice_ : SIZE_MAX);
+            trials_.run(requests.subspan(first, size),
+                        [&](std::size_t index, const trial_report& report) {
+                            ++count_;
+                            on_report(first + index, report);
+                        });
+            first += size;
+        }
+    }
+    [[nodiscard]] schedule describe(const trial_request& request) const override {
+        return trials_.describe(request);
+    }
+    [[nodiscard]] std::size_t batch_size() const override { return trials_.batch_size(); }
+
+   private:
+    runner& trials_;
+    std::size_t slice_;
+    std::chrono::nanoseconds budget_;
+    std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
+    std::int64_t count_ = 0;
+};
+
+}  // namespace
 
 exploration explore_isolated(const exploration_request& request,
                              const isolation_options& isolation) {
@@ -40,8 +77,7 @@ exploration explore_isolated(const exploration_request& request,
     shrink_options shrink_config;
     if (!request.shrinks) shrink_config.trials_max = 1;
     // Weakening runs a trial in this process, so skip it if the trial kills its worker.
-    const auto& problem = result.outcome.report->violation;
-    if (!problem || problem->property != "no failures")
+    if (!may_kill_worker(*result.outcome.report))
         shrink_config.weaken = weakenings(request.app, request.plan);
     if (!is_slow) shrink_config.last_resort = less_in_other_worlds;
     try {
@@ -94,11 +130,11 @@ std::string kinds_in(std::uint32_t bits) {
          {event_kind::invoke, "the start of a command"},
          {event_kind::respond, "the end of a command"},
          {event_kind::restart, "a restart"}}};
-    std::string text;
+    std::vector<std::string_view> present;
     for (const auto& [kind, name] : names) {
-        if ((bits & bit_of(kind)) != 0) text += (text.empty() ? "" : ", ") + std::string(name);
+        if ((bits & bit_of(kind)) != 0) present.push_back(name);
     }
-    return text;
+    return joined(present);
 }
 
 std::string overlap_gap(const application& application, const explore_outcome& result) {

@@ -2,22 +2,15 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <span>
 
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/provenance.hpp>
+#include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita::cli {
-namespace {
-
-/// If the worker died, there is no complete trace to compare.
-bool is_comparable(const outcome& result) {
-    return !result.violation || result.violation->property != "no failures";
-}
-
-}  // namespace
 
 findings::findings(const application& application, const isolation_options& isolation,
                    finding_options options)
@@ -49,14 +42,15 @@ void findings::add(const failing_trial& failing, const describe_function& descri
 }
 
 const counterexample& findings::add(schedule input, const trial_report& report) {
-    found_.push_back(make_finding(std::move(input), report));
+    found_.push_back(counterexample_of(std::move(input), report, options_.strategy, options_.seed));
     if (options_.save) store(found_.back());
     return found_.back();
 }
 
 const counterexample& findings::replace(schedule input, const trial_report& report) {
     if (found_.empty()) return add(std::move(input), report);
-    counterexample smaller = make_finding(std::move(input), report);
+    counterexample smaller =
+        counterexample_of(std::move(input), report, options_.strategy, options_.seed);
     const std::string before = std::exchange(found_.back(), std::move(smaller)).id;
     if (found_.back().id == before || !options_.save) return found_.back();
     // Add before removing, so that one entry survives if the process is killed.
@@ -71,20 +65,13 @@ void findings::withdraw() {
     found_.pop_back();
 }
 
-counterexample findings::make_finding(schedule input, const trial_report& report) const {
-    const violation problem = report.violation.value_or(violation{"bounds", "inconclusive", ""});
-    return make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
-                               provenance_of(options_.strategy, options_.seed));
-}
-
 bool findings::is_minimal(const decision_set& decisions) {
     decision_set sorted = decisions;
     std::erase_if(sorted, [](const decision& each) { return each.action == wait_longer; });
     std::sort(sorted.begin(), sorted.end());
-    const bool has_failing_subset =
-        std::any_of(minimal_.begin(), minimal_.end(), [&](const auto& subset) {
-            return std::includes(sorted.begin(), sorted.end(), subset.begin(), subset.end());
-        });
+    const bool has_failing_subset = std::ranges::any_of(minimal_, [&](const auto& subset) {
+        return std::includes(sorted.begin(), sorted.end(), subset.begin(), subset.end());
+    });
     if (!has_failing_subset) minimal_.push_back(std::move(sorted));
     return !has_failing_subset;
 }
@@ -92,12 +79,12 @@ bool findings::is_minimal(const decision_set& decisions) {
 void findings::compare(const failing_trial& failing, const schedule& described,
                        const outcome& again) {
     const bool same = again.verdict == failing.report.verdict &&
-                      (!is_comparable(again) || again.trace_hash == failing.report.trace_hash);
+                      (may_kill_worker(again) || again.trace_hash == failing.report.trace_hash);
     if (same) return;
-    const divergence unplaced{0, "trace hash " + to_hex(failing.report.trace_hash),
-                              "trace hash " + to_hex(again.trace_hash)};
+    const divergence hashes{0, "trace hash " + to_hex(failing.report.trace_hash),
+                            "trace hash " + to_hex(again.trace_hash)};
     leak_ = nondeterminism{
-        described, isolated_determinism(application_, described, isolation_).value_or(unplaced)};
+        described, isolated_determinism(application_, described, isolation_).value_or(hashes)};
 }
 
 void findings::store(const counterexample& found) {
@@ -123,13 +110,29 @@ void findings::remove(const std::string& id) {
     if (const auto removed = corpus_->remove(id); !removed) error_ = removed.error();
 }
 
-std::vector<std::string> findings::stored_ids() const { return stored_; }
+std::optional<std::string> findings::name_of(const counterexample& finding) const {
+    if (std::ranges::count(stored_, finding.id) == 0) return std::nullopt;
+    return short_id(*corpus_, finding.id);
+}
 
-std::optional<std::string> findings::name_of(const counterexample& counterexample) const {
-    if (!corpus_ || std::find(stored_.begin(), stored_.end(), counterexample.id) == stored_.end()) {
-        return std::nullopt;
+std::string findings::format(std::size_t total) const {
+    constexpr std::size_t listed_max = 20;
+    std::string text;
+    for (const counterexample& each :
+         std::span(found_).first(std::min(found_.size(), listed_max))) {
+        text += hanging("  " + name_of(each).value_or("(not saved)"),
+                        each.violation.kind + ": " + each.violation.explanation, 8);
+        for (const deviation& line : each.schedule.deviations)
+            text += "        " + to_text(line) + "\n";
     }
-    return short_id(*corpus_, counterexample.id);
+    total = std::max(total, found_.size());
+    return total > listed_max ? text + "  and " + grouped(total - listed_max) + " more\n" : text;
+}
+
+std::optional<std::string> findings::replay_of_first(const session& invocation) const {
+    const auto name = found_.empty() ? std::nullopt : name_of(found_.front());
+    if (!name) return std::nullopt;
+    return replay_line(invocation, *name, options_.corpus_file);
 }
 
 }  // namespace partita::cli

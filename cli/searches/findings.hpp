@@ -41,9 +41,13 @@ class findings {
     void withdraw();
 
     [[nodiscard]] const std::vector<counterexample>& all() const { return found_; }
-    [[nodiscard]] std::vector<std::string> stored_ids() const;
+    [[nodiscard]] const std::vector<std::string>& stored_ids() const { return stored_; }
     /// Returns the finding's shortest id prefix, or nullopt if it was not stored.
     [[nodiscard]] std::optional<std::string> name_of(const counterexample&) const;
+    /// Formats a paragraph for each of the first findings, and counts the rest of `total`.
+    [[nodiscard]] std::string format(std::size_t total) const;
+    /// Returns the replay_line() of the first finding, if it was stored.
+    [[nodiscard]] std::optional<std::string> replay_of_first(const session&) const;
     void warn_if_unsaved() const;
     /// The first nondeterministic trial.
     [[nodiscard]] const std::optional<nondeterminism>& leak() const { return leak_; }
@@ -51,7 +55,6 @@ class findings {
    private:
     [[nodiscard]] bool is_minimal(const decision_set&);
     void compare(const failing_trial&, const schedule&, const outcome&);
-    [[nodiscard]] counterexample make_finding(schedule, const trial_report&) const;
     void store(const counterexample&);
     void remove(const std::string& id);
 

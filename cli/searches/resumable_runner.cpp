@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -69,8 +68,8 @@ bool write_at(int file, std::int64_t position, std::span<const std::byte> bytes)
     return true;
 }
 
-/// Opens the file with an exclusive lock.
-int open_alone(const std::string& file) {
+/// Opens the file with an exclusive lock. Throws failure.
+int open_locked(const std::string& file) {
     const int descriptor = ::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666);
     if (descriptor < 0) throw failure("--resume " + file + ": " + std::strerror(errno));
     struct flock whole {};
@@ -86,28 +85,28 @@ resumable_runner::resumable_runner(process_runner& trials, std::string file,
                                    const std::string& search)
     : trials_(trials),
       file_(std::move(file)),
-      descriptor_(open_alone(file_)),
+      descriptor_(open_locked(file_)),
       position_(sizeof(file_header)),
       written_at_(std::chrono::steady_clock::now()) {
-    file_header wanted;
-    wanted.search = name_hash(search);
+    file_header expected;
+    expected.search = name_hash(search);
     file_header found;
     const auto refuse = [this](const std::string& reason) {
         ::close(descriptor_);
         throw failure("--resume " + file_ + ": " + reason);
     };
     if (::lseek(descriptor_, 0, SEEK_END) == 0) {
-        if (!write_at(descriptor_, 0, std::as_bytes(std::span(&wanted, 1))))
+        if (!write_at(descriptor_, 0, std::as_bytes(std::span(&expected, 1))))
             refuse(std::strerror(errno));
-    } else if (!read_at(descriptor_, 0, found) || found.format != wanted.format) {
+    } else if (!read_at(descriptor_, 0, found) || found.format != expected.format) {
         refuse("expected a new file, or one that --resume wrote");
-    } else if (found.search != wanted.search) {
+    } else if (found.search != expected.search) {
         refuse("it belongs to another search, or to another build of the program");
     }
 }
 
 resumable_runner::~resumable_runner() {
-    if (is_read_) write_block();
+    if (is_at_end_) write_block();
     if (descriptor_ >= 0) ::close(descriptor_);
 }
 
@@ -122,7 +121,7 @@ void resumable_runner::run(std::span<const trial_request> requests, const sink& 
     const auto rest = requests.subspan(index);
     if (rest.empty()) return;
     trials_.run(rest, [&](std::size_t offset, const trial_report& report) {
-        keep(rest[offset], report);
+        append(rest[offset], report);
         done(index + offset, report);
     });
 }
@@ -130,7 +129,7 @@ void resumable_runner::run(std::span<const trial_request> requests, const sink& 
 // ---- reading -----------------------------------------------------------------------------------
 
 bool resumable_runner::read(const trial_request& request) {
-    if (is_read_ || (taken_ == block_.size() && !read_block())) return false;
+    if (is_at_end_ || (taken_ == block_.size() && !read_block())) return false;
     record_header record;
     std::memcpy(&record, block_.data() + taken_, sizeof record);
     if (record.request != digest_of(request)) {
@@ -161,7 +160,7 @@ bool resumable_runner::read_block() {
     }
     // Discard the incomplete tail.
     block_ = {};
-    is_read_ = true;
+    is_at_end_ = true;
     if (::ftruncate(descriptor_, position_) != 0)
         throw failure("--resume " + file_ + ": " + std::strerror(errno));
     return false;
@@ -169,27 +168,28 @@ bool resumable_runner::read_block() {
 
 // ---- writing -----------------------------------------------------------------------------------
 
-void resumable_runner::keep(const trial_request& request, const trial_report& report) {
+void resumable_runner::append(const trial_request& request, const trial_report& report) {
     if (descriptor_ < 0) return;
     payload encoded;
     encode(encoded, report);
     const record_header record{digest_of(request), static_cast<std::uint32_t>(encoded.size())};
-    fresh_.append(&record, sizeof record);
-    fresh_.append(encoded.bytes().data(), encoded.size());
+    unwritten_.append(&record, sizeof record);
+    unwritten_.append(encoded.bytes().data(), encoded.size());
     const auto time = std::chrono::steady_clock::now();
-    if (fresh_.size() >= block_bytes_usual || time - written_at_ >= block_time_max) write_block();
+    if (unwritten_.size() >= block_bytes_usual || time - written_at_ >= block_time_max)
+        write_block();
 }
 
 void resumable_runner::write_block() {
     written_at_ = std::chrono::steady_clock::now();
-    if (descriptor_ < 0 || fresh_.size() == 0) return;
+    if (descriptor_ < 0 || unwritten_.size() == 0) return;
     const auto labels = trials_.words().fresh();
     payload whole;
     encode(whole, std::vector(labels.begin() + static_cast<std::ptrdiff_t>(labels_written_),
                               labels.end()));
-    whole.append(fresh_.bytes().data(), fresh_.size());
+    whole.append(unwritten_.bytes().data(), unwritten_.size());
     const std::vector<std::byte> block = compress_block(whole.bytes());
-    fresh_.clear();
+    unwritten_.clear();
     labels_written_ = labels.size();
     const block_header header{block.size(), digest_of(block)};
     const std::int64_t begin = position_ + static_cast<std::int64_t>(sizeof header);

@@ -32,23 +32,23 @@ class resumable_runner final : public runner {
     [[nodiscard]] std::size_t batch_size() const override { return trials_.batch_size(); }
 
     /// Whether reports still come from the file.
-    [[nodiscard]] bool is_reading() const { return !is_read_; }
+    [[nodiscard]] bool is_reading() const { return !is_at_end_; }
 
    private:
     /// Reads the next report. Returns false at the end of the file.
     [[nodiscard]] bool read(const trial_request&);
     [[nodiscard]] bool read_block();
-    void keep(const trial_request&, const trial_report&);
+    void append(const trial_request&, const trial_report&);
     void write_block();
 
     process_runner& trials_;
     std::string file_;
     int descriptor_ = -1;        ///< -1 after a write error
     std::int64_t position_ = 0;  ///< end of the last block read or written
-    bool is_read_ = false;       ///< the end of the file was reached
+    bool is_at_end_ = false;     ///< of the file
     std::vector<std::byte> block_;
     std::size_t taken_ = 0;  ///< bytes of `block_` consumed
-    payload fresh_;          ///< not written yet
+    payload unwritten_;
     std::size_t labels_written_ = 0;
     std::chrono::steady_clock::time_point written_at_;
     trial_report report_;

@@ -4,19 +4,17 @@
 #include <string>
 #include <vector>
 
+#include <cli/full/full_parts.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
-#include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <overlay_page.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/overlay.hpp>
 #include <partita/sim/latency.hpp>
 #include <partita/studies/overlay_study.hpp>
-
-#include "stock_commands.hpp"
 
 namespace partita::cli {
 namespace {
@@ -223,7 +221,7 @@ int draw(session invocation, const overlay_arguments& args) {
     // Only the workload limits an application's node count, and it does not run here.
     for (application& each : invocation.applications) each.nodes_most = nodes_most;
     const subject target = subject_of(invocation, args.trial);
-    const settings config = value_or_throw(settings_of(target.app, target.base.application));
+    const settings config = target.config();
     const bool is_usual = !target.base.application.parameters.contains("overlay");
     const std::string name =
         is_usual && config.is("overlay", "none") ? "hyparview" : config.value("overlay");

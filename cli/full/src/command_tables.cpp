@@ -2,14 +2,12 @@
 #include <string>
 #include <vector>
 
+#include <cli/full/full_parts.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
-#include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/studies/tables.hpp>
 #include <partita/text/list.hpp>
-
-#include "stock_commands.hpp"
 
 namespace partita::cli {
 namespace {
@@ -57,10 +55,10 @@ std::vector<const published_table*> chosen(const std::vector<std::string>& names
         if (names.empty()) all.push_back(&each);
     }
     for (const std::string& name : names) {
-        const auto place = std::find(choices.begin(), choices.end(), name);
-        if (place == choices.end())
+        const auto it = std::ranges::find(published_tables(), name, &published_table::name);
+        if (it == published_tables().end())
             throw failure("unknown table '" + name + "': expected one of " + joined(choices));
-        all.push_back(&published_tables()[static_cast<std::size_t>(place - choices.begin())]);
+        all.push_back(&*it);
     }
     return all;
 }

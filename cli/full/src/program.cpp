@@ -7,14 +7,11 @@
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/socket_node.hpp>
 
-#include "stock_commands.hpp"
-
 namespace partita {
 namespace {
 
 cli::discovery_starter prepare_discovery(const std::string& source) {
-    const auto options = parse_discovery(source);
-    if (!options) throw cli::failure(options.error());
+    const auto options = cli::value_or_throw(parse_discovery(source));
     return [options](socket_node& here) {
         discovery_callbacks calls;
         calls.found = [&here,
@@ -26,7 +23,7 @@ cli::discovery_starter prepare_discovery(const std::string& source) {
             });
         };
         calls.failed = [](const std::string& reason) { cli::complain("discovery: " + reason); };
-        return std::make_shared<discovery_agent>(*options, std::move(calls));
+        return std::make_shared<discovery_agent>(options, std::move(calls));
     };
 }
 

@@ -12,7 +12,6 @@
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/page.hpp>
-#include <partita/trials/scenario.hpp>
 
 #include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
@@ -44,14 +43,12 @@ std::string play_file(const session& invocation, const std::string& file) {
     const application& app = application_of(invocation, read);
     check_file(app, read);
     read.story->note_formats = app.told;
-    const outcome result = run_isolated(app, effective_schedule(app, read), {});
-    const auto difference = mismatch(*read.story, result);
-    if (!difference) return {};
-    return file + ":" + std::to_string(difference->line) + ": not as expected\n" +
-           difference->message + "\n" +
-           publish_failure(
-               file,
-               {.app = app, .schedule = effective_schedule(app, read), .words = {"run", file}});
+    const schedule input = effective_schedule(app, read);
+    const outcome result = run_isolated(app, input, {});
+    const std::string difference = format_mismatch(*read.story, result);
+    if (difference.empty()) return {};
+    return difference +
+           publish_failure(file, {.app = app, .schedule = input, .words = {"run", file}});
 }
 
 std::string replay_file(const session& invocation, const std::string& file) {

@@ -1,11 +1,13 @@
-#include "trial_here.hpp"
+#include "debugging.hpp"
 
 #include <signal.h>
 
 #include <fstream>
 #include <string>
 
+#include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 
 namespace partita::cli {
@@ -34,17 +36,20 @@ class stop_at final : public observer {
 
 }  // namespace
 
-void declare(declaration& parser, here_options& options) {
+void declare(declaration& parser, debug_options& options) {
     parser.toggle("--here", "Run once in this process without a watchdog, for debugging",
                   options.here);
     parser.number({"--until", "EVENT",
                    "Like --here, and break at this row of the table; without a debugger, end the "
                    "table there"},
                   {1, UINT64_MAX}, options.until);
+    parser.toggle("--trace", "Print the trace as a table with one column per node", options.trace);
+    declare_all_events(parser, options.all);
+    parser.toggle("--no-color", "Disable colours", options.no_color);
 }
 
 outcome run_here(const application& application, const schedule& schedule,
-                 const here_options& options) {
+                 const debug_options& options) {
     const bool stops = options.until && is_debugged();
     stop_at stop(stops ? *options.until : 0);
     outcome result = run(application, schedule, {.listener = stops ? &stop : nullptr});
@@ -55,10 +60,16 @@ outcome run_here(const application& application, const schedule& schedule,
     return result;
 }
 
-void end_at(const here_options& options, table_options& table) {
-    if (!options.until || is_debugged()) return;
-    table.last = *options.until;
-    complain("no debugger is attached: the table ends at event " + std::to_string(*options.until));
+std::string table_if_wanted(const application& app, const schedule& input, const outcome& result,
+                            const debug_options& options) {
+    if (!options.trace && !options.all && !options.until) return "";
+    table_options table = table_for_output(options.no_color);
+    table.all = options.all;
+    if (options.until && !is_debugged()) {
+        table.last = *options.until;
+        complain("no debugger is attached: the table ends at event " + std::to_string(table.last));
+    }
+    return table_of(app, input, result, table);
 }
 
 }  // namespace partita::cli
