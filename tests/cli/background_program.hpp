@@ -16,7 +16,7 @@
 namespace partita::test {
 
 /// Polls until `holds` returns true. Returns false after a timeout that no healthy machine reaches.
-inline bool comes_true(const std::function<bool()>& holds) {
+inline bool becomes_true(const std::function<bool()>& holds) {
     for (int waited = 0; waited < 2'000; ++waited) {
         if (holds()) return true;
         std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -25,16 +25,16 @@ inline bool comes_true(const std::function<bool()>& holds) {
 }
 
 /// Expects that all of these processes end.
-inline void expect_nobody_left(const std::vector<pid_t>& processes) {
+inline void expect_all_exited(const std::vector<pid_t>& processes) {
     for (const pid_t each : processes) {
-        EXPECT_TRUE(comes_true([each] { return ::kill(each, 0) != 0; })) << each;
+        EXPECT_TRUE(becomes_true([each] { return ::kill(each, 0) != 0; })) << each;
     }
 }
 
 /// Runs the program in its own process during a test. The destructor kills it.
 class background_program {
    public:
-    background_program(const workplace& here, const std::string& name,
+    background_program(const test_directory& here, const std::string& name,
                        std::vector<std::string> words)
         : background_program(here, name, [&words] {
               std::vector<char*> arguments{const_cast<char*>("partita")};
@@ -44,7 +44,7 @@ class background_program {
               return 127;
           }) {}
     /// Runs the function `main` instead of the program.
-    background_program(const workplace& here, const std::string& name,
+    background_program(const test_directory& here, const std::string& name,
                        const std::function<int()>& main)
         : out_(here / (name + ".out")), err_(here / (name + ".err")) {
         process_ = ::fork();
@@ -67,11 +67,11 @@ class background_program {
     [[nodiscard]] pid_t process() const { return process_; }
     [[nodiscard]] std::string out() const { return text_of(out_); }
     [[nodiscard]] std::string err() const { return text_of(err_); }
-    [[nodiscard]] bool says(const std::string& part) const {
-        return comes_true([&] { return contains(out(), part); });
+    [[nodiscard]] bool prints(const std::string& part) const {
+        return becomes_true([&] { return contains(out(), part); });
     }
-    [[nodiscard]] bool complains(const std::string& part) const {
-        return comes_true([&] { return contains(err(), part); });
+    [[nodiscard]] bool prints_error(const std::string& part) const {
+        return becomes_true([&] { return contains(err(), part); });
     }
     void signal(int number) const { ::kill(process_, number); }
 
@@ -79,7 +79,7 @@ class background_program {
     [[nodiscard]] program_run end() {
         int status = 0;
         const bool ended =
-            comes_true([&] { return ::waitpid(process_, &status, WNOHANG) == process_; });
+            becomes_true([&] { return ::waitpid(process_, &status, WNOHANG) == process_; });
         if (!ended) return {-2, out(), err()};
         process_ = -1;
         return {WIFEXITED(status) ? WEXITSTATUS(status) : -1, out(), err()};

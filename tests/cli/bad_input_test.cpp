@@ -7,7 +7,7 @@
 
 namespace partita::test::bad_input_test {
 
-void expect_refused(const workplace& here, const std::vector<std::string>& call,
+void expect_refused(const test_directory& here, const std::vector<std::string>& call,
                     const std::vector<std::string>& message_parts) {
     const auto run = here.call(call);
     EXPECT_EQ(run.code, 2) << run;
@@ -18,7 +18,7 @@ void expect_refused(const workplace& here, const std::vector<std::string>& call,
 }
 
 void expect_refused(const std::string& line, const std::vector<std::string>& message_parts) {
-    expect_refused(workplace{}, words(line), message_parts);
+    expect_refused(test_directory{}, words(line), message_parts);
 }
 
 TEST(bad_input, lists_the_available_applications) {
@@ -139,7 +139,7 @@ const std::vector<bad_schedule>& bad_schedules() {
 }
 
 TEST(bad_input, a_schedule_error_names_file_line_and_expected_input) {
-    const workplace here;
+    const test_directory here;
     for (const bad_schedule& each : bad_schedules()) {
         SCOPED_TRACE(each.name);
         here.write("bad.schedule", each.text);
@@ -151,7 +151,7 @@ TEST(bad_input, a_schedule_error_names_file_line_and_expected_input) {
 }
 
 TEST(bad_input, accepts_a_message_type_that_occurs_only_after_faults) {
-    const workplace here;
+    const test_directory here;
     here.write("rare.schedule", "app lampson-2pc\nomit n1 -> n2 abort #1\n");
     const auto run = here.call(words("run rare.schedule"));
     EXPECT_EQ(run.code, 0) << run;
@@ -162,7 +162,7 @@ TEST(bad_input, accepts_a_message_type_that_occurs_only_after_faults) {
 }
 
 TEST(bad_input, rejects_missing_and_unsuitable_files) {
-    const workplace here;
+    const test_directory here;
     std::filesystem::create_directory(here / "folder");
     expect_refused(here, {"run", "lampson-2pc", "--schedule", "absent"},
                    {"absent", "No such file"});
@@ -177,14 +177,14 @@ TEST(bad_input, rejects_missing_and_unsuitable_files) {
 }
 
 TEST(bad_input, rejects_a_bad_schedule_line_on_the_command_line) {
-    const workplace here;
+    const test_directory here;
     expect_refused(here, {"run", "lampson-2pc", "--with", "omit n1 -> n2 commit"}, {"omit"});
     expect_refused(here, {"run", "lampson-2pc", "--with", "n1 broadcast \"4"}, {"--with"});
     expect_refused(here, {"run", "lampson-2pc", "--with", "omit n1 -> n9 commit #1"}, {"n9"});
 }
 
 TEST(bad_input, reports_output_that_cannot_be_written) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call({"list"}, 64);
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_TRUE(contains(run.err, "standard output: cannot be written")) << run;

@@ -14,7 +14,7 @@ constexpr const char* text =
     "exhaust lampson-2pc --nodes 3 --parts 3\n"
     "regress known\n";
 
-/// A workplace with a campaign and two known counterexamples.
+/// A test_directory with a campaign and two known counterexamples.
 class campaign_command : public testing::Test {
    protected:
     campaign_command() {
@@ -32,7 +32,7 @@ class campaign_command : public testing::Test {
         }
     }
 
-    workplace here;
+    test_directory here;
 };
 
 TEST_F(campaign_command, shards_merged_in_any_order_or_twice_equal_one_run_byte_for_byte) {
@@ -103,11 +103,11 @@ TEST_F(campaign_command, an_interrupted_shard_leaves_no_files_or_workers) {
     for (const int signal : {SIGKILL, SIGTERM}) {
         background_program shard(here, "shard",
                                  words("campaign shard long.campaign --shard 1/2 --out long.db"));
-        ASSERT_TRUE(comes_true([&] { return !shard.children().empty(); })) << shard.err();
+        ASSERT_TRUE(becomes_true([&] { return !shard.children().empty(); })) << shard.err();
         const std::vector<pid_t> workers = shard.children();
         shard.signal(signal);
         EXPECT_EQ(shard.end().code, signal == SIGTERM ? 4 : -1);
-        expect_nobody_left(workers);
+        expect_all_exited(workers);
         for (const auto& each : std::filesystem::directory_iterator(here.path()))
             EXPECT_FALSE(contains(each.path().string(), "long.db")) << each.path();
     }

@@ -30,7 +30,8 @@ std::string value(const std::string& json_text) { return R"("value":)" + json_te
 const std::string stale_read = done(0, "write", value("1")) + done(0, "write", value("2")) + "\n" +
                                done(1, "read", "", "1") + done(1, "read", "", "2");
 
-program_run check(const workplace& here, const std::string& options, const std::string& history) {
+program_run check(const test_directory& here, const std::string& options,
+                  const std::string& history) {
     std::vector<std::string> all{"check", here.write("h", history)};
     for (const std::string& word : words(options)) all.push_back(word);
     return here.call(all);
@@ -46,7 +47,7 @@ std::string refusal(const program_run& run) {
 }
 
 TEST(check_command, reports_an_illegal_history_with_its_lines) {
-    const workplace here;
+    const test_directory here;
     const auto run = check(here, "--model register", stale_read);
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_EQ(run.err, "");
@@ -65,7 +66,7 @@ TEST(check_command, reports_an_illegal_history_with_its_lines) {
 }
 
 TEST(check_command, json_reports_the_same_violation) {
-    const workplace here;
+    const test_directory here;
     const auto found = check(here, "--model register --json", stale_read).json();
     EXPECT_EQ(found["model"], "register");
     EXPECT_EQ(found["consistency"], "linearizable");
@@ -83,7 +84,7 @@ TEST(check_command, json_reports_the_same_violation) {
 }
 
 TEST(check_command, a_legal_history_holds_and_json_has_a_witness) {
-    const workplace here;
+    const test_directory here;
     const auto run = check(here, "--model register --consistency sequential", stale_read);
     EXPECT_EQ(run.code, 0) << run;
     EXPECT_TRUE(run.out.starts_with("verdict: holds\n4 operations, ")) << run;
@@ -97,7 +98,7 @@ TEST(check_command, a_legal_history_holds_and_json_has_a_witness) {
 }
 
 TEST(check_command, a_check_that_reaches_the_step_bound_is_inconclusive) {
-    const workplace here;
+    const test_directory here;
     const auto run = check(here, "--model register --steps-max 1", stale_read);
     EXPECT_EQ(run.code, 4) << run;
     EXPECT_TRUE(run.out.starts_with("verdict: inconclusive\nkind: step bound\nbecause: ")) << run;
@@ -109,7 +110,7 @@ TEST(check_command, a_check_that_reaches_the_step_bound_is_inconclusive) {
 }
 
 TEST(check_command, detects_the_jepsen_format) {
-    const workplace here;
+    const test_directory here;
     const std::string history =
         "; by Jepsen\n"
         "{:type :invoke, :f :cas, :value [1 2], :process 0, :time 1, :index 0}\n"
@@ -127,7 +128,7 @@ TEST(check_command, detects_the_jepsen_format) {
 }
 
 TEST(check_command, keyed_values_refer_to_separate_objects) {
-    const workplace here;
+    const test_directory here;
     const std::string history =
         "{:process 0 :type :invoke :f :write :value [:x 1]}\n"
         "{:process 0 :type :ok :f :write :value [:x 1]}\n"
@@ -145,7 +146,7 @@ TEST(check_command, keyed_values_refer_to_separate_objects) {
 }
 
 TEST(check_command, the_list_names_every_model_and_level) {
-    const workplace here;
+    const test_directory here;
     const auto list = here.call({"check", "--list"});
     EXPECT_EQ(list.code, 0) << list;
     EXPECT_TRUE(list.out.starts_with("register, linearizable\n    read -> ")) << list;
@@ -159,7 +160,7 @@ TEST(check_command, the_list_names_every_model_and_level) {
 }
 
 TEST(check_command, reports_unknown_names_with_the_valid_ones) {
-    const workplace here;
+    const test_directory here;
     const auto refused = [&](const std::string& options) {
         return refusal(check(here, options, stale_read));
     };
@@ -174,7 +175,7 @@ TEST(check_command, reports_unknown_names_with_the_valid_ones) {
 }
 
 TEST(check_command, reports_an_operation_outside_the_model_with_its_line) {
-    const workplace here;
+    const test_directory here;
     EXPECT_TRUE(refusal(check(here, "--model counter", stale_read))
                     .starts_with("h: line 1: unknown function write; expected "));
     EXPECT_TRUE(refusal(check(here, "--model register",
@@ -189,7 +190,7 @@ TEST(check_command, reports_an_operation_outside_the_model_with_its_line) {
 }
 
 TEST(check_command, rejects_a_file_without_operations) {
-    const workplace here;
+    const test_directory here;
     const std::string message = "h: no operation: expected events with process, type, f and value";
     EXPECT_EQ(refusal(check(here, "--model register", "")), message);
     EXPECT_EQ(refusal(check(here, "--model register",
@@ -198,7 +199,7 @@ TEST(check_command, rejects_a_file_without_operations) {
 }
 
 TEST(check_command, rejects_input_that_is_not_a_history) {
-    const workplace here;
+    const test_directory here;
     EXPECT_EQ(refusal(here.call({"check", "--model", "register", "none"})),
               "none: cannot be read: No such file or directory");
     EXPECT_EQ(refusal(here.call({"check", "--model", "register", "."})),
@@ -220,7 +221,7 @@ TEST(check_command, rejects_input_that_is_not_a_history) {
 }
 
 TEST(check_command, a_huge_line_takes_no_more_memory_than_the_file) {
-    const workplace here;
+    const test_directory here;
     constexpr std::size_t file_bytes = 100'000'000;
     constexpr long kilobytes_max = 1'000'000;
     const auto refused = [&](const std::string& begin, const std::string& format) {
@@ -307,7 +308,7 @@ std::vector<example> examples() {
 }
 
 TEST(check_command, a_register_may_begin_with_another_value) {
-    const workplace here;
+    const test_directory here;
     const std::string empty =
         done(0, "read", "", "\"\"") + done(1, "write", value("null")) + done(0, "read", "", "null");
     EXPECT_EQ(check(here, "--model register", empty).code, 1);
@@ -324,7 +325,7 @@ TEST(check_command, a_register_may_begin_with_another_value) {
 }
 
 TEST(check_command, reads_standard_input) {
-    const workplace here;
+    const test_directory here;
     here.write("h", stale_read);
     const auto run = here.call_function(
         [](int, char** line) {
@@ -338,7 +339,7 @@ TEST(check_command, reads_standard_input) {
 }
 
 TEST(check_command, every_model_accepts_a_legal_history_and_rejects_an_illegal_one) {
-    const workplace here;
+    const test_directory here;
     for (const example& each : examples()) {
         const std::string options = "--model " + std::string(each.options);
         const auto legal = check(here, options, each.legal);

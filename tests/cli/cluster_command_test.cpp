@@ -38,7 +38,7 @@ std::size_t count_of(const json& run, const std::string& kind) {
 }
 
 TEST(cluster_command, an_undisturbed_trial_holds_on_real_nodes_too) {
-    const workplace here;
+    const test_directory here;
     for (const char* name : {"lampson-2pc", "skeen-3pc"}) {
         const auto run = here.call({"cluster", name, "--nodes", "3", "--json", "--trace"});
         ASSERT_EQ(run.code, 0) << run;
@@ -52,7 +52,7 @@ TEST(cluster_command, an_undisturbed_trial_holds_on_real_nodes_too) {
 }
 
 TEST(cluster_command, loses_the_same_commit_over_tcp_and_reaches_the_same_verdict) {
-    const workplace here;
+    const test_directory here;
     here.write("lost.schedule", commit_lost);
     const auto real = here.call(words("cluster lost.schedule --json --trace"));
     const auto simulated = here.call(words("run lost.schedule --json --trace"));
@@ -67,7 +67,7 @@ TEST(cluster_command, loses_the_same_commit_over_tcp_and_reaches_the_same_verdic
 }
 
 TEST(cluster_command, prints_verdict_and_table_as_a_simulated_trial_does) {
-    const workplace here;
+    const test_directory here;
     here.write("lost.schedule", commit_lost);
     const auto real =
         here.call(words("cluster lampson-2pc --schedule lost.schedule --trace --no-color"));
@@ -80,7 +80,7 @@ TEST(cluster_command, prints_verdict_and_table_as_a_simulated_trial_does) {
 }
 
 TEST(cluster_command, takes_parameters_and_lines_of_a_schedule) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call({"cluster", "skeen-3pc", "nodes=2", "variant=february-2019",
                                 "--with", "n2 broadcast 7", "--json"});
     ASSERT_EQ(run.code, 0) << run;
@@ -89,7 +89,7 @@ TEST(cluster_command, takes_parameters_and_lines_of_a_schedule) {
 }
 
 TEST(cluster_command, a_crash_kills_the_process_and_a_restart_starts_a_new_one) {
-    const workplace here;
+    const test_directory here;
     here.write("crash.schedule",
                "app lampson-2pc nodes=3\n"
                "fault crash n3\n"
@@ -105,7 +105,7 @@ TEST(cluster_command, a_crash_kills_the_process_and_a_restart_starts_a_new_one) 
 }
 
 TEST(cluster_command, a_node_crashes_at_the_site_that_the_schedule_names) {
-    const workplace here;
+    const test_directory here;
     here.write("site.schedule",
                "app lampson-2pc nodes=3\n"
                "n1 broadcast 42\n"
@@ -120,7 +120,7 @@ TEST(cluster_command, a_node_crashes_at_the_site_that_the_schedule_names) {
 }
 
 TEST(cluster_command, a_partition_begins_and_ends_on_all_nodes) {
-    const workplace here;
+    const test_directory here;
     here.write("cut.schedule",
                "app lampson-2pc nodes=3\n"
                "fault partition { n1 n2 } { n3 }\n"
@@ -140,7 +140,7 @@ TEST(cluster_command, a_partition_begins_and_ends_on_all_nodes) {
 }
 
 TEST(cluster_command, active_faults_still_apply_to_a_restarted_node) {
-    const workplace here;
+    const test_directory here;
     here.write("lasts.schedule",
                "app lampson-2pc nodes=3\n"
                "fault receive_omission n2\n"
@@ -155,7 +155,7 @@ TEST(cluster_command, active_faults_still_apply_to_a_restarted_node) {
 }
 
 TEST(cluster_command, a_paused_node_resumes_with_its_state) {
-    const workplace here;
+    const test_directory here;
     here.write("pause.schedule",
                "app lampson-2pc nodes=3\n"
                "n1 broadcast 42\n"
@@ -169,12 +169,12 @@ TEST(cluster_command, a_paused_node_resumes_with_its_state) {
 }
 
 TEST(cluster_command, a_node_that_is_killed_from_outside_is_a_finding) {
-    const workplace here;
+    const test_directory here;
     here.write("long.schedule", "app lampson-2pc nodes=3\nwait 60s\nn1 broadcast 42\n");
     background_program cluster(here, "cluster", words("cluster long.schedule"));
     std::vector<pid_t> nodes;
     for (const char* name : {"n1", "n2", "n3"}) {
-        ASSERT_TRUE(comes_true([&] { return cluster.process_of(name).has_value(); })) << name;
+        ASSERT_TRUE(becomes_true([&] { return cluster.process_of(name).has_value(); })) << name;
         nodes.push_back(*cluster.process_of(name));
     }
     ::kill(nodes[1], SIGKILL);
@@ -182,7 +182,7 @@ TEST(cluster_command, a_node_that_is_killed_from_outside_is_a_finding) {
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_TRUE(contains(run.out, "property: no failures\nkind: signal SIGKILL\n")) << run;
     EXPECT_TRUE(contains(run.out, "n2: its process ended with signal SIGKILL")) << run;
-    expect_nobody_left(nodes);
+    expect_all_exited(nodes);
 }
 
 struct poke {};
@@ -218,7 +218,7 @@ program_run run_poked(const std::function<void()>& then, const std::string& watc
             .on_start([then](node& here, const settings&) { here.spawn<poked>("poked", then); })
             .command(go)
             .workload({"n1 go"});
-    const workplace here;
+    const test_directory here;
     return here.call_function(
         [&](int count, char** line) { return run_program(count, line, {app}); },
         {"mine", "cluster", "pokes", "--watchdog", watchdog});
@@ -287,7 +287,7 @@ TEST(cluster_command, storage_and_declared_channels_survive_a_restart) {
             .on_start([](node& here, const settings&) { here.spawn<incarnation_counter>("lives"); })
             .command(go)
             .workload({"fault crash n2", "fault restart n2", "n1 go"});
-    const workplace here;
+    const test_directory here;
     const auto run =
         here.call_function([&](int count, char** line) { return run_program(count, line, {app}); },
                            {"mine", "cluster", "counting", "--json", "--trace"});
@@ -297,22 +297,22 @@ TEST(cluster_command, storage_and_declared_channels_survive_a_restart) {
 
 TEST(cluster_command, stops_its_nodes_when_interrupted_or_killed) {
     for (const int number : {SIGINT, SIGTERM, SIGKILL}) {
-        const workplace here;
+        const test_directory here;
         here.write("long.schedule", "app lampson-2pc nodes=2\nwait 60s\nn1 broadcast 42\n");
         background_program cluster(here, "cluster", words("cluster long.schedule"));
         std::vector<pid_t> nodes;
         for (const char* name : {"n1", "n2"}) {
-            ASSERT_TRUE(comes_true([&] { return cluster.process_of(name).has_value(); })) << name;
+            ASSERT_TRUE(becomes_true([&] { return cluster.process_of(name).has_value(); })) << name;
             nodes.push_back(*cluster.process_of(name));
         }
         cluster.signal(number);
         EXPECT_EQ(cluster.end().code, -1) << number;
-        expect_nobody_left(nodes);
+        expect_all_exited(nodes);
     }
 }
 
 TEST(cluster_command, reports_bad_schedules_in_one_line) {
-    const workplace here;
+    const test_directory here;
     here.write("rubbish.schedule", "\x01\x02 rubbish\n");
     here.write("unknown.schedule", "app lampson-2pc nodes=3\nn9 broadcast 42\n");
     for (const char* line :

@@ -70,7 +70,7 @@ application sleepers() {
         .workload({"n1 sleep"});
 }
 
-program_run call(const workplace& here, std::vector<std::string> line) {
+program_run call(const test_directory& here, std::vector<std::string> line) {
     line.insert(line.begin(), "mine");
     return here.call_function(
         [](int count, char** words) { return run_program(count, words, {sleepers()}); },
@@ -86,7 +86,7 @@ constexpr const char* paused_while_asleep =
     "await\n";
 
 TEST(cluster_sites, a_timer_due_during_a_pause_sees_the_time_after_it_as_in_simulation) {
-    const workplace here;
+    const test_directory here;
     here.write("pause.schedule", paused_while_asleep);
     for (const char* how : {"run", "cluster"}) {
         const auto run = call(here, {how, "pause.schedule", "--json"});
@@ -96,7 +96,7 @@ TEST(cluster_sites, a_timer_due_during_a_pause_sees_the_time_after_it_as_in_simu
 }
 
 TEST(cluster_sites, a_recording_of_a_pause_replays_equal_with_the_times_that_the_node_saw) {
-    const workplace here;
+    const test_directory here;
     here.write("pause.schedule", paused_while_asleep);
     const auto run = call(here, {"cluster", "pause.schedule", "--record", "rec.json"});
     ASSERT_EQ(run.code, 0) << run;
@@ -106,14 +106,14 @@ TEST(cluster_sites, a_recording_of_a_pause_replays_equal_with_the_times_that_the
 }
 
 TEST(cluster_sites, a_timer_due_during_a_long_handler_sees_the_time_after_it) {
-    const workplace here;
+    const test_directory here;
     const auto run = call(here, {"cluster", "sleepers", "--with", "n1 work", "--json"});
     ASSERT_EQ(run.code, 0) << run;
     EXPECT_EQ(run.json()["history"][0]["response"], "ok 1") << run;
 }
 
 TEST(cluster_sites, a_node_crashes_just_before_a_sync_of_its_storage) {
-    const workplace here;
+    const test_directory here;
     here.write("sync.schedule",
                "app sleepers\n"
                "n1 pay\n"
@@ -132,7 +132,7 @@ TEST(cluster_sites, a_node_crashes_just_before_a_sync_of_its_storage) {
 }
 
 TEST(cluster_sites, nodes_crash_between_commands_and_at_the_end_as_in_simulation) {
-    const workplace here;
+    const test_directory here;
     here.write("between.schedule",
                "app sleepers nodes=3\n"
                "n1 paid\n"
@@ -153,7 +153,7 @@ TEST(cluster_sites, nodes_crash_between_commands_and_at_the_end_as_in_simulation
 }
 
 TEST(cluster_sites, timers_are_sites_and_are_numbered_over_all_incarnations) {
-    const workplace here;
+    const test_directory here;
     here.write("timers.schedule",
                "app sleepers\n"
                "n1 sleep\n"
@@ -174,7 +174,7 @@ TEST(cluster_sites, timers_are_sites_and_are_numbered_over_all_incarnations) {
 }
 
 TEST(cluster_sites, a_message_waits_for_a_timer_or_until_quiet_as_in_simulation) {
-    const workplace here;
+    const test_directory here;
     for (const std::string event : {"n1 at timer coordinator_timeout #1", "quiet"}) {
         const auto run =
             here.call({"cluster", "lampson-2pc", "--nodes", "2", "--json", "--record", "rec.json",
@@ -186,7 +186,7 @@ TEST(cluster_sites, a_message_waits_for_a_timer_or_until_quiet_as_in_simulation)
 }
 
 TEST(cluster_sites, faults_of_files_are_reported_as_without_effect) {
-    const workplace here;
+    const test_directory here;
     here.write("files.schedule",
                "app sleepers\n"
                "fault failing_disk n1\n"

@@ -8,7 +8,7 @@ namespace partita::test::corpus_command_test {
 
 using nlohmann::json;
 
-/// A workplace with the lost commit in its corpus.
+/// A test_directory with the lost commit in its corpus.
 class corpus_command : public testing::Test {
    protected:
     corpus_command() {
@@ -19,7 +19,7 @@ class corpus_command : public testing::Test {
     }
     [[nodiscard]] program_run call(const std::string& line) const { return here.call(words(line)); }
 
-    workplace here;
+    test_directory here;
     std::string id;
 };
 

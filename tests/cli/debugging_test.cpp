@@ -7,7 +7,7 @@
 namespace partita::test::debugging_test {
 
 TEST(debugging, without_a_debugger_the_table_ends_at_the_event) {
-    const workplace here;
+    const test_directory here;
     here.write("lost.schedule", lost_commit);
     const auto run = here.call(words("run lost.schedule --until 28"));
     EXPECT_EQ(run.code, 1) << run;
@@ -18,7 +18,7 @@ TEST(debugging, without_a_debugger_the_table_ends_at_the_event) {
 }
 
 TEST(debugging, a_counterexample_is_replayed_as_it_is_stored) {
-    const workplace here;
+    const test_directory here;
     here.write("lost.schedule", lost_commit);
     here.write("more.schedule",
                "app lampson-2pc nodes=4\nn1 broadcast 42\nomit n1 -> n3 abort #1\n");
@@ -32,7 +32,7 @@ TEST(debugging, a_counterexample_is_replayed_as_it_is_stored) {
 
 /// Acts as a debugger: starts the program, waits for it to stop, and continues it.
 TEST(debugging, stops_at_the_event_under_a_debugger) {
-    const workplace here;
+    const test_directory here;
     here.write("lost.schedule", lost_commit);
     const pid_t child = ::fork();
     if (child == 0) {

@@ -10,7 +10,7 @@ namespace partita::test::exhaust_command_test {
 using nlohmann::json;
 
 TEST(exhaust_command, static_two_phase_commit_gives_the_golden_numbers) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust lampson-2pc --nodes 4 --space static --json"));
     ASSERT_EQ(run.code, 1) << run;
     const json found = run.json();
@@ -34,7 +34,7 @@ TEST(exhaust_command, static_two_phase_commit_gives_the_golden_numbers) {
 }
 
 TEST(exhaust_command, dynamic_counts_by_omissions) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust lampson-2pc --nodes 4 --json"));
     ASSERT_EQ(run.code, 1) << run;
     const json found = run.json();
@@ -45,7 +45,7 @@ TEST(exhaust_command, dynamic_counts_by_omissions) {
 }
 
 TEST(exhaust_command, the_reduced_search_gives_the_same_numbers_with_fewer_trials) {
-    const workplace here;
+    const test_directory here;
     const auto run =
         here.call(words("exhaust lampson-2pc --space static --reduce --no-save --json"));
     ASSERT_EQ(run.code, 1) << run;
@@ -58,7 +58,7 @@ TEST(exhaust_command, the_reduced_search_gives_the_same_numbers_with_fewer_trial
 }
 
 TEST(exhaust_command, the_numbers_do_not_depend_on_the_jobs) {
-    const workplace here;
+    const test_directory here;
     json first;
     for (const char* jobs : {"1", "2", "3"}) {
         json found = here.call({"exhaust", "bernstein-ctp", "--nodes", "3", "--json", "--no-save",
@@ -73,7 +73,7 @@ TEST(exhaust_command, the_numbers_do_not_depend_on_the_jobs) {
 }
 
 TEST(exhaust_command, checks_an_optional_property_when_selected_by_name) {
-    const workplace here;
+    const test_directory here;
     const auto fails = [&](const std::string& command, const std::string& line) {
         std::vector<std::string> all = words("exhaust " + line + " --no-save --json --with");
         all.push_back(command);
@@ -93,7 +93,7 @@ TEST(exhaust_command, checks_an_optional_property_when_selected_by_name) {
 }
 
 TEST(exhaust_command, prints_the_certificate_and_then_the_replay_command) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust lampson-2pc --nodes 4 --space static"));
     EXPECT_EQ(run.code, 1);
     EXPECT_TRUE(
@@ -115,7 +115,7 @@ TEST(exhaust_command, prints_the_certificate_and_then_the_replay_command) {
 }
 
 TEST(exhaust_command, prints_a_run_command_for_an_unsaved_counterexample) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust lampson-2pc --no-save --stop-at-first"));
     EXPECT_EQ(run.code, 1);
     EXPECT_TRUE(contains(run.out, "not all explored")) << run;
@@ -126,7 +126,7 @@ TEST(exhaust_command, prints_a_run_command_for_an_unsaved_counterexample) {
 }
 
 TEST(exhaust_command, holds_within_a_bound_and_reports_the_bound) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust skeen-3pc --omissions 1"));
     EXPECT_EQ(run.code, 0) << run;
     EXPECT_TRUE(contains(run.out, "holds: 19 schedules, 19 executions, 0 failing")) << run;
@@ -138,14 +138,14 @@ TEST(exhaust_command, holds_within_a_bound_and_reports_the_bound) {
 }
 
 TEST(exhaust_command, stopping_early_is_inconclusive) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust skeen-3pc --trials 5"));
     EXPECT_EQ(run.code, 4) << run;
     EXPECT_TRUE(contains(run.out, "not all explored")) << run;
 }
 
 TEST(exhaust_command, reports_all_bounds_and_whether_they_excluded_schedules) {
-    const workplace here;
+    const test_directory here;
     const auto one = here.call(words("exhaust lampson-2pc --nodes 3 --kinds crash --no-save"));
     EXPECT_TRUE(contains(one.out, "all explored within the bounds")) << one;
     EXPECT_TRUE(contains(one.out,
@@ -170,7 +170,7 @@ TEST(exhaust_command, reports_all_bounds_and_whether_they_excluded_schedules) {
 }
 
 TEST(exhaust_command, finds_state_lost_in_a_restart) {
-    const workplace here;
+    const test_directory here;
     const auto run =
         here.call(words("exhaust atomic-commit --set bug=vote-in-memory --kinds crash=1 "
                         "--stop-at-first --no-save"));
@@ -179,7 +179,7 @@ TEST(exhaust_command, finds_state_lost_in_a_restart) {
 }
 
 TEST(exhaust_command, excludes_overlay_messages_and_reports_it) {
-    const workplace here;
+    const test_directory here;
     const auto run =
         here.call(words("exhaust lampson-2pc --nodes 2 --set overlay=full-mesh --no-save"));
     EXPECT_TRUE(contains(run.out, "9 schedules, 9 executions, 1 failing")) << run;
@@ -191,7 +191,7 @@ TEST(exhaust_command, excludes_overlay_messages_and_reports_it) {
 }
 
 TEST(exhaust_command, reduction_requires_message_faults_only) {
-    const workplace here;
+    const test_directory here;
     const auto run =
         here.call(words("exhaust lampson-2pc --nodes 3 --kinds pause --space static --reduce"));
     EXPECT_EQ(run.code, 2) << run;
@@ -199,7 +199,7 @@ TEST(exhaust_command, reduction_requires_message_faults_only) {
 }
 
 TEST(exhaust_command, a_schedule_without_steps_runs_the_default_workload_everywhere) {
-    const workplace here;
+    const test_directory here;
     here.write("lost.schedule", "app lampson-2pc nodes=3\nomit n1 -> n2 commit #1\n");
     for (const char* line :
          {"run lost.schedule", "replay lost.schedule", "corpus add lost.schedule"}) {
@@ -213,13 +213,13 @@ TEST(exhaust_command, a_schedule_without_steps_runs_the_default_workload_everywh
 }
 
 TEST(exhaust_command, a_fault_step_keeps_the_default_workload) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call({"run", "lampson-2pc", "--with", "fault clock n1 +3s"});
     EXPECT_TRUE(contains(run.out, "broadcast 42 : ok")) << run;
 }
 
 TEST(exhaust_command, crashes_are_a_separate_fault_kind) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(
         words("exhaust lampson-2pc --nodes 3 --kinds crash --crashes 1 --json --no-save"));
     const json found = run.json();
@@ -231,7 +231,7 @@ TEST(exhaust_command, crashes_are_a_separate_fault_kind) {
 }
 
 TEST(exhaust_command, reports_that_a_static_search_tries_one_fault_per_message) {
-    const workplace here;
+    const test_directory here;
     const auto bound_of = [&](const std::string& kinds) {
         return here.call(words("exhaust crdt --json --no-save --kinds " + kinds)).json()["bound"];
     };
@@ -241,7 +241,7 @@ TEST(exhaust_command, reports_that_a_static_search_tries_one_fault_per_message) 
 }
 
 TEST(exhaust_command, a_budget_ends_it_with_the_largest_completed_bound) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust raft --kinds omission,delay --budget 2s --no-save"));
     EXPECT_EQ(run.code, 4) << run;
     EXPECT_TRUE(contains(run.out, "stopped: out of time after ")) << run;
@@ -249,7 +249,7 @@ TEST(exhaust_command, a_budget_ends_it_with_the_largest_completed_bound) {
 }
 
 TEST(exhaust_command, deviations_bound_all_kinds_together) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(
         words("exhaust lampson-2pc --kinds omission,duplication --deviations 2 --json --no-save"));
     const json found = run.json();
@@ -259,7 +259,7 @@ TEST(exhaust_command, deviations_bound_all_kinds_together) {
 }
 
 TEST(exhaust_command, parts_run_each_execution_once) {
-    const workplace here;
+    const test_directory here;
     const auto count = [&](const std::string& more) {
         const auto line = "exhaust lampson-2pc --nodes 4 --json --no-save " + more;
         return here.call(words(line)).json()["trials"].get<int>();
@@ -274,7 +274,7 @@ json without_times(json found) {
 }
 
 TEST(exhaust_command, a_search_that_was_killed_continues_with_the_same_numbers) {
-    const workplace here;
+    const test_directory here;
     const std::string line = "exhaust skeen-3pc --kinds omission,crash=1 --deviations 2 --json ";
     const json whole = without_times(here.call(words(line + "--corpus whole.db")).json());
     std::mt19937 random(1);
@@ -291,7 +291,7 @@ TEST(exhaust_command, a_search_that_was_killed_continues_with_the_same_numbers) 
 }
 
 TEST(exhaust_command, refuses_to_resume_a_different_search) {
-    const workplace here;
+    const test_directory here;
     ASSERT_EQ(here.call(words("exhaust skeen-3pc --omissions 1 --resume state")).code, 0);
     here.write("notes", "these are my notes, and no search at all\n");
     for (const char* line :
@@ -313,7 +313,7 @@ struct recorded {
 };
 
 TEST(exhaust_command, worklist_gives_the_numbers_that_filibuster_records) {
-    const workplace here;
+    const test_directory here;
     for (const recorded& wanted : {recorded{"lampson-2pc", 6, 7}, recorded{"bernstein-ctp", 10, 11},
                                    recorded{"skeen-3pc", 12, 25}}) {
         const auto run = here.call({"exhaust", wanted.application, "--nodes", "4", "--space",
@@ -329,7 +329,7 @@ TEST(exhaust_command, worklist_gives_the_numbers_that_filibuster_records) {
 }
 
 TEST(exhaust_command, worklist_prints_both_counts_and_original_selects_one) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust lampson-2pc --space worklist --original --no-save"));
     EXPECT_TRUE(contains(run.out, "corrected 6 passed, 1 failed; original 7 passed, 1 failed\n"))
         << run;
@@ -339,7 +339,7 @@ TEST(exhaust_command, worklist_prints_both_counts_and_original_selects_one) {
 }
 
 TEST(exhaust_command, a_second_search_adds_nothing_to_the_corpus) {
-    const workplace here;
+    const test_directory here;
     const auto once = here.call(words("exhaust lampson-2pc --json")).json();
     const auto twice = here.call(words("exhaust lampson-2pc --space static --json")).json();
     EXPECT_EQ(once["counterexamples"], twice["counterexamples"]);
@@ -347,7 +347,7 @@ TEST(exhaust_command, a_second_search_adds_nothing_to_the_corpus) {
 }
 
 TEST(exhaust_command, saves_no_more_than_the_limit) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("exhaust lampson-2pc --save-most 1 --json"));
     EXPECT_EQ(run.json()["minimal"], 3);
     EXPECT_EQ(here.call(words("corpus list --json")).json().size(), 1u);

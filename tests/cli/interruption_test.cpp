@@ -24,10 +24,10 @@ json last_progress(const background_program& search) {
 }
 
 TEST(interruption, exhaust_reports_and_saves_its_findings) {
-    const workplace here;
+    const test_directory here;
     background_program search(here, "search",
                               words("exhaust lampson-2pc --nodes 4 --kinds all --progress json"));
-    ASSERT_TRUE(comes_true([&] { return last_progress(search).value("failing", 0) > 0; }))
+    ASSERT_TRUE(becomes_true([&] { return last_progress(search).value("failing", 0) > 0; }))
         << search.err();
     for (const char* key : {"trials", "decisions", "trials_per_second", "seconds"}) {
         EXPECT_TRUE(last_progress(search).contains(key)) << key;
@@ -39,7 +39,7 @@ TEST(interruption, exhaust_reports_and_saves_its_findings) {
     EXPECT_TRUE(contains(done.out, "coverage   not all explored")) << done;
     EXPECT_TRUE(contains(done.out, "stopped: interrupted after ")) << done;
     EXPECT_TRUE(contains(done.out, "minimal counterexamples:\n")) << done;
-    expect_nobody_left(workers);
+    expect_all_exited(workers);
     const std::string last = last_line(done.out);
     ASSERT_TRUE(last.starts_with("replay: partita replay ")) << done;
     EXPECT_EQ(here.call(words(last.substr(std::string("replay: partita ").size()))).code, 1);
@@ -50,9 +50,9 @@ TEST(interruption, every_search_reports_the_interruption) {
          {"explore raft --kinds omission --trials 1000000000 --progress json --json",
           "exhaust skeen-3pc --nodes 5 --kinds delay,omission --progress json --json",
           "zoo raft --trials 1000000000 --progress json --json"}) {
-        const workplace here;
+        const test_directory here;
         background_program search(here, "search", words(line));
-        ASSERT_TRUE(comes_true([&] { return last_progress(search).contains("trials"); })) << line;
+        ASSERT_TRUE(becomes_true([&] { return last_progress(search).contains("trials"); })) << line;
         search.signal(SIGTERM);
         const auto done = search.end();
         EXPECT_EQ(done.code, 4) << line << done;
@@ -61,7 +61,7 @@ TEST(interruption, every_search_reports_the_interruption) {
 }
 
 TEST(interruption, a_second_signal_ends_the_program_at_once) {
-    const workplace here;
+    const test_directory here;
     const auto main = [](int, char**) {
         const cli::interruptions handlers;
         ::raise(SIGTERM);
@@ -88,7 +88,7 @@ application fails_then_hangs() {
 }
 
 TEST(interruption, explore_saves_a_finding_before_shrinking_it) {
-    const workplace here;
+    const test_directory here;
     background_program search(here, "search", [] {
         std::vector<std::string> line = words("mine explore hanging --seed 1 --watchdog 1h");
         std::vector<char*> arguments;
@@ -99,14 +99,14 @@ TEST(interruption, explore_saves_a_finding_before_shrinking_it) {
         const auto listed = here.call(words("corpus list --json"));
         return listed.code == 0 && listed.json().size() == 1;
     };
-    EXPECT_TRUE(comes_true(is_saved)) << search.err();
+    EXPECT_TRUE(becomes_true(is_saved)) << search.err();
     search.signal(SIGKILL);
     EXPECT_EQ(search.end().code, -1);
     EXPECT_TRUE(is_saved());
 }
 
 TEST(interruption, regress_reports_replayed_and_skipped_counterexamples) {
-    const workplace here;
+    const test_directory here;
     std::filesystem::create_directory(here / "stories");
     here.write("stories/1.schedule", "app hanging nodes=1\n");
     here.write("stories/2.schedule", "app hanging nodes=2\n");
@@ -123,7 +123,7 @@ TEST(interruption, regress_reports_replayed_and_skipped_counterexamples) {
         for (std::string& word : line) arguments.push_back(word.data());
         return run_program(static_cast<int>(line.size()), arguments.data(), {hangs});
     });
-    ASSERT_TRUE(comes_true([&] { return last_progress(suite).value("trials", 0) == 1; }));
+    ASSERT_TRUE(becomes_true([&] { return last_progress(suite).value("trials", 0) == 1; }));
     suite.signal(SIGINT);
     const auto done = suite.end();
     EXPECT_EQ(done.code, 4) << done;

@@ -19,14 +19,14 @@ std::vector<std::string> node_words(const std::string& name,
 
 /// Waits for "n1 listening on " and returns the address after it.
 std::string address_of(const background_program& node) {
-    if (!node.says(" listening on ")) return {};
+    if (!node.prints(" listening on ")) return {};
     const std::string line = node.out();
     return line.substr(line.rfind(' ') + 1, line.find('\n') - line.rfind(' ') - 1);
 }
 
 TEST(node_command, prints_its_address_and_exits_cleanly_on_a_signal) {
     for (const int number : {SIGTERM, SIGINT}) {
-        const workplace here;
+        const test_directory here;
         background_program node(here, "n1", node_words("n1"));
         const std::string address = address_of(node);
         EXPECT_TRUE(address.starts_with("127.0.0.1:")) << address;
@@ -38,29 +38,29 @@ TEST(node_command, prints_its_address_and_exits_cleanly_on_a_signal) {
 }
 
 TEST(node_command, joins_the_given_nodes_and_reports_membership_changes) {
-    const workplace here;
+    const test_directory here;
     background_program first(here, "n1", node_words("n1"));
     background_program second(here, "n2", node_words("n2", {"--join", address_of(first)}));
-    EXPECT_TRUE(first.complains("n1: n2 joined\n")) << first.err();
-    EXPECT_TRUE(first.complains("n1: n2 up\n")) << first.err();
-    EXPECT_TRUE(second.complains("n2: n1 joined\n")) << second.err();
+    EXPECT_TRUE(first.prints_error("n1: n2 joined\n")) << first.err();
+    EXPECT_TRUE(first.prints_error("n1: n2 up\n")) << first.err();
+    EXPECT_TRUE(second.prints_error("n2: n1 joined\n")) << second.err();
     second.signal(SIGKILL);
-    EXPECT_TRUE(first.complains("n1: n2 down: ")) << first.err();
+    EXPECT_TRUE(first.prints_error("n1: n2 down: ")) << first.err();
     first.signal(SIGTERM);
     EXPECT_EQ(first.end().code, 0);
 }
 
 TEST(node_command, finds_nodes_by_discovery) {
-    const workplace here;
+    const test_directory here;
     background_program first(here, "n1", node_words("n1"));
     background_program second(here, "n2",
                               node_words("n2", {"--discover", "list:" + address_of(first)}));
-    EXPECT_TRUE(second.complains("n2: n1 joined\n")) << second.err();
-    EXPECT_TRUE(first.complains("n1: n2 joined\n")) << first.err();
+    EXPECT_TRUE(second.prints_error("n2: n1 joined\n")) << second.err();
+    EXPECT_TRUE(first.prints_error("n1: n2 joined\n")) << first.err();
 }
 
 TEST(node_command, a_node_with_another_secret_or_cluster_is_refused) {
-    const workplace here;
+    const test_directory here;
     here.write("secret", "a secret of more than sixteen bytes\n");
     here.write("other", "another one of more than sixteen bytes\n");
     background_program first(here, "n1", node_words("n1", {"--secret-file", "secret"}));
@@ -70,17 +70,17 @@ TEST(node_command, a_node_with_another_secret_or_cluster_is_refused) {
     background_program wrong_cluster(
         here, "n4",
         node_words("n4", {"--secret-file", "secret", "--cluster", "other", "--join", address}));
-    EXPECT_TRUE(wrong_secret.complains("no connection to " + address)) << wrong_secret.err();
-    EXPECT_TRUE(wrong_cluster.complains("no connection to " + address)) << wrong_cluster.err();
+    EXPECT_TRUE(wrong_secret.prints_error("no connection to " + address)) << wrong_secret.err();
+    EXPECT_TRUE(wrong_cluster.prints_error("no connection to " + address)) << wrong_cluster.err();
     background_program second(here, "n2",
                               node_words("n2", {"--secret-file", "secret", "--join", address}));
-    EXPECT_TRUE(first.complains("n1: n2 joined\n")) << first.err();
+    EXPECT_TRUE(first.prints_error("n1: n2 joined\n")) << first.err();
     EXPECT_FALSE(contains(first.err(), "n3 joined")) << first.err();
     EXPECT_FALSE(contains(first.err(), "n4 joined")) << first.err();
 }
 
 TEST(ask_command, sends_commands_to_a_running_node_and_prints_the_responses) {
-    const workplace here;
+    const test_directory here;
     here.write("secret", "a secret of more than sixteen bytes\n");
     here.write("other", "another one of more than sixteen bytes\n");
     background_program node(here, "n1",
@@ -123,7 +123,7 @@ application worker() {
 }
 
 TEST(node_command, finishes_running_commands_and_rejects_new_ones_while_draining) {
-    const workplace here;
+    const test_directory here;
     const background_program node(here, "n1", [] {
         std::vector<std::string> line{"partita", "node", "--app",   "worker",
                                       "--name",  "n1",   "--drain", "1h"};
@@ -134,11 +134,13 @@ TEST(node_command, finishes_running_commands_and_rejects_new_ones_while_draining
     });
     const std::string address = address_of(node);
     background_program guest(here, "guest", {"ask", address, "--timeout", "1h", "work"});
-    EXPECT_TRUE(node.complains("at work")) << node.err();
+    EXPECT_TRUE(node.prints_error("at work")) << node.err();
     EXPECT_EQ(here.call({"ask", address, "greet"}).out, "hello\n");
     node.signal(SIGTERM);
     program_run refused;
-    EXPECT_TRUE(comes_true([&] { return (refused = here.call({"ask", address, "greet"})).code; }));
+    EXPECT_TRUE(becomes_true([&] {
+        return (refused = here.call({"ask", address, "greet"})).code;
+    }));
     EXPECT_EQ(refused.code, 1) << refused;
     EXPECT_TRUE(contains(refused.out, "the node is ending")) << refused;
     here.write("done", "");
@@ -147,7 +149,7 @@ TEST(node_command, finishes_running_commands_and_rejects_new_ones_while_draining
 }
 
 TEST(node_command, exits_after_a_disk_error) {
-    const workplace here;
+    const test_directory here;
     background_program node(here, "n1", [] {
         ::signal(SIGXFSZ, SIG_IGN);
         const rlimit small{10'000, 10'000};
@@ -164,11 +166,11 @@ TEST(node_command, exits_after_a_disk_error) {
 }
 
 TEST(switch_command, moves_running_nodes_to_another_overlay) {
-    const workplace here;
+    const test_directory here;
     background_program first(here, "n1", node_words("n1", {}));
     const std::string address = address_of(first);
     background_program second(here, "n2", node_words("n2", {"--join", address}));
-    EXPECT_TRUE(first.complains("n1: n2 joined\n")) << first.err();
+    EXPECT_TRUE(first.prints_error("n1: n2 joined\n")) << first.err();
     EXPECT_EQ(here.call({"switch", address}).out, "initial overlay\n");
     const auto request = here.call({"switch", address, "hyparview:active=4"});
     EXPECT_EQ(request.code, 0) << request;
@@ -182,15 +184,15 @@ TEST(switch_command, moves_running_nodes_to_another_overlay) {
 }
 
 /// Repeats the call until it prints `wanted`. Returns the last run, even after a timeout.
-program_run poll_for_output(const workplace& here, const std::vector<std::string>& words,
+program_run poll_for_output(const test_directory& here, const std::vector<std::string>& words,
                             const std::string& wanted) {
     program_run run;
-    (void)comes_true([&] { return (run = here.call(words)).out == wanted; });
+    (void)becomes_true([&] { return (run = here.call(words)).out == wanted; });
     return run;
 }
 
 TEST(members_command, reports_connections_and_stopped_nodes) {
-    const workplace here;
+    const test_directory here;
     const std::string long_name = "n2.default.svc";
     background_program first(here, "n1", node_words("n1"));
     const std::string address = address_of(first);
@@ -202,7 +204,7 @@ TEST(members_command, reports_connections_and_stopped_nodes) {
                                        "n2.default.svc: n1 n3\n");
     EXPECT_EQ(whole.code, 0) << whole;
     EXPECT_TRUE(contains(whole.out, "n2.default.svc: n1 n3\n")) << whole;
-    EXPECT_TRUE(first.complains("n1: n2.default.svc joined\n")) << first.err();
+    EXPECT_TRUE(first.prints_error("n1: n2.default.svc joined\n")) << first.err();
     const std::string three = "n1 " + address + "\nn3 connected\nn2.default.svc connected\n";
     EXPECT_EQ(here.call({"members", address}).out, three);
 
@@ -220,7 +222,7 @@ TEST(members_command, reports_connections_and_stopped_nodes) {
 }
 
 TEST(members_command, queries_several_nodes_that_are_not_connected) {
-    const workplace here;
+    const test_directory here;
     background_program first(here, "n1", node_words("n1"));
     background_program other(here, "n2", node_words("n2"));
     const std::string one = address_of(first);
@@ -246,10 +248,10 @@ std::vector<std::string> node_of(const std::string& application, const std::stri
 }
 
 TEST(node_command, members_with_undeclared_names_join_and_leave) {
-    const workplace here;
+    const test_directory here;
     const auto reads = [&](const background_program& node, const std::string& value) {
         const std::string address = address_of(node);
-        return comes_true([&] { return here.call({"ask", address, "read", "x"}).out == value; });
+        return becomes_true([&] { return here.call({"ask", address, "read", "x"}).out == value; });
     };
     background_program first(here, "n1", node_of("gossip", "web-7f9c.default", {}));
     const std::string address = address_of(first);
@@ -262,7 +264,7 @@ TEST(node_command, members_with_undeclared_names_join_and_leave) {
 }
 
 TEST(node_command, first_nodes_with_undeclared_names_find_each_other) {
-    const workplace here;
+    const test_directory here;
     const auto words = [](const std::string& name, std::vector<std::string> more) {
         more.insert(more.end(), {"--first", "2", "--data", name});
         return node_of("kv", name, more);
@@ -271,18 +273,18 @@ TEST(node_command, first_nodes_with_undeclared_names_find_each_other) {
     const std::string address = address_of(first);
     background_program second(here, "n2", words("kv-1.kv.default", {"--join", address}));
     const std::string both = ": the first nodes are kv-0.kv.default, kv-1.kv.default\n";
-    EXPECT_TRUE(first.complains("kv-0.kv.default" + both)) << first.err();
-    EXPECT_TRUE(second.complains("kv-1.kv.default" + both)) << second.err();
+    EXPECT_TRUE(first.prints_error("kv-0.kv.default" + both)) << first.err();
+    EXPECT_TRUE(second.prints_error("kv-1.kv.default" + both)) << second.err();
     // A node that joins later is not one of the first nodes, but learns their names.
     background_program third(here, "n3", words("kv-2.kv.default", {"--join", address}));
-    EXPECT_TRUE(third.complains("kv-2.kv.default" + both)) << third.err();
+    EXPECT_TRUE(third.prints_error("kv-2.kv.default" + both)) << third.err();
     const auto written = here.call({"ask", "--retry", address, "write", "x", "1"});
     EXPECT_EQ(written.code, 0) << written;
     EXPECT_EQ(here.call({"ask", "--retry", address_of(second), "read", "x"}).out, "1\n");
 }
 
 TEST(node_command, writes_its_trace_when_it_ends) {
-    const workplace here;
+    const test_directory here;
     background_program node(here, "n1", node_words("n1", {"--trace", "n1.trace"}));
     ASSERT_NE(address_of(node), "");
     EXPECT_EQ(text_of(here / "n1.trace"), "");
@@ -291,7 +293,7 @@ TEST(node_command, writes_its_trace_when_it_ends) {
     EXPECT_TRUE(contains(text_of(here / "n1.trace"), " n1 spawn")) << text_of(here / "n1.trace");
 }
 
-void expect_refused(const workplace& here, const std::vector<std::string>& more,
+void expect_refused(const test_directory& here, const std::vector<std::string>& more,
                     const std::string& message) {
     const auto run = here.call(node_words("n1", more));
     EXPECT_EQ(run.code, 2) << run;
@@ -301,14 +303,14 @@ void expect_refused(const workplace& here, const std::vector<std::string>& more,
 }
 
 TEST(node_command, reports_a_port_in_use_in_one_line) {
-    const workplace here;
+    const test_directory here;
     background_program node(here, "n1", node_words("n1"));
     const std::string address = address_of(node);
     expect_refused(here, {"--listen", address}, "cannot listen on " + address);
 }
 
 TEST(node_command, reports_bad_input_in_one_line) {
-    const workplace here;
+    const test_directory here;
     here.write("short", "abc\n");
     here.write("empty", "");
     expect_refused(here, {"--listen", "nowhere"}, "nowhere");

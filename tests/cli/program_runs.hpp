@@ -43,7 +43,7 @@ inline std::string text_of(const std::filesystem::path& file) {
 }
 
 /// A temporary directory in which one test calls the program.
-class workplace : public temporary_directory {
+class test_directory : public temporary_directory {
    public:
     std::string write(const std::string& name, const std::string& text) const {
         std::ofstream(*this / name, std::ios::binary) << text;

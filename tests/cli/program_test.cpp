@@ -15,7 +15,7 @@ const std::vector<std::string> sub_commands{"list",   "faults",  "run",    "expl
                                             "node",   "cluster", "check",  "zoo",     "completion"};
 
 TEST(program, every_sub_command_has_help_with_an_example) {
-    const workplace here;
+    const test_directory here;
     const auto all = here.call({"--help"});
     EXPECT_EQ(all.code, 0);
     for (const std::string& name : sub_commands) {
@@ -35,7 +35,7 @@ TEST(program, every_sub_command_has_help_with_an_example) {
 }
 
 /// Checks the help of a command and of all commands below it.
-void expect_narrow_help(const workplace& here, const std::string& command) {
+void expect_narrow_help(const test_directory& here, const std::string& command) {
     const auto run = here.call(words(command + " --help"));
     EXPECT_EQ(run.code, 0) << run;
     std::istringstream lines(run.out);
@@ -48,17 +48,17 @@ void expect_narrow_help(const workplace& here, const std::string& command) {
     }
 }
 
-TEST(program, all_help_fits_80_columns) { expect_narrow_help(workplace(), ""); }
+TEST(program, all_help_fits_80_columns) { expect_narrow_help(test_directory(), ""); }
 
 TEST(program, a_long_example_continues_as_in_a_shell) {
-    const auto run = workplace().call_function(
+    const auto run = test_directory().call_function(
         [](int argc, char** argv) { return run_program(argc, argv, stock_applications()); },
         words("a-program-with-a-long-name explore --help"));
     EXPECT_TRUE(contains(run.out, " --kinds omission \\\n    --seed 1 --trials 10000\n")) << run;
 }
 
 TEST(program, printed_commands_work_for_a_file_that_looks_like_a_flag) {
-    const workplace here;
+    const test_directory here;
     std::filesystem::create_directory(here / "-d");
     here.write("-x", lost_commit);
     here.write("-d/lost.schedule", lost_commit);
@@ -75,7 +75,7 @@ TEST(program, printed_commands_work_for_a_file_that_looks_like_a_flag) {
 }
 
 TEST(program, lists_applications_with_their_parameters) {
-    const workplace here;
+    const test_directory here;
     const json all = here.call(words("list --json")).json();
     ASSERT_GE(all.size(), stock_applications().size());  // plus one if its library is installed
     EXPECT_EQ(all[0]["name"], "lampson-2pc");
@@ -87,7 +87,7 @@ TEST(program, lists_applications_with_their_parameters) {
 }
 
 TEST(program, completion_scripts_work_and_list_flags_and_applications) {
-    const workplace here;
+    const test_directory here;
     for (const char* shell : {"bash", "zsh", "fish"}) {
         const auto run = here.call({"completion", shell});
         EXPECT_EQ(run.code, 0) << run;
@@ -108,7 +108,7 @@ TEST(program, completion_scripts_work_and_list_flags_and_applications) {
 }
 
 TEST(program, run_prints_verdict_history_and_replay_command) {
-    const workplace here;
+    const test_directory here;
     const auto fine = here.call(words("run lampson-2pc --nodes 3"));
     EXPECT_EQ(fine.code, 0) << fine;
     EXPECT_TRUE(contains(fine.out, "verdict: holds\nn1 broadcast 42 : ok")) << fine;
@@ -122,7 +122,7 @@ TEST(program, run_prints_verdict_history_and_replay_command) {
 }
 
 TEST(program, run_takes_a_file_in_either_form) {
-    const workplace here;
+    const test_directory here;
     here.write("lost.schedule", lost_commit);
     const auto text = here.call(words("run lost.schedule --json"));
     EXPECT_EQ(text.code, 1) << text;
@@ -136,7 +136,7 @@ TEST(program, run_takes_a_file_in_either_form) {
 }
 
 TEST(program, equal_schedules_give_equal_trace_hashes_and_seeds_matter) {
-    const workplace here;
+    const test_directory here;
     const auto hash = [&](const std::string& flags) {
         return here.call(words("run lampson-2pc --latency uniform:1ms..5ms --json " + flags))
             .json()["trace_hash"];
@@ -147,7 +147,7 @@ TEST(program, equal_schedules_give_equal_trace_hashes_and_seeds_matter) {
 }
 
 TEST(program, trace_shows_one_column_per_node_with_faults_marked) {
-    const workplace here;
+    const test_directory here;
     here.write("lost.schedule", lost_commit);
     const auto table = here.call(words("trace lost.schedule"));
     EXPECT_EQ(table.code, 1);
@@ -173,7 +173,7 @@ TEST(program, trace_shows_one_column_per_node_with_faults_marked) {
 }
 
 TEST(program, explore_with_a_seed_repeats_and_shrinks_its_finding) {
-    const workplace here;
+    const test_directory here;
     const std::string line = "explore lampson-2pc --kinds omission --seed 1 --trials 10000";
     const auto once = here.call(words(line));
     EXPECT_EQ(once.code, 1) << once;
@@ -190,7 +190,7 @@ TEST(program, explore_with_a_seed_repeats_and_shrinks_its_finding) {
 }
 
 TEST(program, results_fit_in_80_columns) {
-    const workplace here;
+    const test_directory here;
     for (const char* command : {"explore skeen-3pc --seed 1", "exhaust lampson-2pc", "list",
                                 "list kv", "faults", "check --list"}) {
         std::istringstream lines(here.call(words(command)).out);
@@ -201,13 +201,13 @@ TEST(program, results_fit_in_80_columns) {
 }
 
 TEST(program, explore_gives_the_same_result_with_any_number_of_jobs) {
-    const workplace here;
+    const test_directory here;
     const std::string line = "explore skeen-3pc --kinds omission,delay --seed 5 --no-save --jobs ";
     EXPECT_EQ(here.call(words(line + "1")).out, here.call(words(line + "3")).out);
 }
 
 TEST(program, explore_without_a_seed_prints_the_chosen_seed) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(words("explore lampson-2pc --kinds omission --no-save"));
     ASSERT_TRUE(run.out.starts_with("seed: ")) << run;
     EXPECT_TRUE(contains(run.out, "\nreplay: partita run - --trace <<'.'\npartita schedule 1\n"))
@@ -218,7 +218,7 @@ TEST(program, explore_without_a_seed_prints_the_chosen_seed) {
 }
 
 TEST(program, explore_that_finds_nothing_holds) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call(
         words("explore lampson-2pc --omissions 0 --kinds delay --seed 1 --trials 1 --json"));
     EXPECT_EQ(run.code, 0) << run;

@@ -23,7 +23,7 @@ constexpr const char* commit_lost =
     "omit n1 -> n3 commit #1\n";
 
 /// Runs a schedule on a cluster and returns the recording as JSON.
-json recorded(const workplace& here, const std::string& schedule, int code) {
+json recorded(const test_directory& here, const std::string& schedule, int code) {
     here.write("some.schedule", schedule);
     const auto run = here.call(words("cluster some.schedule --record rec.json"));
     EXPECT_EQ(run.code, code) << run;
@@ -31,7 +31,7 @@ json recorded(const workplace& here, const std::string& schedule, int code) {
 }
 
 TEST(recording, of_a_trial_that_holds_replays_equal) {
-    const workplace here;
+    const test_directory here;
     const json recording_json = recorded(here, "app skeen-3pc nodes=3\nn1 broadcast 42\n", 0);
     EXPECT_EQ(recording_json["partita_recording"], 3);
     EXPECT_EQ(recording_json["nodes"].size(), 3u);
@@ -43,7 +43,7 @@ TEST(recording, of_a_trial_that_holds_replays_equal) {
 }
 
 TEST(recording, of_a_lost_commit_replays_equal_with_its_verdict) {
-    const workplace here;
+    const test_directory here;
     const json recording_json = recorded(here, commit_lost, 1);
     EXPECT_EQ(recording_json["verdict"], "violated");
     const auto run = here.call(words("replay rec.json --json --trace"));
@@ -55,7 +55,7 @@ TEST(recording, of_a_lost_commit_replays_equal_with_its_verdict) {
 }
 
 TEST(recording, of_a_crash_and_a_partition_replays_equal) {
-    const workplace here;
+    const test_directory here;
     recorded(here,
              "app lampson-2pc nodes=3\n"
              "fault crash n3\n"
@@ -77,7 +77,7 @@ TEST(recording, of_each_stock_application_replays_equal) {
     std::vector<std::future<void>> all;
     for (const application& each : stock_applications()) {
         all.push_back(std::async(std::launch::async, [name = each.name] {
-            const workplace here;
+            const test_directory here;
             const auto run = here.call({"cluster", name, "--record", "rec.json"});
             EXPECT_EQ(run.code, 0) << name << run;
             const auto again = here.call(words("replay rec.json"));
@@ -91,7 +91,7 @@ TEST(recording, of_every_overlay_and_of_one_that_changes_replays_equal) {
     std::vector<std::future<void>> all;
     const auto expect_equal = [&](const std::string& schedule) {
         all.push_back(std::async(std::launch::async, [schedule] {
-            const workplace here;
+            const test_directory here;
             recorded(here, schedule, 0);
             const auto again = here.call(words("replay rec.json"));
             EXPECT_TRUE(contains(again.out, "equal: ")) << schedule << again;
@@ -113,7 +113,7 @@ TEST(recording, of_every_overlay_and_of_one_that_changes_replays_equal) {
 }
 
 TEST(recording, of_a_leader_that_crashes_and_restarts_replays_equal) {
-    const workplace here;
+    const test_directory here;
     recorded(here,
              "app raft nodes=3\n"
              "n1 write x 1\n"
@@ -151,7 +151,7 @@ TEST(recording, of_an_application_with_a_bound_on_repetition_replays_equal) {
             .bounds({.settle_max = std::chrono::seconds(2),
                      .repeats_max = std::chrono::milliseconds(500)})
             .on_start([](node& here, const settings&) { here.spawn<heart>("heart"); });
-    const workplace here;
+    const test_directory here;
     const auto call = [&](std::vector<std::string> line) {
         return here.call_function(
             [&](int count, char** words) { return run_program(count, words, {hearts}); },
@@ -165,7 +165,7 @@ TEST(recording, of_an_application_with_a_bound_on_repetition_replays_equal) {
 }
 
 TEST(recording, altered_in_one_byte_diverges_and_reports_the_event) {
-    const workplace here;
+    const test_directory here;
     json recording_json = recorded(here, commit_lost, 1);
     json* altered = nullptr;
     std::size_t number = 0;
@@ -192,7 +192,7 @@ TEST(recording, altered_in_one_byte_diverges_and_reports_the_event) {
 }
 
 TEST(recording, with_a_different_verdict_diverges) {
-    const workplace here;
+    const test_directory here;
     recorded(here, commit_lost, 1);
     std::string text = text_of(here / "rec.json");
     const std::string verdict_field = "\"verdict\":\"violated\"";
@@ -204,7 +204,7 @@ TEST(recording, with_a_different_verdict_diverges) {
 }
 
 TEST(recording, that_is_malformed_is_rejected_in_one_line) {
-    const workplace here;
+    const test_directory here;
     recorded(here, "app lampson-2pc nodes=2\nn1 broadcast 42\n", 0);
     const std::string good = text_of(here / "rec.json");
     const auto with = [&](const std::string& part, const std::string& other) {

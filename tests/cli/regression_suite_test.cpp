@@ -24,7 +24,7 @@ TEST(regression_suite, registers_a_test_for_each_file) {
 }
 
 TEST(regression_suite, fails_when_a_counterexample_reproduces_and_prints_the_replay_command) {
-    const workplace here;
+    const test_directory here;
     here.write("b-lost.schedule", lost_commit);
     here.write("a fine.schedule", "app lampson-2pc nodes=4\nn1 broadcast 42\n");
     here.write("notes.txt", "not a schedule");
@@ -39,7 +39,7 @@ TEST(regression_suite, fails_when_a_counterexample_reproduces_and_prints_the_rep
 }
 
 TEST(regression_suite, fails_when_a_counterexample_is_stale_or_cannot_be_read) {
-    const workplace here;
+    const test_directory here;
     here.write("gone.schedule",
                "app lampson-2pc nodes=4\nn1 broadcast 42\nomit n1 -> n3 abort #1\n");
     here.write("wrong.schedule", "nonsense \"\n");
@@ -50,7 +50,7 @@ TEST(regression_suite, fails_when_a_counterexample_is_stale_or_cannot_be_read) {
 }
 
 TEST(regression_suite, a_directory_without_counterexamples_is_a_failing_test) {
-    const workplace here;
+    const test_directory here;
     for (const std::string& directory : {(here / "").string(), (here / "absent").string()}) {
         const auto tests = regression_tests(directory, stock_applications());
         ASSERT_EQ(tests.size(), 1u);

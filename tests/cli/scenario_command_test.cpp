@@ -15,7 +15,7 @@ std::string scenario_path(const std::string& name) {
 }
 
 TEST(scenario_command, a_rewrite_records_the_output_and_the_scenario_then_passes) {
-    const workplace here;
+    const test_directory here;
     const std::string file = here.write("lost.scenario", commit_lost);
     const auto rewritten = here.call({"run", file, "--rewrite"});
     EXPECT_EQ(rewritten.code, 0) << rewritten;
@@ -35,7 +35,7 @@ TEST(scenario_command, a_rewrite_records_the_output_and_the_scenario_then_passes
 }
 
 TEST(scenario_command, reports_unexpected_output_with_its_line) {
-    const workplace here;
+    const test_directory here;
     const std::string file = here.write(
         "wrong.scenario", "app lampson-2pc\nn1 broadcast 42\n----\nn1 broadcast 42 : NO\n");
     const auto run = here.call({"run", file});
@@ -45,7 +45,7 @@ TEST(scenario_command, reports_unexpected_output_with_its_line) {
 }
 
 TEST(scenario_command, compares_expectations_in_every_output_format) {
-    const workplace here;
+    const test_directory here;
     const std::string prefix = "app lampson-2pc\nn1 broadcast 42\n----\nn1 broadcast 42 : ";
     here.write("wrong.scenario", prefix + "NO\n");
     here.write("right.scenario", prefix + "OK\n");
@@ -60,7 +60,7 @@ TEST(scenario_command, compares_expectations_in_every_output_format) {
 }
 
 TEST(scenario_command, a_rewrite_keeps_a_value_with_newlines_on_one_line) {
-    const workplace here;
+    const test_directory here;
     here.write("odd.scenario", "app raft\nn1 write x \"a\\n\\nb \"\nn1 read x\n");
     ASSERT_EQ(here.call({"run", "odd.scenario", "--rewrite"}).code, 0);
     const auto run = here.call({"run", "odd.scenario"});
@@ -68,7 +68,7 @@ TEST(scenario_command, a_rewrite_keeps_a_value_with_newlines_on_one_line) {
 }
 
 TEST(scenario_command, reports_bad_lines_with_line_and_column) {
-    const workplace here;
+    const test_directory here;
     const auto error_of = [&](const std::string& text) {
         const auto run = here.call({"run", here.write("bad.scenario", text)});
         EXPECT_EQ(run.code, 2) << run;
@@ -88,7 +88,7 @@ TEST(scenario_command, reports_bad_lines_with_line_and_column) {
 }
 
 TEST(scenario_command, options_that_change_the_trial_keep_the_expectations) {
-    const workplace here;
+    const test_directory here;
     const std::string file = scenario_path("commit/lampson-lost-commit");
     const auto run = here.call({"run", file, "--world-seed", "7"});
     EXPECT_EQ(run.code, 0) << "it expects the violation\n" << run;
@@ -99,7 +99,7 @@ TEST(scenario_command, options_that_change_the_trial_keep_the_expectations) {
 class scenarios_on_real_nodes : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(scenarios_on_real_nodes, print_the_same_output_as_in_simulation) {
-    const workplace here;
+    const test_directory here;
     const std::string file = scenario_path(GetParam());
     const auto real = here.call({"cluster", file});
     EXPECT_EQ(real.code, 0) << real;
@@ -115,7 +115,7 @@ INSTANTIATE_TEST_SUITE_P(
                       "commit/skeen-two-omissions-mix-the-decisions"));
 
 TEST(scenario_command, a_cluster_refuses_checks_between_steps) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call({"cluster", scenario_path("commit/lampson-all-is-well")});
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_NE(run.err.find("'check reliable-broadcast'"), std::string::npos) << run;

@@ -9,7 +9,7 @@ namespace twin_test {
 using namespace partita::test;
 
 TEST(twin, detects_a_trial_that_depends_on_its_process) {
-    const workplace here;
+    const test_directory here;
     for (const std::string search : {"exhaust", "explore"}) {
         const std::string rest = search == "explore" ? " --trials 20 --seed 1" : "";
         for (const std::string leak : {"time", "process", "environment", "directory", "address"}) {
@@ -24,7 +24,7 @@ TEST(twin, detects_a_trial_that_depends_on_its_process) {
 }
 
 TEST(twin, does_not_write_to_standard_output) {
-    const workplace here;
+    const test_directory here;
     const auto run =
         here.call_program(leaky_program, words("explore printing --trials 20 --seed 1 --json"));
     EXPECT_EQ(run.code, 0) << run;

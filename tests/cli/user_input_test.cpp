@@ -65,7 +65,7 @@ class user_input : public ::testing::Test {
         EXPECT_THAT(run.err, HasSubstr(message));
     }
 
-    workplace here;
+    test_directory here;
 };
 
 TEST_F(user_input, a_bad_argument_is_refused_before_the_trial) {
@@ -211,7 +211,7 @@ TEST_F(user_input, a_history_beyond_the_memory_bound_is_inconclusive) {
 
 TEST_F(user_input, a_node_with_an_unexpected_name_reports_the_flags_to_use) {
     const background_program node(here, "node", words("node --app kv --name kv-0"));
-    ASSERT_TRUE(node.says(" listening on "));
+    ASSERT_TRUE(node.prints(" listening on "));
     const std::string advice =
         "kv waits for the nodes n1, n2, n3, but this node is kv-0: start each node with nodes=";
     EXPECT_THAT(node.err(), HasSubstr(advice));

@@ -78,20 +78,20 @@ application pings(const reaction& then) {
                 });
 }
 
-program_run call(const workplace& here, const application& app, const std::string& line) {
+program_run call(const test_directory& here, const application& app, const std::string& line) {
     const auto main = [&](int argc, char** argv) { return run_program(argc, argv, {app}); };
     std::vector<std::string> all = words(line);
     all.insert(all.begin(), "/usr/local/bin/pinging");
     return here.call_function(main, all);
 }
-program_run call(const workplace& here, const reaction& then, const std::string& line) {
+program_run call(const test_directory& here, const reaction& then, const std::string& line) {
     return call(here, pings(then), line);
 }
 
 const reaction well_behaved = [](context& self, const ping& got) { self.note(got); };
 
 TEST(user_program, uses_its_own_name_in_messages) {
-    const workplace here;
+    const test_directory here;
     const auto found = call(here, well_behaved, "exhaust pings");
     EXPECT_EQ(found.code, 1) << found;
     EXPECT_TRUE(last_line(found.out).starts_with("replay: pinging replay ")) << found;
@@ -103,7 +103,7 @@ TEST(user_program, uses_its_own_name_in_messages) {
 }
 
 TEST(user_program, checks_a_selected_property_and_replays_with_it) {
-    const workplace here;
+    const test_directory here;
     EXPECT_EQ(call(here, well_behaved, "exhaust pings --json").json()["failing"], 3);
     const auto found =
         call(here, well_behaved, "exhaust pings --property n2-is-pinged --json --corpus one.db");
@@ -116,7 +116,7 @@ TEST(user_program, checks_a_selected_property_and_replays_with_it) {
 }
 
 TEST(user_program, a_crash_of_the_application_is_a_finding) {
-    const workplace here;
+    const test_directory here;
     const reaction crashes = [](context& self, const ping& got) {
         self.note(got);
         if (self.node() == node_id("n3")) std::raise(SIGSEGV);
@@ -142,7 +142,7 @@ TEST(user_program, a_crash_of_the_application_is_a_finding) {
 }
 
 TEST(user_program, runs_a_trial_once_and_in_process_with_the_here_flag) {
-    const workplace here;
+    const test_directory here;
     const reaction prints = [](context& self, const ping& got) {
         self.note(got);
         std::cout << "handled by " << ::getppid() << std::endl;
@@ -159,7 +159,7 @@ TEST(user_program, runs_a_trial_once_and_in_process_with_the_here_flag) {
 }
 
 TEST(user_program, explore_reports_why_trials_were_inconclusive_and_how_to_replay_one) {
-    const workplace here;
+    const test_directory here;
     const auto strike = [](node&, const std::vector<std::string>&, bool) -> result<void> {
         return fail(error_code::bad_input, "there is no page");
     };
@@ -183,7 +183,7 @@ TEST(user_program, explore_reports_why_trials_were_inconclusive_and_how_to_repla
 }
 
 TEST(user_program, an_application_that_never_returns_is_ended_by_the_watchdog) {
-    const workplace here;
+    const test_directory here;
     const reaction hangs = [](context&, const ping&) {
         volatile bool spinning = true;
         while (spinning) {
@@ -198,7 +198,7 @@ struct unheard {};
 PARTITA_MESSAGE(unheard)
 
 TEST(user_program, messages_that_no_actor_accepted_are_reported_below_the_verdict) {
-    const workplace here;
+    const test_directory here;
     const auto report_for = [&](const reaction& also) {
         const reaction both = [&](context& self, const ping& got) {
             self.note(got);
@@ -229,7 +229,7 @@ TEST(user_program, messages_that_no_actor_accepted_are_reported_below_the_verdic
 }
 
 TEST(user_program, an_exception_is_a_finding) {
-    const workplace here;
+    const test_directory here;
     const reaction throws = [](context&, const ping&) {
         throw std::runtime_error("no pings, please");
     };
@@ -248,7 +248,7 @@ reaction leaky() {
 }
 
 TEST(user_program, nondeterminism_is_reported_with_the_first_event_that_differs) {
-    const workplace here;
+    const test_directory here;
     EXPECT_EQ(call(here, leaky(), "run pings").code, 0);
     const auto run = call(here, leaky(), "run pings --twice");
     EXPECT_EQ(run.code, 3) << run;
@@ -262,7 +262,7 @@ TEST(user_program, nondeterminism_is_reported_with_the_first_event_that_differs)
 }
 
 TEST(user_program, application_output_does_not_mix_with_the_results) {
-    const workplace here;
+    const test_directory here;
     const reaction prints = [](context& self, const ping& got) {
         self.note(got);
         std::cout << "got a ping" << std::endl;
@@ -274,7 +274,7 @@ TEST(user_program, application_output_does_not_mix_with_the_results) {
 }
 
 TEST(user_program, regress_passes_after_a_fix_and_fails_after_a_regression) {
-    const workplace here;
+    const test_directory here;
     const reaction loses = [](context& self, const ping& got) {
         if (self.node() == node_id("n2")) self.note(got);
     };
@@ -292,7 +292,7 @@ TEST(user_program, regress_passes_after_a_fix_and_fails_after_a_regression) {
 }
 
 TEST(user_program, a_bug_hidden_by_an_added_message_is_not_reported_as_fixed) {
-    const workplace here;
+    const test_directory here;
     const std::string one = " --property n2-is-pinged";
     ASSERT_EQ(call(here, well_behaved, "exhaust pings --kinds omission" + one).code, 1);
     std::string file = call(here, well_behaved, "corpus export --all --out texts").out;
@@ -321,7 +321,7 @@ TEST(user_program, a_bug_hidden_by_an_added_message_is_not_reported_as_fixed) {
 }
 
 TEST(user_program, a_report_is_well_formed_with_any_application_text) {
-    const workplace here;
+    const test_directory here;
     const reaction throws_markup = [](context&, const ping&) {
         throw std::runtime_error("<&\"' \x01\xff ]]> \xc3\xa9");
     };

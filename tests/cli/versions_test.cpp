@@ -24,7 +24,7 @@ class versions : public testing::Test {
         return here.call_program(versioned_program, words(line));
     }
 
-    const workplace here;
+    const test_directory here;
     std::string id;
 };
 

@@ -20,7 +20,8 @@ using testing::Not;
 
 constexpr const char* headline = "ok but not delivered by all.";
 
-program_run why(const workplace& here, const std::string& schedule, const std::string& flags = "") {
+program_run why(const test_directory& here, const std::string& schedule,
+                const std::string& flags = "") {
     return here.call(words("why " + here.write("a.schedule", schedule) + " " + flags));
 }
 
@@ -43,7 +44,7 @@ TEST(why, names_the_fault_that_matters_and_omits_unrelated_events) {
 
 /// Runs the neighbours of the selected planted bugs. Returns how many of them hold.
 std::size_t confirmed_claims(const std::string& bugs) {
-    const workplace here;
+    const test_directory here;
     std::size_t claims = 0;
     for (const auto& bug : here.call(words("zoo --list --json " + bugs)).json()) {
         if (bug["id"] == "H9") continue;  // needs gigabytes, and has no line to remove
@@ -74,7 +75,7 @@ TEST(why, is_confirmed_by_running_without_the_line) {
 TEST(why, DISABLED_is_confirmed_for_all_planted_bugs) { EXPECT_EQ(confirmed_claims(""), 222U); }
 
 TEST(why, escapes_markup_in_every_format) {
-    const workplace here;
+    const test_directory here;
     const std::string schedule = "app lampson-2pc\nn1 broadcast \"<b>\\n```;\\xe2\\x80\\xae\\xff" +
                                  std::string(10'000, 'w') + "\"\nomit n1 -> n2 commit #1\n";
     for (const std::string format : {"svg", "history-svg", "mermaid"}) {
@@ -137,7 +138,7 @@ TEST(why, orders_only_the_key_that_fails) {
 }
 
 TEST(why, writes_a_page_through_a_link_and_never_over_its_input) {
-    const workplace here;
+    const test_directory here;
     const std::filesystem::path page = here / "page.html";
     const std::filesystem::path link = here / "link.html";
     std::filesystem::create_symlink(page, link);
@@ -153,7 +154,7 @@ TEST(why, exports_vector_clocks) {
 }
 
 TEST(why, shows_the_longest_order_and_exports_a_history_that_check_reads) {
-    const workplace here;
+    const test_directory here;
     const std::string stale =
         "app kv r=1 w=1 consistency=strong\nn1 write x 1\nwait 1s\nn1 write x 2\nn2 read x\n";
     const std::string bars = why(here, stale, "--format history-svg").out;
@@ -204,7 +205,7 @@ TEST(why, explains_a_trial_that_ends_its_process) {
 }
 
 TEST(why, explains_a_recording) {
-    const workplace here;
+    const test_directory here;
     here.write("a.schedule", lost_commit);
     ASSERT_EQ(here.call(words("cluster a.schedule --record run.json")).code, 1);
     const auto run = here.call(words("why run.json"));
@@ -215,7 +216,7 @@ TEST(why, explains_a_recording) {
 }
 
 TEST(why, pages_are_also_written_by_run_replay_and_explore) {
-    const workplace here;
+    const test_directory here;
     here.write("a.schedule", lost_commit);
     for (const std::string line :
          {"run a.schedule", "replay a.schedule", "explore lampson-2pc --kinds omission --seed 1"}) {
@@ -226,7 +227,7 @@ TEST(why, pages_are_also_written_by_run_replay_and_explore) {
 }
 
 TEST(why, rejects_bad_input_in_one_line) {
-    const workplace here;
+    const test_directory here;
     for (const auto& run :
          {why(here, "app none\n"), why(here, lost_commit, "--format png"),
           why(here, lost_commit, "--html missing/a.html"), here.call(words("why 3f9c"))}) {
@@ -236,7 +237,7 @@ TEST(why, rejects_bad_input_in_one_line) {
 }
 
 TEST(why, failing_tests_publish_a_page_and_a_summary) {
-    const workplace here;
+    const test_directory here;
     here.write("a.schedule", lost_commit);
     here.write("a.scenario", lost_commit + std::string("verdict\n----\nholds\n"));
     const application app = commit::lampson_2pc();

@@ -11,7 +11,7 @@ namespace partita::test::zoo_command_test {
 using nlohmann::json;
 
 TEST(zoo_command, lists_every_bug_with_its_provenance) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call({"zoo", "--list"});
     EXPECT_EQ(run.code, 0) << run;
     const auto json = here.call({"zoo", "--list", "--json"}).json();
@@ -26,7 +26,7 @@ TEST(zoo_command, lists_every_bug_with_its_provenance) {
 }
 
 TEST(zoo_command, shows_minimal_schedules_that_run) {
-    const workplace here;
+    const test_directory here;
     const auto shown = here.call({"zoo", "--show", "late-vote"});
     EXPECT_EQ(shown.code, 0) << shown;
     here.write("late.schedule", shown.out);
@@ -34,7 +34,7 @@ TEST(zoo_command, shows_minimal_schedules_that_run) {
 }
 
 TEST(zoo_command, finds_a_bug_and_reports_its_size_and_the_known_minimum) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call({"zoo", "late-vote", "--seed", "1", "--json"});
     EXPECT_EQ(run.code, 0) << run;
     const json all = run.json();
@@ -57,7 +57,7 @@ TEST(zoo_command, finds_a_bug_and_reports_its_size_and_the_known_minimum) {
 }
 
 TEST(zoo_command, reports_bugs_that_it_did_not_find) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call({"zoo", "commit-by-counting", "--trials", "20"});
     EXPECT_EQ(run.code, 4) << run;
     EXPECT_TRUE(contains(run.out, "NOT FOUND in 20 trials")) << run;
@@ -65,7 +65,7 @@ TEST(zoo_command, reports_bugs_that_it_did_not_find) {
 }
 
 TEST(zoo_command, searches_the_correct_variants_of_an_application) {
-    const workplace here;
+    const test_directory here;
     const json all = here.call({"zoo", "causal-broadcast", "--trials", "50", "--json"}).json();
     ASSERT_EQ(all["correct"].size(), 2U);
     for (const json& each : all["correct"]) {
@@ -75,7 +75,7 @@ TEST(zoo_command, searches_the_correct_variants_of_an_application) {
 }
 
 TEST(zoo_command, searches_correct_variants_and_named_bugs_under_every_overlay) {
-    const workplace here;
+    const test_directory here;
     const auto run =
         here.call({"zoo", "leased-lock", "T3", "--overlays", "--trials", "60", "--json"});
     const json all = run.json();
@@ -94,7 +94,7 @@ TEST(zoo_command, searches_correct_variants_and_named_bugs_under_every_overlay) 
 }
 
 TEST(zoo_command, rejects_an_unknown_name) {
-    const workplace here;
+    const test_directory here;
     const auto run = here.call({"zoo", "unicorn"});
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_TRUE(contains(run.err, "no such bug")) << run;

@@ -10,8 +10,8 @@ if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILE
             ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${PROJECT_BINARY_DIR}-tutorial
             CXX=${CMAKE_CXX_COMPILER}
             "CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER}")
-    set_tests_properties(docs.tutorial_examples_match_their_output PROPERTIES LABELS docs PROCESSORS 2
-                                                                    TIMEOUT 900)
+    set_tests_properties(docs.tutorial_examples_match_their_output
+                         PROPERTIES LABELS docs PROCESSORS 2 TIMEOUT 900)
     # tools/test installs doxygen; without it, this test is left out.
     find_program(PARTITA_DOXYGEN doxygen)
     if(PARTITA_DOXYGEN AND EXISTS /usr/share/doxygen-awesome-css)

@@ -43,24 +43,24 @@ struct broadcaster {
 TEST_P(parity_of_a_chain, a_broadcast_reaches_all_nodes_once) {
     start([](node& here) { here.spawn<broadcaster>("speaker"); });
     const auto broadcast_from = [this](const std::string& node, std::int64_t value) {
-        play(node,
-             [value](fiber_context& self) { self.send(self.local("speaker"), number{value}); });
+        run_on(node,
+               [value](fiber_context& self) { self.send(self.local("speaker"), number{value}); });
     };
     broadcast_from("n1", 1);
-    EXPECT_EQ(said("n3", 1), (texts{"1 by n1"}));
+    EXPECT_EQ(notes_on("n3", 1), (texts{"1 by n1"}));
     broadcast_from("n3", 2);
-    EXPECT_EQ(said("n1", 1), (texts{"2 by n3"}));
+    EXPECT_EQ(notes_on("n1", 1), (texts{"2 by n3"}));
     broadcast_from("n2", 3);
-    EXPECT_EQ(said("n1", 2), (texts{"2 by n3", "3 by n2"}));
-    EXPECT_EQ(said("n3", 2), (texts{"1 by n1", "3 by n2"}));
-    EXPECT_EQ(said("n2"), (texts{"1 by n1", "2 by n3"}));
+    EXPECT_EQ(notes_on("n1", 2), (texts{"2 by n3", "3 by n2"}));
+    EXPECT_EQ(notes_on("n3", 2), (texts{"1 by n1", "3 by n2"}));
+    EXPECT_EQ(notes_on("n2"), (texts{"1 by n1", "2 by n3"}));
 }
 
 TEST_P(parity_of_a_chain, calls_monitors_and_their_answers_are_routed_in_both_directions) {
     start([](node& here) {
         if (is(here, "n3")) here.spawn<echo>("echo");
     });
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         for (std::int64_t value = 1; value <= 3; ++value) {
             const auto answer = self.call<number>(at("n3", "echo"), number{value}, 20s);
             say(self, answer ? std::to_string(answer->value) : "nothing");
@@ -69,7 +69,7 @@ TEST_P(parity_of_a_chain, calls_monitors_and_their_answers_are_routed_in_both_di
         const auto notice = self.receive<down>(20s);
         say(self, notice ? notice->reason : "nothing");
     });
-    EXPECT_EQ(said("n1", 4), (texts{"1", "2", "3", "no such actor"}));
+    EXPECT_EQ(notes_on("n1", 4), (texts{"1", "2", "3", "no such actor"}));
 }
 
 TEST_P(parity_of_a_chain, reliable_messages_to_its_end_keep_their_order) {
@@ -79,13 +79,13 @@ TEST_P(parity_of_a_chain, reliable_messages_to_its_end_keep_their_order) {
         here.spawn<on_number>(
             "end", [](context& self, const number& got) { say(self, std::to_string(got.value)); });
     });
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         for (std::int64_t value = 1; value <= count; ++value)
             self.send(at("n3", "end"), number{value}, {.reliable = true});
     });
     texts all;
     for (std::int64_t value = 1; value <= count; ++value) all.push_back(std::to_string(value));
-    EXPECT_EQ(said("n3", all.size()), all);
+    EXPECT_EQ(notes_on("n3", all.size()), all);
 }
 
 /// Subscribes to the topic if its node is an end of the chain.
@@ -102,20 +102,20 @@ struct reader {
 TEST_P(parity_of_a_chain, a_topic_reaches_its_subscribers_through_a_non_subscriber) {
     start([](node& here) { here.spawn<reader>("reader"); });
     const auto publish = [this](const std::string& node, std::int64_t value) {
-        play(node, [value](fiber_context& self) { self.publish("news", number{value}); });
+        run_on(node, [value](fiber_context& self) { self.publish("news", number{value}); });
     };
     publish("n1", 1);
-    EXPECT_EQ(said("n3", 1), (texts{"1"}));
-    EXPECT_EQ(said("n1", 1), (texts{"1"})) << "it subscribed, too";
+    EXPECT_EQ(notes_on("n3", 1), (texts{"1"}));
+    EXPECT_EQ(notes_on("n1", 1), (texts{"1"})) << "it subscribed, too";
     publish("n2", 2);
-    EXPECT_EQ(said("n1", 2), (texts{"1", "2"}));
-    EXPECT_EQ(said("n3", 2), (texts{"1", "2"}));
+    EXPECT_EQ(notes_on("n1", 2), (texts{"1", "2"}));
+    EXPECT_EQ(notes_on("n3", 2), (texts{"1", "2"}));
     stage_->on("n3", [](node& here) {
         here.spawn_fiber("", [](fiber_context& self) { self.stop_actor(self.local("reader")); });
     });
     publish("n3", 3);
-    EXPECT_EQ(said("n1", 3), (texts{"1", "2", "3"}));
-    EXPECT_EQ(said("n2"), texts{});
+    EXPECT_EQ(notes_on("n1", 3), (texts{"1", "2", "3"}));
+    EXPECT_EQ(notes_on("n2"), texts{});
 }
 
 }  // namespace partita::parity::chain_test

@@ -61,7 +61,7 @@ TEST_P(parity_of_channels, eight_connections_keep_the_order_of_each_sender) {
                            }
                        },
                    .channels = {{.name = "wide", .parallelism = 8}}});
-    EXPECT_EQ(said("n4", 1), (texts{"all of 15 senders"}));
+    EXPECT_EQ(notes_on("n4", 1), (texts{"all of 15 senders"}));
 }
 
 constexpr std::uint64_t newest = 300;
@@ -93,12 +93,12 @@ TEST_P(parity_of_channels, a_monotonic_channel_drops_obsolete_messages_and_keeps
             }
         });
     });
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         // Sent once: it replaces the message queued before it.
         self.send(at("n2", "reader"), item{1, newest, {}}, {.channel = news});
         self.sleep(250ms);
     });
-    EXPECT_EQ(said("n2", 1), (texts{"up to date"}));
+    EXPECT_EQ(notes_on("n2", 1), (texts{"up to date"}));
     const auto sheds = [&] { return stage_->seen().drops(std::string(queue_gate::obsolete)) > 0; };
     EXPECT_TRUE(stage_->until(sheds));
 }
@@ -138,11 +138,12 @@ TEST_P(parity_of_channels, blobs_of_every_size_arrive_intact) {
     stage_->start({.boot = [](node& here) {
         if (is(here, "n2")) here.spawn<digest_server>("notary");
     }});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         send_contents(self, {0, 1, 71, 4'095, 4'096, 16'384, 131'073, 3'000'000}, {});
     });
-    EXPECT_EQ(said("n1", 16), (texts{"0", "0", "1", "1", "71", "71", "4095", "4095", "4096", "4096",
-                                     "16384", "16384", "131073", "131073", "3000000", "3000000"}));
+    EXPECT_EQ(notes_on("n1", 16),
+              (texts{"0", "0", "1", "1", "71", "71", "4095", "4095", "4096", "4096", "16384",
+                     "16384", "131073", "131073", "3000000", "3000000"}));
 }
 
 TEST_P(parity_of_channels, compression_changes_nothing_that_an_actor_sees) {
@@ -151,10 +152,11 @@ TEST_P(parity_of_channels, compression_changes_nothing_that_an_actor_sees) {
                            if (is(here, "n2")) here.spawn<digest_server>("notary");
                        },
                    .channels = {{.name = "packed", .compression = 3}}});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         send_contents(self, {0, 300, 5'000, 1'000'000}, {.channel = packed});
     });
-    EXPECT_EQ(said("n1", 8), (texts{"0", "0", "300", "300", "5000", "5000", "1000000", "1000000"}));
+    EXPECT_EQ(notes_on("n1", 8),
+              (texts{"0", "0", "300", "300", "5000", "5000", "1000000", "1000000"}));
 }
 
 }  // namespace partita::parity::channels_test

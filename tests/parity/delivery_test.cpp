@@ -41,7 +41,7 @@ TEST_P(parity_of_delivery, reliable_messages_survive_omissions_once_and_in_order
         here.spawn<starter>("main",
                             [](context& self) { send_numbers(self, 1, 9, {.reliable = true}); });
     }});
-    EXPECT_EQ(said("n2", 9), numbers({1, 2, 3, 4, 5, 6, 7, 8, 9}));
+    EXPECT_EQ(notes_on("n2", 9), numbers({1, 2, 3, 4, 5, 6, 7, 8, 9}));
     EXPECT_GE(stage_->seen().drops("omitted"), 3U);
 }
 
@@ -52,7 +52,7 @@ TEST_P(parity_of_delivery, plain_messages_do_not_survive_omissions) {
         if (is(here, "n2")) return;
         here.spawn<starter>("main", [](context& self) { send_numbers(self, 1, 10); });
     }});
-    EXPECT_EQ(said("n2", 7), numbers({1, 2, 4, 5, 7, 8, 10}));
+    EXPECT_EQ(notes_on("n2", 7), numbers({1, 2, 4, 5, 7, 8, 10}));
     EXPECT_EQ(stage_->seen().drops("omitted"), 3U);
 }
 
@@ -70,7 +70,7 @@ TEST_P(parity_of_delivery, a_duplicate_reaches_the_actor_unless_delivery_is_reli
             send_numbers(self, 5, 5);
         });
     }});
-    EXPECT_EQ(said("n2", 8), numbers({1, 1, 2, 2, 3, 4, 5, 5}));
+    EXPECT_EQ(notes_on("n2", 8), numbers({1, 1, 2, 2, 3, 4, 5, 5}));
 }
 
 /// n1 sends 1 to n3 with a long delay, then 2 to n2, which makes n2 send 3 to n3.
@@ -97,12 +97,12 @@ cast triangle(const send_options& how) {
 
 TEST_P(parity_of_delivery, an_effect_overtakes_its_cause_unless_delivery_is_causal) {
     stage_->start(triangle({.reliable = true}));
-    EXPECT_EQ(said("n3", 2), numbers({3, 1}));
+    EXPECT_EQ(notes_on("n3", 2), numbers({3, 1}));
 }
 
 TEST_P(parity_of_delivery, a_causal_effect_waits_for_its_cause) {
     stage_->start(triangle({.causal = true}));
-    EXPECT_EQ(said("n3", 2), numbers({1, 3}));
+    EXPECT_EQ(notes_on("n3", 2), numbers({1, 3}));
 }
 
 /// Answers each message with messages to the other nodes, and records order violations.
@@ -148,23 +148,23 @@ cast causal_peers(const send_options& how) {
 
 TEST_P(parity_of_delivery, causal_messages_never_arrive_before_their_causes) {
     stage_->start(causal_peers({.causal = true}));
-    for (const auto* node : {"n1", "n2", "n3"}) EXPECT_EQ(said(node, 1), (texts{"all came"}));
+    for (const auto* node : {"n1", "n2", "n3"}) EXPECT_EQ(notes_on(node, 1), (texts{"all came"}));
 }
 
 TEST_P(parity_of_delivery, the_checker_detects_violations_of_causal_order) {
     stage_->start(causal_peers({.reliable = false}));
-    const texts found = said("n3", 2);
+    const texts found = notes_on("n3", 2);
     EXPECT_NE(found.front().find("came after one that follows it"), std::string::npos);
 }
 
 TEST_P(parity_of_delivery, hooks_are_installed_and_removed_while_messages_flow) {
     stage_->start({.boot = record_on_n2});
     const auto send = [&](int value) {
-        const std::size_t before = said("n2").size();
-        play("n1", [value](fiber_context& self) { send_numbers(self, value, value); });
+        const std::size_t before = notes_on("n2").size();
+        run_on("n1", [value](fiber_context& self) { send_numbers(self, value, value); });
         return before;
     };
-    (void)said("n2", send(1) + 1);
+    (void)notes_on("n2", send(1) + 1);
     stage_->on("n1", [](node& here) {
         here.hooks().install(
             "drop", [](direction, const envelope&) { return disposition::drop("hooked"); });
@@ -180,10 +180,10 @@ TEST_P(parity_of_delivery, hooks_are_installed_and_removed_while_messages_flow) 
                                              : disposition::pass();
         });
     });
-    (void)said("n2", send(3) + 1);
+    (void)notes_on("n2", send(3) + 1);
     stage_->on("n2", [](node& here) { EXPECT_TRUE(here.hooks().remove("rewrite")); });
-    (void)said("n2", send(4) + 1);
-    EXPECT_EQ(said("n2"), numbers({1, 30, 4}));
+    (void)notes_on("n2", send(4) + 1);
+    EXPECT_EQ(notes_on("n2"), numbers({1, 30, 4}));
 }
 
 }  // namespace partita::parity::delivery_test

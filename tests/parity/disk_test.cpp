@@ -22,7 +22,7 @@ std::string all_of(disk_file& file) {
 
 TEST_P(parity_of_disks, files_follow_posix_and_survive_when_synced) {
     stage_->start({.nodes = 1});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         file_port& files = self.files();
         const auto missing = files.open("db", false);
         say(self, !missing && missing.error() == disk_error::not_found ? "none" : "there");
@@ -39,13 +39,14 @@ TEST_P(parity_of_disks, files_follow_posix_and_survive_when_synced) {
         done = done && write(*durable, 0, "for good") && durable->sync() && files.sync_names();
         say(self, done ? "done" : "failed");
     });
-    EXPECT_EQ(said("n1", 6), (texts{"none", "0000tail 8", "headta0", "old: headta0",
-                                    "0 names, and still headta0", "done"}));
+    EXPECT_EQ(notes_on("n1", 6), (texts{"none", "0000tail 8", "headta0", "old: headta0",
+                                        "0 names, and still headta0", "done"}));
     stage_->stop("n1");
     stage_->restart("n1");
-    play("n1",
-         [](fiber_context& self) { say(self, all_of(*self.files().open("kept", false).value())); });
-    EXPECT_EQ(said("n1", 7).back(), "for good");
+    run_on("n1", [](fiber_context& self) {
+        say(self, all_of(*self.files().open("kept", false).value()));
+    });
+    EXPECT_EQ(notes_on("n1", 7).back(), "for good");
 }
 
 /// Writes three batches at once and records when each is stored.
@@ -66,18 +67,18 @@ struct batch_writer {
 TEST_P(parity_of_disks, batches_become_durable_in_their_order_and_a_fiber_waits_for_its_own) {
     stage_->start({.nodes = 1});
     stage_->on("n1", [](partita::node& here) { here.spawn<batch_writer>("clerk"); });
-    EXPECT_EQ(said("n1", 3), (texts{"a is there", "b is there", "c is there"}));
-    play("n1", [](fiber_context& self) {
+    EXPECT_EQ(notes_on("n1", 3), (texts{"a is there", "b is there", "c is there"}));
+    run_on("n1", [](fiber_context& self) {
         const bool done = self.sync_write({{"a", std::nullopt}, {"d", "2"}}).has_value();
         say(self, (done ? "" : "failed ") + joined(self.storage().keys()));
     });
-    EXPECT_EQ(said("n1", 4).back(), "b, c, d, x");
+    EXPECT_EQ(notes_on("n1", 4).back(), "b, c, d, x");
     stage_->stop("n1");
     stage_->restart("n1");
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         say(self, joined(self.storage().keys()) + " " + *self.storage().value_of("x"));
     });
-    EXPECT_EQ(said("n1", 5).back(), "b, c, d, x c");
+    EXPECT_EQ(notes_on("n1", 5).back(), "b, c, d, x c");
 }
 
 }  // namespace partita::parity::disk_test

@@ -26,7 +26,7 @@ TEST_P(parity_of_lives, monitors_report_once_why_an_actor_ended) {
         if (is(here, "n1")) return;
         for (const auto* name : {"one", "two", "three"}) here.spawn<exiting_actor>(name);
     }});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         self.monitor(at("n2", "one"));
         self.send(at("n2", "one"), word{"exit"});
         say(self, next_down(self));
@@ -41,10 +41,10 @@ TEST_P(parity_of_lives, monitors_report_once_why_an_actor_ended) {
         say(self, next_down(self));
         if (!self.receive<down>(10ms)) say(self, "nothing else");
     });
-    EXPECT_EQ(said("n1", 4), (texts{"exit", "exit: bored", "no such actor", "watching"}));
+    EXPECT_EQ(notes_on("n1", 4), (texts{"exit", "exit: bored", "no such actor", "watching"}));
     stage_->stop("n2");
-    EXPECT_EQ(said("n1", 6), (texts{"exit", "exit: bored", "no such actor", "watching", "node down",
-                                    "nothing else"}));
+    EXPECT_EQ(notes_on("n1", 6), (texts{"exit", "exit: bored", "no such actor", "watching",
+                                        "node down", "nothing else"}));
 }
 
 /// Records connections and disconnections.
@@ -63,11 +63,11 @@ TEST_P(parity_of_lives, node_events_report_each_incarnation_of_a_peer) {
     stage_->start({.boot = [](node& here) {
         if (is(here, "n1")) here.spawn<node_watcher>("watcher");
     }});
-    EXPECT_EQ(said("n1", 1), (texts{"up n2 1"}));
+    EXPECT_EQ(notes_on("n1", 1), (texts{"up n2 1"}));
     stage_->stop("n2");
-    EXPECT_EQ(said("n1", 2).back(), "down n2");
+    EXPECT_EQ(notes_on("n1", 2).back(), "down n2");
     stage_->restart("n2");
-    EXPECT_EQ(said("n1", 3), (texts{"up n2 1", "down n2", "up n2 2"}));
+    EXPECT_EQ(notes_on("n1", 3), (texts{"up n2 1", "down n2", "up n2 2"}));
 }
 
 std::string text_of(call_error why) {
@@ -90,7 +90,7 @@ TEST_P(parity_of_lives, a_name_survives_a_restart_and_an_actor_does_not) {
     }});
     actor_id former;
     stage_->on("n2", [&](node& here) { former = here.spawn<echo>("other"); });
-    play("n1", [former](fiber_context& self) {
+    run_on("n1", [former](fiber_context& self) {
         self.monitor_nodes();
         for (int incarnation = 1; incarnation <= 2; ++incarnation) {
             say(self, "up " + std::to_string(self.receive<node_up>()->incarnation));
@@ -101,11 +101,11 @@ TEST_P(parity_of_lives, a_name_survives_a_restart_and_an_actor_does_not) {
             say(self, one ? "actor answers" : "actor: " + text_of(one.error()));
         }
     });
-    EXPECT_EQ(said("n1", 3), (texts{"up 1", "name answers", "actor answers"}));
+    EXPECT_EQ(notes_on("n1", 3), (texts{"up 1", "name answers", "actor answers"}));
     stage_->stop("n2");
     stage_->restart("n2");
-    EXPECT_EQ(said("n1", 6), (texts{"up 1", "name answers", "actor answers", "up 2", "name answers",
-                                    "actor: no actor"}));
+    EXPECT_EQ(notes_on("n1", 6), (texts{"up 1", "name answers", "actor answers", "up 2",
+                                        "name answers", "actor: no actor"}));
 }
 
 TEST_P(parity_of_lives, storage_survives_restarts) {
@@ -120,11 +120,11 @@ TEST_P(parity_of_lives, storage_survives_restarts) {
                        });
                    }});
     for (int time = 1; time <= 2; ++time) {
-        (void)said("n1", static_cast<std::size_t>(time));
+        (void)notes_on("n1", static_cast<std::size_t>(time));
         stage_->stop("n1");
         stage_->restart("n1");
     }
-    EXPECT_EQ(said("n1", 3), (texts{"life I, 1 key", "life II, 1 key", "life III, 1 key"}));
+    EXPECT_EQ(notes_on("n1", 3), (texts{"life I, 1 key", "life II, 1 key", "life III, 1 key"}));
 }
 
 TEST_P(parity_of_lives, linked_actors_of_two_nodes_end_together) {
@@ -133,7 +133,7 @@ TEST_P(parity_of_lives, linked_actors_of_two_nodes_end_together) {
         here.spawn<exiting_actor>("one");
         here.spawn<exiting_actor>("two");
     }});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         const auto linked_with = [&](const char* name) {
             return self.spawn_fiber("", [name](fiber_context& own) {
                 own.link(at("n2", name));
@@ -154,9 +154,9 @@ TEST_P(parity_of_lives, linked_actors_of_two_nodes_end_together) {
         say(self, "linked");
         say(self, next_down(self));
     });
-    EXPECT_EQ(said("n1", 2), (texts{"linked: exit: broken", "linked"}));
+    EXPECT_EQ(notes_on("n1", 2), (texts{"linked: exit: broken", "linked"}));
     stage_->stop("n2");
-    EXPECT_EQ(said("n1", 3).back(), "linked: node down");
+    EXPECT_EQ(notes_on("n1", 3).back(), "linked: node down");
 }
 
 TEST_P(parity_of_lives, a_supervisor_restarts_a_child_that_another_node_ended) {
@@ -167,7 +167,7 @@ TEST_P(parity_of_lives, a_supervisor_restarts_a_child_that_another_node_ended) {
                                .children = {child<exiting_actor>("a"), child<exiting_actor>("b"),
                                             child<exiting_actor>("c")}});
     }});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         const auto starts = [&] {
             const auto list = self.call<child_list>(at("n2", "top"), which_children{}, 20s);
             std::string text;
@@ -187,7 +187,7 @@ TEST_P(parity_of_lives, a_supervisor_restarts_a_child_that_another_node_ended) {
         self.stop_actor(at("n2", "top"));
         say(self, next_down(self));
     });
-    EXPECT_EQ(said("n1", 4),
+    EXPECT_EQ(notes_on("n1", 4),
               (texts{"a 1, b 1, c 1, ", "exit: broken", "a 1, b 2, c 2, ", "shutdown"}));
 }
 

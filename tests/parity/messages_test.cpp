@@ -24,14 +24,14 @@ TEST_P(parity_of_messages, ping_pong) {
     stage_->start({.boot = [](node& here) {
         if (is(here, "n2")) here.spawn<echo>("echo");
     }});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         std::int64_t sum = 0;
         for (int value = 1; value <= 100; ++value) {
             sum += self.call<number>(at("n2", "echo"), number{value}, 20s)->value;
         }
         self.note(number{sum});
     });
-    EXPECT_EQ(said("n1", 1), (texts{"number{value: 5050}"}));
+    EXPECT_EQ(notes_on("n1", 1), (texts{"number{value: 5050}"}));
 }
 
 TEST_P(parity_of_messages, an_unanswered_call_times_out_and_its_late_reply_is_dropped) {
@@ -40,7 +40,7 @@ TEST_P(parity_of_messages, an_unanswered_call_times_out_and_its_late_reply_is_dr
         here.spawn<late_replier>("late");
         here.spawn<echo>("echo");
     }});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         const auto none = self.call<number>(at("n2", "late"), number{1}, 50ms);
         if (!none && none.error() == call_error::timeout) say(self, "timeout");
         self.send(at("n2", "late"), test::tick{});
@@ -49,8 +49,8 @@ TEST_P(parity_of_messages, an_unanswered_call_times_out_and_its_late_reply_is_dr
         say(self, "answer " + std::to_string(own->value));
         if (!self.receive<number>(10ms)) say(self, "nothing else");
     });
-    EXPECT_EQ(said("n1", 3), (texts{"timeout", "answer 2", "nothing else"}));
-    EXPECT_EQ(said("n2"), (texts{"answered"}));
+    EXPECT_EQ(notes_on("n1", 3), (texts{"timeout", "answer 2", "nothing else"}));
+    EXPECT_EQ(notes_on("n2"), (texts{"answered"}));
 }
 
 /// Sends requests without blocking.
@@ -81,7 +81,7 @@ TEST_P(parity_of_messages, a_request_is_answered_once_by_its_reply_or_its_failur
         here.spawn<late_replier>("late");
         here.spawn<echo>("echo");
     }});
-    EXPECT_EQ(said("n1", 3), (texts{"first: timeout", "second: 2", "third: no actor"}));
+    EXPECT_EQ(notes_on("n1", 3), (texts{"first: timeout", "second: 2", "third: no actor"}));
     EXPECT_EQ(stage_->seen().drops("late reply"), 1U);
 }
 
@@ -90,7 +90,7 @@ TEST_P(parity_of_messages, multicall_returns_a_result_for_each_target) {
                        if (is(here, "n2") || is(here, "n3")) here.spawn<echo>("echo");
                    }});
     stage_->stop("n4");
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         const std::vector<actor_id> all{at("n1", "echo"), at("n2", "echo"), at("n3", "echo"),
                                         at("n4", "echo")};
         std::string text;
@@ -104,7 +104,7 @@ TEST_P(parity_of_messages, multicall_returns_a_result_for_each_target) {
         }
         say(self, text);
     });
-    EXPECT_EQ(said("n1", 1), (texts{"n1 no actor; n2 7; n3 7; n4 node down; "}));
+    EXPECT_EQ(notes_on("n1", 1), (texts{"n1 no actor; n2 7; n3 7; n4 node down; "}));
 }
 
 /// Sets timers out of order and cancels one.
@@ -122,7 +122,8 @@ struct sleeper {
 
 TEST_P(parity_of_messages, timers_fire_in_the_order_of_their_times) {
     stage_->start({.nodes = 1, .boot = [](node& here) { here.spawn<sleeper>("sleeper"); }});
-    EXPECT_EQ(said("n1", 3), (texts{"number{value: 1}", "number{value: 2}", "number{value: 3}"}));
+    EXPECT_EQ(notes_on("n1", 3),
+              (texts{"number{value: 1}", "number{value: 2}", "number{value: 3}"}));
 }
 
 void roll_dice(node& here) {
@@ -139,7 +140,7 @@ TEST_P(parity_of_messages, a_seed_gives_the_same_random_numbers) {
     stage_->start({.nodes = 1, .boot = roll_dice});
     simulated_stage other;
     other.start({.nodes = 1, .boot = roll_dice});
-    EXPECT_EQ(said("n1", 1), other.seen().notes("n1"));
+    EXPECT_EQ(notes_on("n1", 1), other.seen().notes("n1"));
 }
 
 /// A counter in the style of gen_server; `tick` resets it.
@@ -155,7 +156,7 @@ TEST_P(parity_of_messages, a_server_answers_calls_and_takes_casts_in_order) {
     stage_->start({.boot = [](node& here) {
         if (is(here, "n2")) here.spawn<server<counter>>("counter");
     }});
-    play("n1", [](fiber_context& self) {
+    run_on("n1", [](fiber_context& self) {
         const auto add = [&](std::int64_t more) {
             self.note(*self.call<number>(at("n2", "counter"), number{more}, 20s));
         };
@@ -164,7 +165,8 @@ TEST_P(parity_of_messages, a_server_answers_calls_and_takes_casts_in_order) {
         self.send(at("n2", "counter"), test::tick{});
         add(4);
     });
-    EXPECT_EQ(said("n1", 3), (texts{"number{value: 2}", "number{value: 5}", "number{value: 4}"}));
+    EXPECT_EQ(notes_on("n1", 3),
+              (texts{"number{value: 2}", "number{value: 5}", "number{value: 4}"}));
 }
 
 }  // namespace partita::parity::messages_test

@@ -40,12 +40,12 @@ TEST_P(parity_of_overlays, a_node_that_leaves_is_forgotten_and_may_join_again) {
     ASSERT_TRUE(have_members({"n1", "n2", "n3", "n4"}, "n1 n2 n3 n4 "));
     stage_->on("n4", [](node& here) { here.leave(here.id()); });
     EXPECT_TRUE(have_members({"n1", "n2", "n3"}, "n1 n2 n3 "));
-    play("n4", [again = stage_->contact("n2")](fiber_context& self) {
+    run_on("n4", [again = stage_->contact("n2")](fiber_context& self) {
         while (!self.sync_join(again, 1s)) {
         }
         say(self, "joined");
     });
-    EXPECT_EQ(said("n4", 1), (texts{"joined"}));
+    EXPECT_EQ(notes_on("n4", 1), (texts{"joined"}));
     EXPECT_TRUE(have_members({"n1", "n2", "n3", "n4"}, "n1 n2 n3 n4 "));
     stage_->on("n1", [](node& here) { here.leave(node_id("n3")); });
     EXPECT_TRUE(have_members({"n1", "n2", "n4"}, "n1 n2 n4 "));
@@ -77,7 +77,7 @@ TEST_P(parity_of_overlays, clients_reach_each_other_over_servers_and_over_anothe
                            if (is(here, "n4")) here.spawn<echo>("echo");
                        },
                    .overlay = two_servers});
-    play("n3", [](fiber_context& self) {
+    run_on("n3", [](fiber_context& self) {
         self.register_name("caller");
         for (;;) {
             const auto request = self.receive<number>();
@@ -89,18 +89,18 @@ TEST_P(parity_of_overlays, clients_reach_each_other_over_servers_and_over_anothe
         }
     });
     const auto ask = [&](int value) {
-        play("n3",
-             [value](fiber_context& self) { self.send(self.local("caller"), number{value}); });
+        run_on("n3",
+               [value](fiber_context& self) { self.send(self.local("caller"), number{value}); });
     };
     ask(1);
-    EXPECT_EQ(said("n3", 1), (texts{"1 relayed"}));
+    EXPECT_EQ(notes_on("n3", 1), (texts{"1 relayed"}));
     stage_->stop("n1");
     ask(2);
-    EXPECT_EQ(said("n3", 2), (texts{"1 relayed", "2 relayed"}));
+    EXPECT_EQ(notes_on("n3", 2), (texts{"1 relayed", "2 relayed"}));
     stage_->restart("n1");
     stage_->stop("n2");
     ask(3);
-    EXPECT_EQ(said("n3", 3), (texts{"1 relayed", "2 relayed", "3 relayed"}));
+    EXPECT_EQ(notes_on("n3", 3), (texts{"1 relayed", "2 relayed", "3 relayed"}));
 }
 
 }  // namespace partita::parity::overlay_test

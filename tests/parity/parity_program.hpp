@@ -39,14 +39,14 @@ class parity : public ::testing::TestWithParam<place> {
     }
     void TearDown() override { EXPECT_EQ(stage_->seen().failures(), ""); }
 
-    [[nodiscard]] texts said(std::string_view node) const { return stage_->seen().notes(node); }
+    [[nodiscard]] texts notes_on(std::string_view node) const { return stage_->seen().notes(node); }
     /// Waits until the node has recorded `count` notes, and returns its notes.
-    [[nodiscard]] texts said(const std::string& node, std::size_t count) {
+    [[nodiscard]] texts notes_on(const std::string& node, std::size_t count) {
         (void)stage_->until([&] { return stage_->seen().notes(node).size() >= count; });
-        return said(node);
+        return notes_on(node);
     }
     /// Starts a fiber on the node.
-    void play(const std::string& node, std::function<void(fiber_context&)> body) {
+    void run_on(const std::string& node, std::function<void(fiber_context&)> body) {
         stage_->on(node, [&](partita::node& here) { here.spawn_fiber("", std::move(body)); });
     }
 

@@ -29,7 +29,8 @@ application leaking(const char* name, std::string (*read_state)()) {
         .command({.usage = "go",
                   .run =
                       [read_state](fiber_context& self, const command&) {
-                          self.send(actor_id::named(node_id("n2"), "listener"), sample{read_state()});
+                          self.send(actor_id::named(node_id("n2"), "listener"),
+                                    sample{read_state()});
                           return response::ok();
                       },
                   .arguments = no_arguments()})
