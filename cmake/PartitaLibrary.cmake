@@ -138,7 +138,8 @@ function(partita_check_headers name)
         target_link_libraries(${target} PRIVATE partita::${name})
         partita_set_build_options(${target} STRICT)
         # The checks need the headers of the libraries, not their objects.
-        set_target_properties(${target} PROPERTIES CXX_CLANG_TIDY "" OPTIMIZE_DEPENDENCIES ON)
+        set_target_properties(
+            ${target} PROPERTIES CXX_CLANG_TIDY "" OPTIMIZE_DEPENDENCIES ON UNITY_BUILD OFF)
         add_dependencies(partita_header_checks ${target})
     endif()
 endfunction()
