@@ -3,7 +3,6 @@
 #include <array>
 #include <charconv>
 
-#include <partita/runtime/trace_event.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita {
@@ -60,16 +59,6 @@ std::optional<actor_id> parse_actor(std::string_view text) {
     const auto local = actor.front() == '@' ? parse_digest(actor.substr(1)) : parse_spawned(actor);
     if (!local) return std::nullopt;
     return actor_id{*home, *local};
-}
-
-// ---- events ------------------------------------------------------------------------------------
-
-std::string_view to_text(event_kind kind) {
-    constexpr std::array<std::string_view, 23> names{
-        "send",    "local", "deliver", "fire",    "drop",   "delay",  "duplicate", "rewrite",
-        "spawn",   "exit",  "crash",   "restart", "pause",  "resume", "note",      "invoke",
-        "respond", "fault", "failure", "bound",   "arrive", "disk",   "disk fault"};
-    return names.at(static_cast<std::size_t>(kind));
 }
 
 }  // namespace partita

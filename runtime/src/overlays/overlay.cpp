@@ -145,12 +145,4 @@ std::unique_ptr<overlay> make_overlay(const overlay_options& config, peer_spec s
     return row_of(options).make(std::move(self), incarnation, options);
 }
 
-peer_spec contact_named(std::string_view name) {
-    return peer_spec{node_id(name), std::string(name), {}, {}};
-}
-
-peer_spec contact_at(std::string_view address) {
-    return peer_spec{{}, {}, std::string(address), {}};
-}
-
 }  // namespace partita
