@@ -52,24 +52,21 @@ void active_faults::end(const read_fault& ending) {
     if (node* const target = environment_.find(ending.arguments.node)) apply_to(*target);
 }
 
-std::vector<error> active_faults::end_all(fault_kind kind) {
-    if (faults_.empty()) return {};
+void active_faults::end_all(fault_kind kind, const std::function<void(const error&)>& report) {
+    if (faults_.empty()) return;
     // Remove them first: the application's end handler may reach a site and begin another fault.
     const auto rest = std::stable_partition(faults_.begin(), faults_.end(),
                                             [kind](const auto& each) { return each.kind != kind; });
     std::vector<read_fault> ended(std::make_move_iterator(rest),
                                   std::make_move_iterator(faults_.end()));
     faults_.erase(rest, faults_.end());
-    std::vector<error> errors;
     for (read_fault& each : ended) {
         set_ports(each, false);
         each.ends = true;
         if (!each.acts<by_application>()) continue;
-        if (const auto status = environment_.custom(each); !status)
-            errors.push_back(status.error());
+        if (const auto status = environment_.custom(each); !status) report(status.error());
     }
     if (!ended.empty()) notify_change(kind);
-    return errors;
 }
 
 disposition active_faults::effect_on(const passing& context) const {

@@ -184,7 +184,7 @@ void nemesis::restart_after(node_id id, duration time) {
 }
 
 void nemesis::lift(fault_kind kind) {
-    for (const error& each : active_.end_all(kind)) note(each.message);
+    active_.end_all(kind, [this](const error& failure) { note(failure.message); });
 }
 
 void nemesis::resolve(bool crash) {

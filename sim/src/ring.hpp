@@ -12,6 +12,18 @@ namespace partita::detail {
 template <typename T>
 class ring {
    public:
+    ring() = default;
+    ring(ring&&) noexcept = default;
+    ring& operator=(ring&&) noexcept = default;
+    /// Copying takes time in proportion to the size, not the capacity.
+    ring(const ring& other) { *this = other; }
+    ring& operator=(const ring& other) {
+        if (this == &other) return *this;
+        head_ = tail_ = 0;
+        for (std::size_t index = 0; index < other.size(); ++index) push(T(other[index]));
+        return *this;
+    }
+
     [[nodiscard]] bool empty() const { return head_ == tail_; }
     [[nodiscard]] std::size_t size() const { return tail_ - head_; }
     [[nodiscard]] const T& operator[](std::size_t index) const {

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <system_error>
 #include <thread>
 
 #include <partita/text/number.hpp>
@@ -144,14 +145,19 @@ std::optional<nondeterminism> compare_with_twin(const application& application,
                                                 std::time_t start_time,
                                                 const isolation_options& options) {
     if (!can_start_twin || trials.empty()) return std::nullopt;
-    twin_process twin(options.watchdog);
+    std::optional<twin_process> twin;
+    try {
+        twin.emplace(options.watchdog);
+    } catch (const std::system_error&) {
+        return std::nullopt;  // a limit on processes must not discard a finished search
+    }
     wait_beyond(start_time);
     for (const sampled_trial& each : trials) {
-        const auto answer = twin.ask({each.schedule, 0});
+        const auto answer = twin->ask({each.schedule, 0});
         if (!answer) return std::nullopt;
         if (answer->trace_hash == each.trace_hash) continue;
         return nondeterminism{each.schedule,
-                              divergence_of(application, each, twin, answer->trace_hash, options)};
+                              divergence_of(application, each, *twin, answer->trace_hash, options)};
     }
     return std::nullopt;
 }

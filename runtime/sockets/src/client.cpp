@@ -112,7 +112,7 @@ class client::inside final : public connection::owner {
     socket_node_options options_;  // the default limits and timing of a node
     envelope_pool envelopes_;
     std::optional<detail::tls_context> tls_;
-    asio::io_context io_{1};  // destroyed before the members its handlers use
+    asio::io_context io_{1};  // its pending handlers are destroyed before the members above
     detail::connection_environment shared_{
         .io = io_, .envelopes = envelopes_, .options = options_, .tls = tls_};
     std::shared_ptr<connection> connection_;

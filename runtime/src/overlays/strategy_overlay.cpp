@@ -280,7 +280,8 @@ class strategy_overlay final : public overlay {
         if (has_left_) return;
         if (const auto probe = detail::decoded<distance_probe>(*event.type, *event.content))
             return strategy_->hear_probe(event.from, *probe);
-        out.understood = strategy_->hear(event.from, *event.type, *event.content);
+        out.understood = *event.type != message_type_of<distance_probe> &&
+                         strategy_->hear(event.from, *event.type, *event.content);
     }
 
     void on(const overlay_tick&, overlay_actions& out) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <vector>
 
 #include <partita/faults/fault_row.hpp>
@@ -23,8 +24,8 @@ class active_faults {
     void begin(const read_fault&);
     /// Ends the newest fault that `ending` names, if there is one.
     void end(const read_fault& ending);
-    /// Ends all faults of a kind. Returns the errors of the application's handlers.
-    [[nodiscard]] std::vector<error> end_all(fault_kind);
+    /// Ends all faults of a kind. Reports each error of the application's handlers.
+    void end_all(fault_kind, const std::function<void(const error&)>& report);
 
     /// The combined effect on a message.
     [[nodiscard]] disposition effect_on(const passing&) const;
