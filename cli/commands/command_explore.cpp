@@ -238,7 +238,7 @@ void add_explore(declaration& parser, session& invocation) {
                      {1ms, 24h * 365}, args.budget);
     command.number({"--commands", "N", "At most N commands in one workload"}, {1, 10'000},
                    args.options.commands_max);
-    command.toggle("--no-shrink", "Do not shrink further than RapidCheck does", args.no_shrink);
+    command.toggle("--no-shrink", "Skip the final shrinking of the counterexample", args.no_shrink);
     command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
     command.toggle("--all-occur", "Exit 4 if a 'sometimes' condition never occurred",
                    args.all_occur);

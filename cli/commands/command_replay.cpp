@@ -84,7 +84,7 @@ traced_replay replay_here(const session& invocation, const stored_schedule& inpu
     result.outcome.fit = fits ? replay_fit::exact : replay_fit::stale;
     if (!fits)
         result.outcome.edits = {
-            "not all of its deviations were met; without --here it may be repaired"};
+            "not all of its sites were reached; without --here it may be repaired"};
     return {input, result, std::move(trial), {}};
 }
 

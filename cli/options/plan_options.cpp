@@ -82,7 +82,8 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
                        std::string(may_be_permanent ? ", or permanent" : "") +
                        (*kind == fault_kind::crash ? ", once (restart immediately), or quiet "
                                                      "(restart when no event is pending)"
-                                                   : ""));
+                                                   : "") +
+                       "; a bound comes first: delay=1:3s");
             }
             sizes.push_back(*size);
         }

@@ -11,7 +11,8 @@
 
 #include <partita/text/result.hpp>
 
-/// The functions of this namespace throw `error`. Public functions call them within as_result().
+/// Functions of this namespace that return no result throw `error`. Public functions call them
+/// within as_result().
 namespace partita::detail::store {
 
 /// Returns the value of `body()`, or the error that it throws.

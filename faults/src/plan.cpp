@@ -66,7 +66,7 @@ bool limits_nodes(const fault_plan& plan) {
 
 std::string in_words(duration size) {
     if (size == until_quiet) return "until quiet";
-    if (size == at_once) return "back at once";
+    if (size == at_once) return "immediate restart";
     return size == duration{0} ? "permanent" : to_text(size);
 }
 

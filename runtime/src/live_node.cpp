@@ -390,7 +390,7 @@ bool live_node::handle_runtime_message(envelope& message) {
     if (message.is_timer) {
         return *message.type == message_type_of<request_failed> && !requests.settle(message);
     }
-    if (monitors.take(message)) return true;
+    if (monitors.handle(message)) return true;
     if (!node_links::is_own(*message.type)) return false;
     const event_id before = std::exchange(current_event, message.cause);
     ensure_links().take(message);

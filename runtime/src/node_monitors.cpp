@@ -55,8 +55,8 @@ void node_monitors::unwatch_all(actor_id watcher) {
     for (const actor_id each : watched) unwatch(watcher, each, {});
 }
 
-bool node_monitors::take(const envelope& message) {
-    if (const auto notice = decoded<down>(message)) return take_down(message, *notice);
+bool node_monitors::handle(const envelope& message) {
+    if (const auto notice = decoded<down>(message)) return handle_down(message, *notice);
     if (const auto request = decoded<monitor_request>(message)) {
         const monitor entry{.watcher = message.source,
                             .number = message.correlation,
@@ -73,7 +73,7 @@ bool node_monitors::take(const envelope& message) {
            *message.type == message_type_of<demonitor_request>;
 }
 
-bool node_monitors::take_down(const envelope& message, const down& notice) {
+bool node_monitors::handle_down(const envelope& message, const down& notice) {
     const std::vector<monitor> matches =
         extract_monitors(watching_, watch_key{message.destination, notice.actor},
                          message.destination, message.correlation);

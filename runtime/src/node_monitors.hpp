@@ -30,8 +30,9 @@ class node_monitors {
     void unwatch(actor_id watcher, actor_id watched, std::optional<std::uint64_t> number);
 
     /// Handles a monitor message. Returns false if it must be delivered to the actor.
-    [[nodiscard]] bool take(const envelope&);
-    /// Notifies the watchers of `address`, after the messages of its former holder `last`.
+    [[nodiscard]] bool handle(const envelope&);
+    /// Notifies the watchers of `address`, in order after the messages of `last`, the actor that
+    /// had this address.
     void notify_watchers(actor_id address, std::string_view reason, actor_id last);
     /// Cancels all monitors of this watcher.
     void unwatch_all(actor_id watcher);
@@ -44,7 +45,7 @@ class node_monitors {
 
     void notify(const monitor&, actor_id watched, std::string_view reason,
                 std::optional<std::uint64_t> partition_key);
-    [[nodiscard]] bool take_down(const envelope&, const down&);
+    [[nodiscard]] bool handle_down(const envelope&, const down&);
 
     live_node& home_;
     std::map<actor_id, std::vector<monitor>> watchers_;   // by local watched actor
@@ -60,7 +61,7 @@ class node_requests {
                      const request_options&);
     /// Completes a request with its reply, failure or timeout. Returns false if it is not pending.
     [[nodiscard]] bool settle(envelope&);
-    /// Set in the correlations of requests, but not of calls.
+    /// Distinguishes the correlation numbers of requests from those of calls.
     static constexpr std::uint64_t correlation_bit = 1ULL << 63;
 
    private:

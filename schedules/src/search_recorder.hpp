@@ -71,7 +71,7 @@ class recorder {
     void record(const decision_set&, const trial_report&);
     /// Like record(), for trials in any order of size. Keeps all failures and reports no progress.
     void record_unordered(const decision_set&, const trial_report&);
-    /// Finds the minimal ones among those failures. Returns all of them, smallest first.
+    /// Returns all those failures, smallest first, and records which of them are minimal.
     std::vector<failing_trial> take_unordered();
     /// Call last: the progress function may throw `interrupted`.
     void report_progress() const;

@@ -8,7 +8,8 @@ std::uint64_t event_queue::push(time_point time, time_point now, pending&& event
     const moment due{time.time_since_epoch().count(), ++sequence_};
     ++live_;
     next_.reset();
-    if (event.kind > pending_kind::local) return push_cancellable(due, std::move(event));
+    const bool is_message = event.kind <= pending_kind::local;
+    if (!is_message) return push_cancellable(due, std::move(event));
     if (time == now) {
         now_.push({due, std::move(event)});
     } else if (ordered_.empty() || ordered_.back().due.at <= due.at) {
@@ -116,9 +117,9 @@ bool event_queue::only_timers() const {
 std::vector<const envelope*> event_queue::messages_to(std::uint32_t host) const {
     std::vector<std::pair<moment, const envelope*>> all;
     const auto add = [&](const moment& due, const pending& event) {
-        const bool travels =
-            event.kind == pending_kind::delivery || event.kind == pending_kind::laned;
-        if (travels && event.host == host) all.emplace_back(due, event.message.get());
+        const bool is_in_flight =
+            event.kind == pending_kind::delivery || event.kind == pending_kind::lane_delivery;
+        if (is_in_flight && event.host == host) all.emplace_back(due, event.message.get());
     };
     for (const ring<entry>* const each : {&now_, &ordered_}) {
         for (std::size_t index = 0; index < each->size(); ++index)

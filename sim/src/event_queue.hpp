@@ -15,11 +15,11 @@ namespace partita::detail {
 /// Marks a delivery to any incarnation of its node. Incarnations start at 1.
 inline constexpr std::uint64_t any_incarnation = 0;
 
-/// `laned`: a delivery through the lane_table. `catch_up`: a resumed node handles its oldest missed
-/// event. `wake`: see world::wake().
+/// `lane_delivery`: a delivery through the lane_table. `catch_up`: a resumed node handles its
+/// oldest missed event. `wake`: see world::wake().
 enum class pending_kind : std::uint8_t {
     delivery,
-    laned,
+    lane_delivery,
     local,
     timer,
     peer_down,
@@ -35,9 +35,9 @@ struct pending {
     pending_kind kind = pending_kind::delivery;
     std::uint32_t host = 0;
     std::uint64_t incarnation = 0;
-    // peer_down, peer_silent, peer_up: the node; action, laned: its number in the world's table
+    // peer_down, peer_silent, peer_up: the node; action, lane_delivery: its number
     std::uint64_t subject = 0;
-    envelope_ptr message;  // delivery, laned, local, timer
+    envelope_ptr message;  // delivery, lane_delivery, local, timer
 };
 
 /// Pending events, ordered by time and then by insertion. There are three containers: a ring for

@@ -118,8 +118,8 @@ void world::network::send_in_lane(envelope_ptr&& message, const passage_options&
     const std::uint64_t incarnation = hosts_[target].incarnation;
     const auto transit = lanes_->send(*message, {sender, target, incarnation}, timing, world_.now_);
     if (!transit.refusal.empty()) return drop(*message, transit.refusal);
-    world_.push(transit.arrives,
-                {pending_kind::laned, target, incarnation, transit.number, std::move(message)});
+    world_.push(transit.arrives, {pending_kind::lane_delivery, target, incarnation, transit.number,
+                                  std::move(message)});
 }
 
 bool world::network::is_congested(std::uint32_t from, node_id to, const channel& traffic,

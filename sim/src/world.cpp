@@ -119,7 +119,7 @@ bool world::quiescent() {
     switch (event.kind) {
         case pending_kind::delivery:
             return instance.deliver(std::move(event.message));
-        case pending_kind::laned:
+        case pending_kind::lane_delivery:
             if (const std::string_view reason = network_->lanes().why_lost(event.subject);
                 !reason.empty())
                 return lose(event, reason);
@@ -276,7 +276,7 @@ void world::run_for(duration time) {
 void world::lose(const pending& event, std::string_view reason) {
     // Messages delayed by a hook are queued as timers.
     const bool in_flight =
-        event.kind == pending_kind::delivery || event.kind == pending_kind::laned;
+        event.kind == pending_kind::delivery || event.kind == pending_kind::lane_delivery;
     if (!in_flight && (event.kind != pending_kind::timer || event.message->is_timer)) return;
     const envelope& message = *event.message;
     // If the node has restarted, this would close a connection of its new incarnation.

@@ -273,7 +273,7 @@ TEST(fault_table, a_plan_prints_all_its_bounds) {
     EXPECT_EQ(
         in_words(plan),
         "omissions 0, delays <= 2 (after any later event of the node), crashes <= 1 (between any "
-        "two events of the node; permanent, back at once, until quiet), faulty nodes <= 1");
+        "two events of the node; permanent, immediate restart, until quiet), faulty nodes <= 1");
     (void)plan.allow(fault_kind::crash, 0).sized(fault_kind::delay, {10ms, 1s});
     EXPECT_EQ(in_words(plan), "omissions 0, delays <= 2 (10ms, 1s), crashes 0");
 }

@@ -239,7 +239,8 @@ constinit const fault_row partition_row{
     .usual = true,
     .makes_faulty = true,
     .scope =
-        "one node, both ways or one way, permanent groups of up to 3; until the steps end at most",
+        "of one node in one or both directions, or permanently of up to 3; healed after the last "
+        "step",
     .sizes = partition_sizes,
     .windows = partition_windows,
     .sites = partition_sites,

@@ -23,15 +23,15 @@ constexpr std::size_t others_quoted_max = 6;
 /// illegal operation, the states that it could meet, and the operations that the proof needs.
 class order_explainer {
    public:
-    order_explainer(const search_context& context, search_claims claims, std::uint64_t reached,
-                    std::uint64_t steps_max)
+    order_explainer(const search_context& context, operation_constraints claims,
+                    std::uint64_t reached, std::uint64_t steps_max)
         : context_(context), claims_(std::move(claims)), reached_(reached), steps_max_(steps_max) {}
 
     [[nodiscard]] std::uint64_t steps() const { return steps_; }
 
     /// Whether the prefix before `end` is illegal. If so, drops the rest.
     bool breaks_before(std::uint64_t end) {
-        search_claims prefix = prefix_until(end - 1);
+        operation_constraints prefix = prefix_until(end - 1);
         if (decide(prefix, 100'000) != search_end::impossible) return false;
         claims_ = std::move(prefix);
         return true;
@@ -41,12 +41,12 @@ class order_explainer {
     std::uint64_t shorten() {
         end_ = cut_to_first_illegal();
         // If a failure ends the prefix, an earlier response has observed the failed operation.
-        for (const search_claim& each : claims_) {
+        for (const operation_constraint& each : claims_) {
             if (each.failed && each.responded == end_) failure_ = each.index;
         }
-        std::erase_if(claims_, [](const search_claim& it) { return it.failed; });
+        std::erase_if(claims_, [](const operation_constraint& it) { return it.failed; });
         const std::uint64_t illegal_end = failure_ == absent ? end_ : cut_to_first_illegal();
-        for (const search_claim& each : claims_) {
+        for (const operation_constraint& each : claims_) {
             if (each.required && each.responded == illegal_end) illegal_ = each.index;
         }
         return end_;
@@ -61,7 +61,7 @@ class order_explainer {
                 " have no order; the search for the first wrong response reached its bound.";
             return outcome;
         }
-        const search_claims original = claims_;
+        const operation_constraints original = claims_;
         if (illegal_ == absent) relax_others();  // also sets illegal_
         claims_ = original;
         find_unreachable_state();
@@ -80,7 +80,7 @@ class order_explainer {
     }
 
    private:
-    search_end decide(const search_claims& claims, std::uint64_t steps_max) {
+    search_end decide(const operation_constraints& claims, std::uint64_t steps_max) {
         if (steps_ >= steps_max_) return search_end::running;
         linear_search search(context_, claims, context_.options.reductions);
         const std::uint64_t budget = steps_max_ - std::min(steps_max_, steps_);
@@ -91,12 +91,12 @@ class order_explainer {
         return end;
     }
 
-    search_claim& illegal_in(search_claims& claims) const {
-        return *std::ranges::find(claims, illegal_, &search_claim::index);
+    operation_constraint& illegal_in(operation_constraints& claims) const {
+        return *std::ranges::find(claims, illegal_, &operation_constraint::index);
     }
 
     /// Returns the claim with an unknown outcome: it may have any result, or no effect.
-    search_claim unknown(search_claim claim) {
+    operation_constraint unknown(operation_constraint claim) {
         const auto [number, fresh] = unknown_numbers_.try_emplace(claim.index, 0);
         if (fresh) {
             client_operation request = context_.history[claim.index];
@@ -112,9 +112,9 @@ class order_explainer {
     }
 
     /// Returns the prefix up to and including position `end`.
-    search_claims prefix_until(std::uint64_t end) {
-        search_claims prefix;
-        for (const search_claim& each : claims_) {
+    operation_constraints prefix_until(std::uint64_t end) {
+        operation_constraints prefix;
+        for (const operation_constraint& each : claims_) {
             if (each.invoked > end) continue;
             prefix.push_back((each.required || each.failed) && each.responded > end ? unknown(each)
                                                                                     : each);
@@ -126,7 +126,7 @@ class order_explainer {
     /// Finding an order is fast and refuting all orders is slow, so only the result is refuted.
     std::uint64_t cut_to_first_illegal() {
         std::vector<std::uint64_t> ends;
-        for (const search_claim& each : claims_) {
+        for (const operation_constraint& each : claims_) {
             if ((each.required || each.failed) && each.responded >= reached_)
                 ends.push_back(each.responded);
         }
@@ -149,10 +149,10 @@ class order_explainer {
 
     /// Whether the claims have no order, and the illegal operation can meet no states other than
     /// the alternatives.
-    bool is_proved_by(search_claims claims, std::uint64_t steps_max) {
+    bool is_proved_by(operation_constraints claims, std::uint64_t steps_max) {
         if (decide(claims, steps_max) != search_end::impossible) return false;
         if (alternative_states_.empty()) return true;
-        search_claim& illegal = illegal_in(claims);
+        operation_constraint& illegal = illegal_in(claims);
         illegal.number = unknown(illegal).number;
         illegal.never_at = &alternative_states_;
         return decide(claims, steps_max) == search_end::impossible;
@@ -161,13 +161,13 @@ class order_explainer {
     /// Adds operations to the evidence until they suffice to reach each alternative.
     void add_causes() {
         for (std::size_t next = 0; next < alternative_states_.size();) {
-            const search_claims all = pinned_to(alternative_states_[next++], claims_);
+            const operation_constraints all = pinned_to(alternative_states_[next++], claims_);
             const auto is_quoted = [&](std::size_t index) {
                 return index == illegal_ || std::ranges::binary_search(others_, index);
             };
-            search_claims quoted;
-            search_claims optional;
-            for (const search_claim& each : all) {
+            operation_constraints quoted;
+            operation_constraints optional;
+            for (const operation_constraint& each : all) {
                 if (is_quoted(each.index)) quoted.push_back(each);
                 optional.push_back(is_quoted(each.index) ? each : unknown(each));
             }
@@ -181,9 +181,9 @@ class order_explainer {
         }
     }
 
-    search_claims relaxed(const std::vector<std::size_t>& indices) {
-        search_claims subset;
-        for (const search_claim& each : claims_) {
+    operation_constraints relaxed(const std::vector<std::size_t>& indices) {
+        operation_constraints subset;
+        for (const operation_constraint& each : claims_) {
             const bool is_relaxed = std::binary_search(indices.begin(), indices.end(), each.index);
             if (!is_relaxed) {
                 subset.push_back(each);
@@ -198,14 +198,14 @@ class order_explainer {
     /// remains illegal.
     void relax_others() {
         others_.clear();
-        for (const search_claim& each : claims_) {
+        for (const operation_constraint& each : claims_) {
             if (each.required && each.index != illegal_) others_.push_back(each.index);
         }
         std::sort(others_.begin(), others_.end());
         // In a long history the latest operations usually suffice.
         for (std::ptrdiff_t latest = 32; latest <= 2'048 && 2 * latest < std::ssize(others_);
              latest *= 2) {
-            search_claims subset = relaxed({others_.begin(), others_.end() - latest});
+            operation_constraints subset = relaxed({others_.begin(), others_.end() - latest});
             if (!is_proved_by(subset, 200'000)) continue;
             claims_ = std::move(subset);
             others_.erase(others_.begin(), others_.end() - latest);
@@ -215,7 +215,7 @@ class order_explainer {
                 const std::size_t count = std::min(size, others_.size() - offset);
                 const auto begin = others_.begin() + static_cast<std::ptrdiff_t>(offset);
                 const auto end = begin + static_cast<std::ptrdiff_t>(count);
-                search_claims subset = relaxed({begin, end});
+                operation_constraints subset = relaxed({begin, end});
                 if (is_proved_by(subset, 20'000)) {
                     claims_ = std::move(subset);
                     others_.erase(begin, end);
@@ -233,8 +233,8 @@ class order_explainer {
 
     /// Returns the states in which the search can try the illegal operation, without applying it.
     std::vector<std::uint32_t> states_tried() {
-        search_claims claims = claims_;
-        search_claim& illegal = illegal_in(claims);
+        operation_constraints claims = claims_;
+        operation_constraint& illegal = illegal_in(claims);
         illegal.number = unknown(illegal).number;  // its result must not steer the search
         illegal.blocked = true;
         linear_search search(context_, claims, context_.options.reductions);
@@ -247,8 +247,8 @@ class order_explainer {
 
     /// Returns the claims with the illegal operation pinned to `state` and given the model's result
     /// there.
-    search_claims pinned_to(std::uint32_t state, search_claims claims) {
-        search_claim& illegal = illegal_in(claims);
+    operation_constraints pinned_to(std::uint32_t state, operation_constraints claims) {
+        operation_constraint& illegal = illegal_in(claims);
         numbered_object& object = *context_.objects[illegal.object];
         client_operation other = context_.history[illegal_];
         other.result = object.answer(state, illegal.number).value_or(other.result);
@@ -259,7 +259,7 @@ class order_explainer {
 
     /// Finds every result that the illegal operation could have had, or none: the text says "only".
     void find_alternatives() {
-        const search_claim& illegal = illegal_in(claims_);
+        const operation_constraint& illegal = illegal_in(claims_);
         const numbered_object& object = *context_.objects[illegal.object];
         for (const std::uint32_t state : states_tried()) {
             if (alternatives_.size() > alternatives_max) break;
@@ -348,7 +348,7 @@ class order_explainer {
     }
 
     search_context context_;
-    search_claims claims_;
+    operation_constraints claims_;
     std::uint64_t reached_;
     std::uint64_t steps_max_;
     std::uint64_t steps_ = 0;
@@ -368,18 +368,18 @@ class order_explainer {
 
 }  // namespace
 
-check_outcome explain_violation(const search_context& context, const search_claims& claims,
+check_outcome explain_violation(const search_context& context, const operation_constraints& claims,
                                 std::uint64_t reached,
-                                const std::vector<const search_claims*>& undecided,
+                                const std::vector<const operation_constraints*>& undecided,
                                 std::uint64_t steps_max, std::uint64_t& steps) {
-    const auto explainer_of = [&](const search_claims& part, std::uint64_t legal_until) {
+    const auto explainer_of = [&](const operation_constraints& part, std::uint64_t legal_until) {
         const std::uint64_t budget = std::min(steps_max - std::min(steps_max, steps),
                                               explanation_steps_max + 2 * steps + 64 * part.size());
         return std::make_unique<order_explainer>(context, part, legal_until, budget);
     };
     auto first = explainer_of(claims, reached);
     std::uint64_t end = context.order == kept_order::real_time ? first->shorten() : 0;
-    for (const search_claims* part : undecided) {
+    for (const operation_constraints* part : undecided) {
         auto other = explainer_of(*part, 0);
         if (other->breaks_before(end)) {
             end = other->shorten();

@@ -16,8 +16,8 @@ class problem_builder {
     problem_builder(const search_context& context, const search_reductions& reductions)
         : context_(context), reductions_(reductions) {}
 
-    search_problem make(const search_claims& claims) {
-        for (const search_claim& each : claims) add(each);
+    search_problem make(const operation_constraints& claims) {
+        for (const operation_constraint& each : claims) add(each);
         sort_operations();
         if (reductions_.observations) observe();
         std::erase_if(problem_.operations, [](const search_operation& it) { return it.unseen; });
@@ -26,7 +26,7 @@ class problem_builder {
     }
 
    private:
-    void add(const search_claim& claim) {
+    void add(const operation_constraint& claim) {
         if (claim.failed) return;
         search_operation operation;
         operation.claim = claim;
@@ -135,8 +135,8 @@ class problem_builder {
             ++problem_.watched[watch].producers;
         }
         operation.produced_end = static_cast<std::uint32_t>(problem_.produced.size());
-        operation.leads_anywhere = !is_exact && facts.leads_anywhere;
-        if (operation.leads_anywhere) ++problem_.anywhere[operation.object];
+        operation.may_reach_any_state = !is_exact && facts.may_reach_any_state;
+        if (operation.may_reach_any_state) ++problem_.anywhere[operation.object];
     }
 
     const search_context& context_;
@@ -155,11 +155,12 @@ std::uint64_t mark_of(std::size_t object, std::uint32_t state) {
 // ---- memoization ----
 
 search_memo::answer search_memo::add(std::uint64_t hash, const std::vector<std::uint32_t>& entry,
-                                     std::size_t counts, bool fewer, std::size_t bytes_max,
+                                     std::size_t counts, bool match_smaller, std::size_t bytes_max,
                                      std::uint64_t& steps) {
     if (!reserve(entry.size() + 2, bytes_max)) return answer::full;
     slot& bucket = slot_of(hash);
-    if (bucket.first != 0 && contains(bucket, entry, counts, fewer, steps)) return answer::visited;
+    if (bucket.first != 0 && contains(bucket, entry, counts, match_smaller, steps))
+        return answer::visited;
     if (bucket.first == 0) {
         ++used_;
         bucket.hash = hash;
@@ -181,8 +182,8 @@ search_memo::slot& search_memo::slot_of(std::uint64_t hash) {
 }
 
 bool search_memo::contains(const slot& bucket, const std::vector<std::uint32_t>& entry,
-                           std::size_t counts, bool fewer, std::uint64_t& steps) const {
-    const std::size_t exact = fewer ? entry.size() - counts : entry.size();
+                           std::size_t counts, bool match_smaller, std::uint64_t& steps) const {
+    const std::size_t exact = match_smaller ? entry.size() - counts : entry.size();
     for (std::uint32_t index = bucket.first; index != 0; index = words_[index - 1]) {
         ++steps;
         if (words_[index] != entry.size()) continue;
@@ -220,7 +221,7 @@ bool search_memo::reserve(std::size_t words, std::size_t bytes_max) {
 
 // ---- search ----
 
-linear_search::linear_search(const search_context& context, const search_claims& claims,
+linear_search::linear_search(const search_context& context, const operation_constraints& claims,
                              const search_reductions& reductions)
     : problem_(problem_builder(context, reductions).make(claims)),
       reductions_(reductions),
@@ -351,7 +352,7 @@ void linear_search::add_unknown() {
     for (std::size_t group = 0; group < used_.size(); ++group) {
         const std::uint32_t next = problem_.groups[group] + used_[group];
         if (next == problem_.groups[group + 1]) continue;
-        const search_claim& claim = problem_.operations[next].claim;
+        const operation_constraint& claim = problem_.operations[next].claim;
         if (claim.invoked <= bound(claim.lane)) candidates_.push_back(next);
     }
 }
@@ -460,7 +461,7 @@ void linear_search::count(const search_operation& operation, std::uint32_t delta
     for (std::uint32_t index = operation.produced_begin; index < operation.produced_end; ++index) {
         problem_.watched[problem_.produced[index]].producers += delta;
     }
-    if (operation.leads_anywhere) problem_.anywhere[operation.object] += delta;
+    if (operation.may_reach_any_state) problem_.anywhere[operation.object] += delta;
 }
 
 /// Whether a needed state became unreachable: `old_state`, or one that the operation could have

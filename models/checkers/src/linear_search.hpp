@@ -23,7 +23,7 @@ struct search_context {
 };
 
 /// One operation as input to a search.
-struct search_claim {
+struct operation_constraint {
     std::size_t index = 0;     ///< in the history
     std::uint32_t object = 0;  ///< index in search_context::objects
     std::uint32_t number = 0;  ///< in its object
@@ -38,19 +38,19 @@ struct search_claim {
     bool failed = false;
     const std::vector<std::uint32_t>* never_at = nullptr;  ///< states where it takes no effect
 };
-using search_claims = std::vector<search_claim>;
+using operation_constraints = std::vector<operation_constraint>;
 
 struct search_operation {
-    search_claim claim;
+    operation_constraint claim;
     numbered_object* states = nullptr;
     std::uint32_t object = 0;  ///< index in search_problem::objects
-    std::uint32_t group = 0;   ///< valid unless required
+    std::uint32_t group = 0;   ///< only for an operation of unknown outcome
     bool read_only = false;
-    bool leads_anywhere = false;
-    bool unseen = false;  ///< skipped: no operation needs its effect
-    std::uint32_t before = none;
-    std::uint32_t after = none;
-    std::uint32_t needs = none;        ///< the watch of `before`
+    bool may_reach_any_state = false;
+    bool unseen = false;               ///< skipped: no operation needs its effect
+    std::uint32_t before = none;       ///< the state that it requires, if there is only one
+    std::uint32_t after = none;        ///< the state that it results in, if there is only one
+    std::uint32_t needs = none;        ///< index of `before` in search_problem::watched
     std::uint32_t produced_begin = 0;  ///< in search_problem::produced
     std::uint32_t produced_end = 0;
     std::uint64_t mark = 0;  ///< for hashes of sets of operations
@@ -65,7 +65,7 @@ struct watched_state {
     std::uint32_t producers = 0;
 };
 
-/// Claims prepared for a search.
+/// The operations of a search.
 /// Invariant: `operations` holds the required ones in order of invocation, then group by group the
 /// others.
 struct search_problem {
@@ -78,7 +78,7 @@ struct search_problem {
     std::vector<watched_state> watched;
     std::vector<std::uint32_t> produced;                     ///< indices into `watched`
     std::vector<std::vector<std::uint32_t>> watch_of_state;  ///< by object and state
-    std::vector<std::uint32_t> anywhere;                     ///< leads_anywhere count, by object
+    std::vector<std::uint32_t> anywhere;  ///< may_reach_any_state count, by object
 
     [[nodiscard]] std::uint32_t watch_of(std::uint32_t object, std::uint32_t state) const {
         const auto& watches = watch_of_state[object];
@@ -92,10 +92,10 @@ class search_memo {
    public:
     enum class answer : std::uint8_t { fresh, visited, full };
 
-    /// With `fewer`, a stored entry that differs only by smaller counts also matches, and `hash`
-    /// must not depend on the counts. Adds the number of entries compared to `steps`.
+    /// With `match_smaller`, a stored entry that differs only by smaller counts also matches, and
+    /// `hash` must not depend on the counts. Adds the number of entries compared to `steps`.
     answer add(std::uint64_t hash, const std::vector<std::uint32_t>& entry, std::size_t counts,
-               bool fewer, std::size_t bytes_max, std::uint64_t& steps);
+               bool match_smaller, std::size_t bytes_max, std::uint64_t& steps);
 
     [[nodiscard]] std::size_t bytes() const {
         return slots_.capacity() * sizeof(slot) + words_.capacity() * sizeof(std::uint32_t);
@@ -110,7 +110,7 @@ class search_memo {
 
     slot& slot_of(std::uint64_t hash);
     [[nodiscard]] bool contains(const slot&, const std::vector<std::uint32_t>& entry,
-                                std::size_t counts, bool fewer, std::uint64_t& steps) const;
+                                std::size_t counts, bool match_smaller, std::uint64_t& steps) const;
     bool reserve(std::size_t words, std::size_t bytes_max);
 
     std::vector<slot> slots_;  // open addressing, a power of two, at most half full
@@ -123,7 +123,7 @@ enum class search_end : std::uint8_t { running, found, impossible, no_memory };
 /// Looks for an order of operations that the model allows, depth first. It can be run in slices.
 class linear_search {
    public:
-    linear_search(const search_context&, const search_claims&, const search_reductions&);
+    linear_search(const search_context&, const operation_constraints&, const search_reductions&);
 
     /// Continues the search for about `steps` model steps.
     search_end run(std::uint64_t steps, std::size_t bytes_max);
@@ -195,7 +195,7 @@ class linear_search {
     std::vector<std::uint32_t> states_;  // current state, by object
     std::vector<std::uint32_t> used_;    // operations taken, by group
     std::vector<std::uint32_t> set_;     // bits of the required operations taken
-    std::uint32_t last_ = 0;             // one more than the highest bit ever set in set_
+    std::uint32_t last_ = 0;             // one more than the highest bit that is set in set_
     std::uint64_t hash_ = 0;
     std::vector<undo_record> order_;
     std::vector<frame> frames_;

@@ -12,7 +12,7 @@ namespace {
 
 /// A part of the history that is searched independently.
 struct search_part {
-    search_claims claims;
+    operation_constraints claims;
     std::optional<linear_search> search;
     search_end end = search_end::running;
     std::vector<std::size_t> order;
@@ -57,24 +57,24 @@ class order_check {
             const bool failed = context_.history[index].outcome == response_kind::fail;
             if (failed && (context_.order == kept_order::process || !context_.options.explain))
                 continue;
-            const search_claim claim = claim_of(index);
+            const operation_constraint claim = claim_of(index);
             if (context_.order == kept_order::process) end_previous(claim);
             parts_[is_partitioned() ? claim.object : 0].claims.push_back(claim);
         }
     }
 
     /// With a coarse clock, the positions of two operations of one process may overlap.
-    void end_previous(const search_claim& next) {
-        search_claims& claims = parts_.front().claims;
+    void end_previous(const operation_constraint& next) {
+        operation_constraints& claims = parts_.front().claims;
         last_of_lane_.resize(lanes_.size(), SIZE_MAX);
         const std::size_t last = std::exchange(last_of_lane_[next.lane], claims.size());
         if (last != SIZE_MAX && claims[last].required && claims[last].invoked < next.invoked)
             claims[last].responded = std::min(claims[last].responded, next.invoked - 1);
     }
 
-    search_claim claim_of(std::size_t index) {
+    operation_constraint claim_of(std::size_t index) {
         const client_operation& operation = context_.history[index];
-        search_claim claim;
+        operation_constraint claim;
         claim.index = index;
         claim.object = object_of(operation);
         if (context_.order == kept_order::process) {
@@ -101,7 +101,7 @@ class order_check {
 
     /// Call once per part. It is lazy, so that a part that is never searched costs nothing.
     void prepare(search_part& part) {
-        for (search_claim& each : part.claims) {
+        for (operation_constraint& each : part.claims) {
             if (!each.failed)
                 each.number = objects_[each.object]->add(context_.history[each.index]);
         }
@@ -162,7 +162,7 @@ class order_check {
     }
 
     check_outcome explained(const search_part& illegal) {
-        std::vector<const search_claims*> undecided;
+        std::vector<const operation_constraints*> undecided;
         for (search_part& each : parts_) {
             if (&each == &illegal || each.end == search_end::found) continue;
             if (!each.search && each.end == search_end::running) prepare(each);

@@ -14,7 +14,7 @@ namespace detail {
 /// A cache of large free blocks, by capacity.
 class block_store {
    public:
-    static constexpr std::size_t kept_bytes_min = 64 * 1024;
+    static constexpr std::size_t cached_bytes_min = 64 * 1024;
 
     /// Never destroyed, because blocks may be released during program exit.
     [[nodiscard]] static block_store& shared() {
@@ -24,7 +24,7 @@ class block_store {
 
     /// Rounds up by at most a quarter, so that similar sizes share blocks.
     [[nodiscard]] static std::size_t capacity_for(std::size_t bytes) {
-        if (bytes < kept_bytes_min) return (bytes + 63) / 64 * 64;
+        if (bytes < cached_bytes_min) return (bytes + 63) / 64 * 64;
         const std::size_t step = std::bit_floor(bytes) / 4;
         return (bytes + step - 1) / step * step;
     }
@@ -35,16 +35,16 @@ class block_store {
         if (it == free_.end() || it->second.empty()) return nullptr;
         memory_block* block = it->second.back();
         it->second.pop_back();
-        kept_bytes_ -= capacity;
+        cached_bytes_ -= capacity;
         block->owners_.store(1, std::memory_order_relaxed);
         return block;
     }
 
-    [[nodiscard]] bool keep(memory_block* block) {
+    [[nodiscard]] bool try_cache(memory_block* block) {
         const std::lock_guard guard(mutex_);
-        if (kept_bytes_ + block->capacity() > memory_block::kept_bytes_max) return false;
+        if (cached_bytes_ + block->capacity() > memory_block::kept_bytes_max) return false;
         free_[block->capacity()].push_back(block);
-        kept_bytes_ += block->capacity();
+        cached_bytes_ += block->capacity();
         return true;
     }
 
@@ -67,13 +67,13 @@ class block_store {
    private:
     std::mutex mutex_;
     std::map<std::size_t, std::vector<memory_block*>> free_;
-    std::size_t kept_bytes_ = 0;
+    std::size_t cached_bytes_ = 0;
 };
 
 memory_block* memory_block::make(std::size_t bytes) {
     static_assert(sizeof(memory_block) <= alignment);
     const std::size_t capacity = block_store::capacity_for(bytes);
-    if (capacity >= block_store::kept_bytes_min) {
+    if (capacity >= block_store::cached_bytes_min) {
         if (memory_block* block = block_store::shared().take(capacity)) return block;
     }
     return block_store::allocate(capacity);
@@ -81,7 +81,7 @@ memory_block* memory_block::make(std::size_t bytes) {
 
 void memory_block::recycle() {
     const bool is_cached =
-        capacity_ >= block_store::kept_bytes_min && block_store::shared().keep(this);
+        capacity_ >= block_store::cached_bytes_min && block_store::shared().try_cache(this);
     if (!is_cached) block_store::release(this);
 }
 

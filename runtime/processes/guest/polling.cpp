@@ -16,7 +16,7 @@ long deadline_in_ms(int timeout) {
 struct interest {
     std::weak_ptr<description> target;
     epoll_event request{};
-    long edges = -1;  ///< of the target, when it was last reported
+    long edges = -1;  ///< the target's count of changes at the last report
     bool is_armed = true;
 
     [[nodiscard]] unsigned events() const {
@@ -31,20 +31,20 @@ struct epoll_set final : description {
     static constexpr category own_kind = category::epoll;
     epoll_set() { kind = own_kind; }
     unsigned events() override {
-        if (is_polled) return 0;
-        is_polled = true;
+        if (is_in_poll) return 0;
+        is_in_poll = true;
         const bool is_ready =
             std::ranges::any_of(interests, [](const auto& it) { return it.second.events() != 0; });
         edges = 0;
         for (const auto& [number, each] : interests) {
             if (const auto source = each.target.lock()) edges += source->edges + 1;
         }
-        is_polled = false;
+        is_in_poll = false;
         return is_ready ? POLLIN : 0;
     }
     std::map<int, interest> interests;
     int last_reported = -1;
-    bool is_polled = false;  ///< sets may contain each other
+    bool is_in_poll = false;  ///< guards against recursion: sets may contain each other
 };
 
 long change_interest(int set_number, int operation, int number, const epoll_event* request) {

@@ -11,13 +11,13 @@ namespace partita {
 namespace {
 
 /// Marks the supervisor as starting a child, which is not linked yet.
-class starting {
+class child_start_guard {
    public:
-    explicit starting(context& self)
+    explicit child_start_guard(context& self)
         : self_(self), before_(detail::context_access::exchange_starting(self, self.self())) {}
-    ~starting() { (void)detail::context_access::exchange_starting(self_, before_); }
-    starting(const starting&) = delete;
-    starting& operator=(const starting&) = delete;
+    ~child_start_guard() { (void)detail::context_access::exchange_starting(self_, before_); }
+    child_start_guard(const child_start_guard&) = delete;
+    child_start_guard& operator=(const child_start_guard&) = delete;
 
    private:
     context& self_;
@@ -130,7 +130,7 @@ supervisor::child_iterator supervisor::find(actor_id actor) {
 
 std::optional<std::string> supervisor::start(context& self, child_record& child) {
     ++child.starts;
-    const starting guard(self);
+    const child_start_guard guard(self);
     try {
         child.actor = child.spec.start(self);
     } catch (const std::exception& error) {

@@ -6,7 +6,7 @@
 
 namespace partita {
 
-/// One file as a test.
+/// A test that runs one file.
 struct file_test {
     std::string name;  ///< test name derived from the file name
     std::string file;

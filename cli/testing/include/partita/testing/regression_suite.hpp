@@ -21,6 +21,6 @@ namespace partita {
 ///
 ///     PARTITA_REGRESSION_SUITE(regressions, "regressions", lock_service(), counter())
 ///
-/// The suite name must be an identifier. The applications follow the directory.
+/// The suite name must be an identifier. The remaining arguments are applications.
 #define PARTITA_REGRESSION_SUITE(Suite, Directory, ...) \
     PARTITA_FILE_SUITE(Suite, ::partita::regression_tests(Directory, {__VA_ARGS__}))
