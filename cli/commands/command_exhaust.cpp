@@ -84,7 +84,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
         if (args.deviations) throw failure("--deviations: --space worklist expects no such bound");
         return;
     }
-    if (kinds.empty()) throw failure("--kinds: expected at least one allowed fault");
+    if (kinds.empty()) throw failure("expected --kinds and its bounds to allow at least one fault");
     const bool bounded = std::ranges::any_of(kinds, [&](fault_kind kind) {
         return plan.most_of(kind) != fault_plan::unbounded || kind == fault_kind::crash ||
                kind == fault_kind::pause || kind == fault_kind::partition;
@@ -421,7 +421,7 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
         print_json(exhaust_report{
             result, args, frame, {scope, plan}, store.stored_ids(), uncontrolled_in(target.app)});
     } else if (result.leak) {
-        print(target.note + format_nondeterminism(invocation, *result.leak));
+        print(target.note + format_nondeterminism(invocation, *result.leak, args.trial.property));
     } else {
         print(target.note + text_of(result, frame, store) + format_uncontrolled(target.app) +
               closing_line(invocation, target, result, store));

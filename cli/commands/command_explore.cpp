@@ -64,9 +64,10 @@ verdict verdict_of(const exploration& result, const explore_arguments& args) {
 struct inconclusive_report {
     const std::pair<partita::schedule, trial_report>& trial;
     const session& invocation;
+    const std::optional<std::string>& property;
     nullable<violation> reason{trial.second.violation};
     const partita::schedule& schedule = trial.first;
-    std::string command = run_document(invocation, schedule);
+    std::string command = run_document(invocation, schedule, property);
 };
 PARTITA_PARTIAL_MESSAGE(inconclusive_report, reason, schedule, command)
 
@@ -94,8 +95,8 @@ struct explore_report {
     std::uint64_t executions = result.outcome.executions;
     std::string digest = to_hex(result.outcome.digest);
     std::uint64_t inconclusive = result.outcome.inconclusive;
-    nullable<inconclusive_report> first_inconclusive{
-        report_on<inconclusive_report>(result.outcome.first_inconclusive, invocation)};
+    nullable<inconclusive_report> first_inconclusive{report_on<inconclusive_report>(
+        result.outcome.first_inconclusive, invocation, args.trial.property)};
     bool interrupted = interruptions::came() != 0;
     std::uint64_t failing = result.outcome.found ? 1 : 0;
     partita::verdict verdict = verdict_of(result, args);
@@ -207,13 +208,13 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (args.json) {
         print_json(report);
     } else if (leak) {
-        print(format_nondeterminism(invocation, *leak));
+        print(format_nondeterminism(invocation, *leak, args.trial.property));
     } else {
         print(format_result(report) + "\n" + format_search(report));
         if (!store.all().empty()) {
-            print(
-                store.replay_of_first(invocation)
-                    .value_or("replay: " + run_document(invocation, store.all().front().schedule)));
+            print(store.replay_of_first(invocation)
+                      .value_or("replay: " + run_document(invocation, store.all().front().schedule,
+                                                          args.trial.property)));
         }
     }
     store.warn_if_unsaved();

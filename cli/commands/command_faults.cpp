@@ -47,9 +47,13 @@ int print_faults(const session& invocation, const faults_arguments& args) {
               hanging("", each.about, 4));
     }
     print(
-        "\nMESSAGE  n1 -> n2 commit #1\nEVENT    send|receive MESSAGE, or VERB FILE\n"
+        "\nMESSAGE  n1 -> n2 commit #1\n"
+        "EVENT    after 'at': send|receive MESSAGE, VERB FILE, timer TYPE #1,\n"
+        "             command #1 or end #1\n"
+        "         after 'after' or 'until': MESSAGE, NODE at timer TYPE #1,\n"
+        "             NODE at command #1, and others in docs/schedules.md\n"
         "VERB     " +
-        joined(disk_verbs, "|") + "\nFILE     db #1\n");
+        joined(disk_verbs, "|") + " ('keep' takes no sync)\nFILE     db #1\n");
     return exit_code::holds;
 }
 

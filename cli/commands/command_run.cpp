@@ -109,6 +109,7 @@ int rewrite(const scenario& story, const outcome& result,
 why_subject why_subject_of(const session& invocation, const subject& target,
                            const run_arguments& args) {
     why_subject trial{target.app, target.base, isolation_of(args.workers)};
+    trial.property = args.trial.property;
     trial.program = invocation.program;
     if (std::ranges::count(target.words, "-") != 0) return trial;
     trial.words = target.words;

@@ -85,8 +85,9 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
         print_json(report);
     } else {
         print(text_of(before, baseline, result));
-        print(name.empty() ? "replay: " + run_document(invocation, result.smallest)
-                           : replay_line(invocation, name, args.corpus));
+        print(name.empty()
+                  ? "replay: " + run_document(invocation, result.smallest, baseline.property)
+                  : replay_line(invocation, name, args.corpus));
     }
     return interruptions::came() != 0 ? exit_code::inconclusive
                                       : exit_code_of(result.report.verdict);

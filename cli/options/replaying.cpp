@@ -42,6 +42,8 @@ replayed replay_stored(const session& invocation, const stored_schedule& input,
     }
     replayed result;
     result.app = application_for(**found, input);
+    if (input.finding && focused(**found, input.finding->violation.property))
+        result.property = input.finding->violation.property;
     process_runner trials(*result.app, {}, isolation);
     std::optional<violation> expected;
     replay_options options;

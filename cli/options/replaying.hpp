@@ -15,7 +15,8 @@ namespace partita::cli {
 
 /// A stored schedule, run again.
 struct replayed {
-    std::optional<application> app;  ///< empty if the program lacks the application
+    std::optional<application> app;         ///< empty if the program lacks the application
+    std::optional<std::string> property{};  ///< the only one that `app` checks, if any
     replay_outcome outcome;
     std::string note;                ///< see note_on_steps()
     bool fails_differently = false;  ///< it fails with a different violation

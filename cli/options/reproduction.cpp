@@ -64,8 +64,10 @@ std::string run_line(const session& invocation, std::vector<std::string> words,
 }
 
 std::string run_document(const session& invocation, const schedule& whole,
-                         const std::string& flag) {
-    return shell_line({invocation.program, "run", "-", flag}) + " <<'.'\n" + to_text(whole) + ".\n";
+                         const std::optional<std::string>& property, const std::string& flag) {
+    std::vector<std::string> words{invocation.program, "run", "-", flag};
+    if (property) words.insert(words.end(), {"--property", *property});
+    return shell_line(words) + " <<'.'\n" + to_text(whole) + ".\n";
 }
 
 bool may_kill_worker(const trial_report& report) {
@@ -87,8 +89,10 @@ std::string in_words(const nondeterminism& leak) {
            "\n  other: " + leak.where.second + "\nin the schedule\n" + indented(leak.schedule);
 }
 
-std::string format_nondeterminism(const session& invocation, const nondeterminism& leak) {
-    return in_words(leak) + "replay: " + run_document(invocation, leak.schedule, "--twice");
+std::string format_nondeterminism(const session& invocation, const nondeterminism& leak,
+                                  const std::optional<std::string>& property) {
+    return in_words(leak) +
+           "replay: " + run_document(invocation, leak.schedule, property, "--twice");
 }
 
 struct divergence_report : divergence {

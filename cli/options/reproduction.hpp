@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,8 +30,10 @@ namespace partita::cli {
 [[nodiscard]] std::string run_line(const session&, std::vector<std::string> words,
                                    const std::vector<deviation>&);
 
-/// Returns `partita run - --trace <<'.'` with an unsaved schedule as a here-document.
+/// Returns `partita run - --trace <<'.'` with an unsaved schedule as a here-document. `property` is
+/// the only one that was checked, if any; a schedule does not record that.
 [[nodiscard]] std::string run_document(const session&, const schedule&,
+                                       const std::optional<std::string>& property,
                                        const std::string& flag = "--trace");
 
 /// Whether the trial ended in a crash, hang or exception. It then leaves no complete trace, and is
@@ -45,7 +48,8 @@ namespace partita::cli {
 /// Explains exit code 3: the schedule, and where its two runs diverge.
 [[nodiscard]] std::string in_words(const nondeterminism&);
 /// The same, followed by the command that repeats the comparison.
-[[nodiscard]] std::string format_nondeterminism(const session&, const nondeterminism&);
+[[nodiscard]] std::string format_nondeterminism(const session&, const nondeterminism&,
+                                                const std::optional<std::string>& property);
 [[nodiscard]] std::string to_json(const nondeterminism&);
 
 }  // namespace partita::cli

@@ -117,16 +117,18 @@ std::optional<std::string> findings::name_of(const counterexample& finding) cons
 
 std::string findings::format(std::size_t total) const {
     constexpr std::size_t listed_max = 20;
+    const std::size_t listed = std::min(found_.size(), listed_max);
     std::string text;
-    for (const counterexample& each :
-         std::span(found_).first(std::min(found_.size(), listed_max))) {
+    for (const counterexample& each : std::span(found_).first(listed)) {
         text += hanging("  " + name_of(each).value_or("(not saved)"),
                         each.violation.kind + ": " + each.violation.explanation, 8);
         for (const deviation& line : each.schedule.deviations)
             text += "        " + to_text(line) + "\n";
     }
     total = std::max(total, found_.size());
-    return total > listed_max ? text + "  and " + grouped(total - listed_max) + " more\n" : text;
+    if (total == listed) return text;
+    return text + (listed == 0 ? "  " + grouped(total) + " not listed\n"
+                               : "  and " + grouped(total - listed) + " more\n");
 }
 
 std::optional<std::string> findings::replay_of_first(const session& invocation) const {

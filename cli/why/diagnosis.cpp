@@ -198,7 +198,8 @@ std::optional<std::string> traffic_summary(const trace& log) {
 
 std::string replay_command(const why_subject& subject) {
     if (!subject.replay.empty()) return subject.replay + "\n";
-    if (subject.words.empty()) return run_document({subject.program, {}, {}}, subject.schedule);
+    if (subject.words.empty())
+        return run_document({subject.program, {}, {}}, subject.schedule, subject.property);
     return shell_line({subject.program}) + " " + shell_line(subject.words) + " --trace\n";
 }
 
@@ -211,6 +212,7 @@ why_subject replayed_subject(const session& invocation, const stored_schedule& i
     if (!replay.app) throw failure(input.name + ": stale: " + edits);
     why_subject subject{*replay.app, replay.outcome.replayed, isolation};
     subject.program = invocation.program;
+    subject.property = replay.property;
     if (replay.outcome.fit != replay_fit::exact) {
         subject.notices = {"The schedule is " + std::string(to_text(replay.outcome.fit)) + ": " +
                            edits};

@@ -26,6 +26,7 @@ struct why_subject {
     /// For a recording: replays it in this process.
     std::function<outcome(const application&)> recorded{};
     std::vector<std::string> notices{};
+    std::optional<std::string> property{};  ///< the only one that `app` checks, if any
 };
 
 /// Returns the trial of a replay. Throws failure if the program cannot run its schedule.

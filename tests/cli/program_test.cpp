@@ -217,6 +217,32 @@ TEST(program, explore_without_a_seed_prints_the_chosen_seed) {
     EXPECT_EQ(again.out, run.out);
 }
 
+TEST(program, the_command_for_an_unsaved_schedule_checks_the_same_property) {
+    const test_directory here;
+    const std::string search =
+        "explore kv --set r=1 --set w=1 --property linearizable --seed 1 --trials 300";
+    const std::string command = "replay: partita run - --trace --property linearizable <<'.'\n";
+    const auto unsaved = here.call(words(search + " --no-save"));
+    const std::size_t position = unsaved.out.find(command);
+    ASSERT_NE(position, std::string::npos) << unsaved;
+    const std::string document = unsaved.out.substr(position + command.size());
+    const std::string file = here.write("found", document.substr(0, document.rfind(".\n")));
+    EXPECT_EQ(here.call({"run", file, "--property", "linearizable"}).code, 1);
+    EXPECT_EQ(here.call({"run", file}).code, 0) << "the flag is needed";
+
+    const std::string id = here.call(words(search + " --json")).json()["counterexamples"][0];
+    const auto shrunk = here.call({"shrink", id});
+    EXPECT_TRUE(contains(shrunk.out, command)) << shrunk;
+}
+
+TEST(program, exhaust_counts_the_counterexamples_that_it_does_not_list) {
+    const test_directory here;
+    const auto one = here.call(words("exhaust lampson-2pc --nodes 4 --save-most 1"));
+    EXPECT_TRUE(contains(one.out, " 3 minimal") && contains(one.out, "  and 2 more\n")) << one;
+    const auto none = here.call(words("exhaust lampson-2pc --nodes 4 --save-most 0"));
+    EXPECT_TRUE(contains(none.out, "  3 not listed\n")) << none;
+}
+
 TEST(program, explore_that_finds_nothing_holds) {
     const test_directory here;
     const auto run = here.call(

@@ -111,7 +111,7 @@ constexpr std::array writeback_sites{site_form{
 }  // namespace
 
 constinit const fault_row writeback_row{
-    .plural = "unsynced changes that crashes leave",
+    .plural = "unsynced changes that survive a crash",
     .usual = false,
     .makes_faulty = false,
     .scope = "whole, the first sector, all but the first, all but the second",
