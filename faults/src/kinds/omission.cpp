@@ -13,11 +13,11 @@ disposition lose_both(const fault_arguments& arguments, const passing& context) 
                              : lose<direction::receive>(arguments, context);
 }
 
-constexpr std::array target{fault_word::node, fault_word::peer, fault_word::none};
+constexpr std::array node_and_peer{fault_word::node, fault_word::peer, fault_word::none};
 constexpr std::array omission_windows{
     window_form{.name = "omission",
                 .ended_by = {},
-                .words = target,
+                .words = node_and_peer,
                 .own = nullptr,
                 .usual_time = {},
                 .about = "messages that the node sends or receives are lost",
@@ -30,7 +30,7 @@ constexpr std::array omission_windows{
                     }},
     window_form{.name = "send_omission",
                 .ended_by = {},
-                .words = target,
+                .words = node_and_peer,
                 .own = nullptr,
                 .usual_time = {},
                 .about = "messages that the node sends are lost",
@@ -38,7 +38,7 @@ constexpr std::array omission_windows{
                 .weaker = nothing_weaker},
     window_form{.name = "receive_omission",
                 .ended_by = {},
-                .words = target,
+                .words = node_and_peer,
                 .own = nullptr,
                 .usual_time = {},
                 .about = "messages that the node receives are lost",

@@ -135,8 +135,8 @@ class problem_builder {
             ++problem_.watched[watch].producers;
         }
         operation.produced_end = static_cast<std::uint32_t>(problem_.produced.size());
-        operation.may_reach_any_state = !is_exact && facts.may_reach_any_state;
-        if (operation.may_reach_any_state) ++problem_.anywhere[operation.object];
+        operation.leads_anywhere = !is_exact && facts.leads_anywhere;
+        if (operation.leads_anywhere) ++problem_.anywhere[operation.object];
     }
 
     const search_context& context_;
@@ -461,7 +461,7 @@ void linear_search::count(const search_operation& operation, std::uint32_t delta
     for (std::uint32_t index = operation.produced_begin; index < operation.produced_end; ++index) {
         problem_.watched[problem_.produced[index]].producers += delta;
     }
-    if (operation.may_reach_any_state) problem_.anywhere[operation.object] += delta;
+    if (operation.leads_anywhere) problem_.anywhere[operation.object] += delta;
 }
 
 /// Whether a needed state became unreachable: `old_state`, or one that the operation could have

@@ -46,7 +46,7 @@ struct search_operation {
     std::uint32_t object = 0;  ///< index in search_problem::objects
     std::uint32_t group = 0;   ///< only for an operation of unknown outcome
     bool read_only = false;
-    bool may_reach_any_state = false;
+    bool leads_anywhere = false;
     bool unseen = false;               ///< skipped: no operation needs its effect
     std::uint32_t before = none;       ///< the state that it requires, if there is only one
     std::uint32_t after = none;        ///< the state that it results in, if there is only one
@@ -78,7 +78,7 @@ struct search_problem {
     std::vector<watched_state> watched;
     std::vector<std::uint32_t> produced;                     ///< indices into `watched`
     std::vector<std::vector<std::uint32_t>> watch_of_state;  ///< by object and state
-    std::vector<std::uint32_t> anywhere;  ///< may_reach_any_state count, by object
+    std::vector<std::uint32_t> anywhere;                     ///< leads_anywhere count, by object
 
     [[nodiscard]] std::uint32_t watch_of(std::uint32_t object, std::uint32_t state) const {
         const auto& watches = watch_of_state[object];

@@ -261,7 +261,7 @@ class append_observer {
         }
         for (std::size_t i = 0; i < operations_.size(); ++i) {
             const bool append = operations_[i].function == kv_model::functions::append;
-            if (append) facts_[i].may_reach_any_state = ambiguous_ || operations_[i].value.empty();
+            if (append) facts_[i].leads_anywhere = ambiguous_ || operations_[i].value.empty();
         }
         return std::move(facts_);
     }
