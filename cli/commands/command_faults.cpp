@@ -48,9 +48,9 @@ int print_faults(const session& invocation, const faults_arguments& args) {
     }
     print(
         "\nMESSAGE  n1 -> n2 commit #1\n"
-        "EVENT    after 'at': send|receive MESSAGE, VERB FILE, timer TYPE #1,\n"
-        "             command #1 or end #1\n"
-        "         after 'after' or 'until': MESSAGE, NODE at timer TYPE #1,\n"
+        "EVENT    with 'at': send|receive MESSAGE, VERB FILE or timer TYPE #1;\n"
+        "             for crash and restart also command #1 and end #1\n"
+        "         with 'after' or 'until': MESSAGE, NODE at timer TYPE #1,\n"
         "             NODE at command #1, and others in docs/schedules.md\n"
         "VERB     " +
         joined(disk_verbs, "|") + " ('keep' takes no sync)\nFILE     db #1\n");

@@ -70,11 +70,10 @@ std::string text_of(const replay_report& report, const replay_arguments& args) {
 /// Runs the schedule once, without repairs.
 traced_replay replay_here(const session& invocation, const stored_schedule& input,
                           const debug_options& options) {
-    replayed result;
     const application& app =
         *value_or_throw(find_application(invocation, input.schedule.application.name));
     value_or_throw(check_schedule(app, input.schedule));
-    result.app = application_for(app, input);
+    replayed result = prepare_replay(app, input);
     result.outcome.replayed = effective_schedule(app, input);
     result.note = note_on_steps(app, input);
     outcome trial = run_here(*result.app, result.outcome.replayed, options);

@@ -24,9 +24,15 @@ result<void> check(const application& app, const schedule& input) {
 
 }  // namespace
 
-application application_for(const application& app, const stored_schedule& input) {
-    if (!input.finding) return app;
-    return focused(app, input.finding->violation.property).value_or(app);
+replayed prepare_replay(const application& app, const stored_schedule& input) {
+    replayed result;
+    result.app = app;
+    if (!input.finding) return result;
+    if (auto restricted = focused(app, input.finding->violation.property)) {
+        result.app = std::move(*restricted);
+        result.property = input.finding->violation.property;
+    }
+    return result;
 }
 
 replayed replay_stored(const session& invocation, const stored_schedule& input,
@@ -40,10 +46,7 @@ replayed replay_stored(const session& invocation, const stored_schedule& input,
     } else if (auto checked = check(**found, input.schedule); !checked) {
         return stale(input, checked.error().message);
     }
-    replayed result;
-    result.app = application_for(**found, input);
-    if (input.finding && focused(**found, input.finding->violation.property))
-        result.property = input.finding->violation.property;
+    replayed result = prepare_replay(**found, input);
     process_runner trials(*result.app, {}, isolation);
     std::optional<violation> expected;
     replay_options options;

@@ -35,8 +35,9 @@ struct replay_fields : replay_outcome {
     nullable<partita::violation> violation{report.violation};
 };
 
-/// Restricts the application to the stored property, if it has that property.
-[[nodiscard]] application application_for(const application&, const stored_schedule&);
+/// Returns a replay that has not run yet. Its application checks only the stored property, if it
+/// has that property.
+[[nodiscard]] replayed prepare_replay(const application&, const stored_schedule&);
 
 /// Replays a schedule against the property it was stored for. If it names something the program
 /// lacks, a counterexample is stale; for any other file this throws failure.

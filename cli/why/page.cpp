@@ -112,8 +112,12 @@ std::string exports_data(const diagnosis& why) {
 
 std::string debugger_command(const why_subject& subject) {
     if (!subject.replay.empty()) return "";
-    return shell_line({"gdb", "--args", subject.program}) + " " +
-           (subject.words.empty() ? "run SCHEDULE_FILE" : shell_line(subject.words));
+    std::vector<std::string> words = subject.words;
+    if (words.empty()) {
+        words = {"run", "SCHEDULE_FILE"};
+        if (subject.property) words.insert(words.end(), {"--property", *subject.property});
+    }
+    return shell_line({"gdb", "--args", subject.program}) + " " + shell_line(words);
 }
 
 std::string environment_value(const char* name) {

@@ -52,7 +52,7 @@ application greeting() {
         .nodes({.least = 2, .most = 3, .usual = 3})
         .on_start([](node& here, const settings&) { here.spawn<greeter>("greeter"); })
         .workload({"wait 30s"})
-        .always("nobody is wrongly suspected", "", [](const evidence& observed) {
+        .always("no node is wrongly suspected", "", [](const evidence& observed) {
             for (const auto& each : observed.trace.notes<suspicion>()) {
                 if (std::ranges::find(observed.crashed, each.value.node) == observed.crashed.end())
                     return std::optional(finding{"false suspicion", each.value.node.name()});
@@ -75,7 +75,8 @@ TEST(claims, a_node_may_crash_at_any_event_of_any_message_of_the_runtime) {
                 const outcome observed = run(of, base);
                 EXPECT_NE(observed.verdict, verdict::inconclusive) << label;
                 if (observed.violation) {
-                    EXPECT_EQ(observed.violation->property, "nobody is wrongly suspected") << label;
+                    EXPECT_EQ(observed.violation->property, "no node is wrongly suspected")
+                        << label;
                 }
                 ++crashes;
             }

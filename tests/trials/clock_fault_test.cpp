@@ -82,12 +82,14 @@ application lease() {
         })
         .command(lends)
         .workload({"n1 lend"})
-        .always("alone", "nobody has it when n1 takes it back", [](const evidence& observed) {
-            const auto released = observed.trace.notes<put>();
-            const auto taken = observed.trace.notes<stored>();
-            const bool late = !released.empty() && !taken.empty() && taken[0].at < released[0].at;
-            return late ? std::optional<finding>({"both have it", ""}) : std::nullopt;
-        });
+        .always("alone", "no other node has it when n1 takes it back",
+                [](const evidence& observed) {
+                    const auto released = observed.trace.notes<put>();
+                    const auto taken = observed.trace.notes<stored>();
+                    const bool late =
+                        !released.empty() && !taken.empty() && taken[0].at < released[0].at;
+                    return late ? std::optional<finding>({"both have it", ""}) : std::nullopt;
+                });
 }
 
 TEST(clock_fault, can_be_injected_at_an_event_of_a_node) {

@@ -244,7 +244,7 @@ TEST(faults, of_the_application_are_drawn_with_their_arguments) {
             .custom_fault({.usage = "nasty NODE HOW",
                            .strike = [](node&, const auto&, bool) -> result<void> { return {}; },
                            .words = one_of({"a", "b"})})
-            .always("is kind", "nobody is nasty", [](const evidence& observed) {
+            .always("is kind", "no node is nasty", [](const evidence& observed) {
                 const auto& events = observed.trace.events();
                 const bool nasty = std::any_of(events.begin(), events.end(), [](const auto& each) {
                     return each.kind == event_kind::fault;

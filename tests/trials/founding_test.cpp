@@ -65,7 +65,7 @@ application founding(std::size_t nodes) {
         .command({.usage = "idle", .run = idle, .arguments = no_arguments()})
         .workload({"n1 idle"})
         .sometimes(
-            "settled", "somebody knows the first nodes",
+            "settled", "a node knows the first nodes",
             [](const evidence& observed) { return !observed.trace.notes<founded>().empty(); })
         .always("one", "two sets are never the first", one_set_at_most)
         .always({{"known", "in the end all know", all_know,

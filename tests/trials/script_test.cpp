@@ -161,7 +161,7 @@ application_builder marking() {
 TEST(sometimes, records_which_conditions_occurred_in_a_trial) {
     const application of = marking()
                                .reachable("poked twice", "a second poke")
-                               .sometimes("empty", "nobody pokes", [](const evidence& observed) {
+                               .sometimes("empty", "no client pokes", [](const evidence& observed) {
                                    return observed.history.empty();
                                });
     EXPECT_EQ(run(of, undisturbed(of)).occurred, 0b001U);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -76,6 +77,7 @@ twin_answer answer_to(const application& application, const twin_question& quest
             variables.push_back("PARTITA_ORIGINAL_" + std::string(entry));
     }
     std::vector<char*> environment;
+    environment.reserve(variables.size() + 1);
     for (std::string& each : variables) environment.push_back(each.data());
     environment.push_back(nullptr);
     std::string program = "partita";
@@ -148,8 +150,11 @@ std::optional<nondeterminism> compare_with_twin(const application& application,
     std::optional<twin_process> twin;
     try {
         twin.emplace(options.watchdog);
-    } catch (const std::system_error&) {
-        return std::nullopt;  // a limit on processes must not discard a finished search
+    } catch (const std::system_error& error) {
+        // A limit on processes must not discard a finished search.
+        std::fprintf(stderr, "partita: determinism was not checked in a new process: %s\n",
+                     error.what());
+        return std::nullopt;
     }
     wait_beyond(start_time);
     for (const sampled_trial& each : trials) {

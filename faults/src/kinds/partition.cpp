@@ -239,8 +239,8 @@ constinit const fault_row partition_row{
     .usual = true,
     .makes_faulty = true,
     .scope =
-        "of one node in one or both directions, or permanently of up to 3; healed after the last "
-        "step",
+        "one node in one or both directions, or a group of up to 3 without a duration; all end "
+        "after the last step",
     .sizes = partition_sizes,
     .windows = partition_windows,
     .sites = partition_sites,
