@@ -71,7 +71,7 @@ std::string next_bound(const certificate& result, const certificate_frame& frame
     text += "about " + counted(result.deviations_next, "schedule");
     if (frame.trials_per_second > 0) {
         const auto left = static_cast<double>(result.deviations_next - tried);
-        text += ", " + about(left / frame.trials_per_second) + (tried != 0 ? " left" : "");
+        text += ", " + rough_duration(left / frame.trials_per_second) + (tried != 0 ? " left" : "");
     }
     return text + " (estimate)";
 }

@@ -48,7 +48,7 @@ constexpr std::uint64_t trials_for_rate = 100;
 
 }  // namespace
 
-std::string about(double seconds) {
+std::string rough_duration(double seconds) {
     struct unit {
         double seconds;
         double least;
@@ -67,11 +67,11 @@ std::string about(double seconds) {
 /// `2 deviations: all tried after 12 s, 3 failing; 3 deviations: about 45,000 schedules, 2 min`.
 static std::string completed_line(const progress_report& status) {
     std::string line = counted(status.deviations_completed, "deviation") + ": all tried after " +
-                       about(status.seconds) + ", " + grouped(status.failing) + " failing";
+                       rough_duration(status.seconds) + ", " + grouped(status.failing) + " failing";
     if (status.deviations_next == 0) return line;
     return line + "; " + counted(status.deviations_completed + 1, "deviation") + ": about " +
            grouped(status.deviations_next) + " schedules, " +
-           about(status.seconds_for(status.deviations_next));
+           rough_duration(status.seconds_for(status.deviations_next));
 }
 
 /// `[##### ] 45,000 of 262,144 trials, 12 failing, depth 3, 81,000/s, 3 s left`. The depth is the

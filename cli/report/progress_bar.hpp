@@ -45,6 +45,6 @@ class progress_bar {
 };
 
 /// Rounds an estimate: `45 ms`, `12 s`, `3 min`, `7 h`, `20 days`.
-[[nodiscard]] std::string about(double seconds);
+[[nodiscard]] std::string rough_duration(double seconds);
 
 }  // namespace partita::cli

@@ -309,11 +309,11 @@ std::string legible(std::string_view text) {
     std::string line;
     line.reserve(text.size());
     while (!text.empty()) {
-        const utf8_letter letter = first_letter(text);
-        const std::string_view bytes = text.substr(0, std::max<std::size_t>(letter.size, 1));
-        if (letter.size == 1 && !is_control(bytes[0])) {
+        const utf8_letter character = first_letter(text);
+        const std::string_view bytes = text.substr(0, std::max<std::size_t>(character.size, 1));
+        if (character.size == 1 && !is_control(bytes[0])) {
             line += bytes[0];
-        } else if (letter.code == 0xfffe || letter.code == 0xffff) {  // not allowed in XML
+        } else if (character.code == 0xfffe || character.code == 0xffff) {  // not allowed in XML
             line += joined_names(bytes, hex_escape, "");
         } else {
             line += escaped(bytes);

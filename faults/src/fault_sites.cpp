@@ -122,8 +122,9 @@ void fault_sites::attach(node& target) {
     const auto hook = [this, here](direction way, const envelope& message) {
         if (!awaited_.empty() && std::erase(awaited_, std::pair(here, message_site(message))) != 0)
             (void)environment_.find(here)->release(message_site(message).value);
-        const bool matters = asked_.nodes || !active_.empty() || nodes_.any_stalled() ||
-                             (way == direction::send ? asked_.messages : asked_.arrivals);
+        const bool matters =
+            asked_sites_.nodes || !active_.empty() || nodes_.any_stalled() ||
+            (way == direction::send ? asked_sites_.messages : asked_sites_.arrivals);
         return matters ? at_message(here, way, message) : disposition{};
     };
     auto* const boundary = dynamic_cast<cluster_boundary*>(environment_.control);
@@ -170,15 +171,15 @@ disposition fault_sites::at_message(node_id here, direction way, const envelope&
     const bool sent_here = way == direction::send && message.relays == 0;
     const bool arrives = way == direction::receive && here == message.destination.node;
     disposition sum;
-    if ((sent_here || arrives) && !message.is_copy && asked_.nodes) {
+    if ((sent_here || arrives) && !message.is_copy && asked_sites_.nodes) {
         const auto point = site_at(here, way, message);
         decide(point, context_of(here, way, message, point.id), site_place::node, sum);
         if (sum.dropped) return sum;
     }
     if (!active_.empty()) combine(sum, active_.effect_on(context_of(here, way, message, {})));
-    if (sent_here && !message.is_copy && asked_.nodes && environment_.wake)
+    if (sent_here && !message.is_copy && asked_sites_.nodes && environment_.wake)
         choose_between_sent_to(message);
-    if (sent_here && asked_.messages) {
+    if (sent_here && asked_sites_.messages) {
         const lazy_site point(message_site(message), message.ordinal,
                               [&] { return to_text(label_of(message)); });
         // Nothing is offered for a dropped message: each fault would give the same execution.
@@ -193,7 +194,7 @@ disposition fault_sites::at_message(node_id here, direction way, const envelope&
 }
 
 bool fault_sites::admits(envelope_ptr& message, std::uint64_t lane) {
-    return !asked_.arrivals || waits_.admits(message, lane);
+    return !asked_sites_.arrivals || waits_.admits(message, lane);
 }
 
 /// A node may crash between two messages sent to it, and restart to receive the second.
@@ -208,7 +209,8 @@ void fault_sites::choose_between_sent_to(const envelope& message) {
 
 event_label fault_sites::numbered(event_label event) {
     // A search over orders only counts events.
-    if (!asked_.nodes && environment_.arrivals != nullptr && !actions_.names_events()) return event;
+    if (!asked_sites_.nodes && environment_.arrivals != nullptr && !actions_.names_events())
+        return event;
     const std::uint64_t key = mix_bits(event.node.bits() ^ mix_bits(event.other.bits())) +
                               (event.type == nullptr ? 0 : event.type->hash) +
                               static_cast<std::uint64_t>(event.kind);
@@ -219,17 +221,17 @@ event_label fault_sites::numbered(event_label event) {
 }
 
 void fault_sites::happened(const event_label& event, event_id cause) {
-    if (asked_.nodes) event_ = event;
+    if (asked_sites_.nodes) event_ = event;
     if (environment_.arrivals != nullptr && event.kind != event_kind::deliver)
         environment_.arrivals->happened(event, cause);
-    if (asked_.arrivals) waits_.happened(event);
+    if (asked_sites_.arrivals) waits_.happened(event);
 }
 
 void fault_sites::at_timer(node_id here, const envelope& timer) {
     if (!follows_events() || !is_timer_of_actor(timer)) return;
     const event_label event = numbered(
         {.kind = event_kind::fire, .node = here, .channel = timer.channel, .type = timer.type});
-    if (asked_.nodes) {
+    if (asked_sites_.nodes) {
         const lazy_site point(id_of(event), event.ordinal, [&] { return to_text(event); });
         decide(point, context_of(here, direction::receive, timer, point.id), site_place::node);
         if (!environment_.control->is_up(here)) return;
@@ -292,11 +294,12 @@ void fault_sites::choose_at_moment(node_id target, const site& point, const enve
 
 void fault_sites::at_disk(node_id here, disk_operation& operation) {
     if (finishes_batch(operation)) {
-        if (asked_.nodes) choose_at_disk(here, operation);
+        if (asked_sites_.nodes) choose_at_disk(here, operation);
         return;
     }
     active_.apply_to(here, operation);
-    if (operation.unsynced ? asked_.unsynced : asked_.disks) choose_at_disk(here, operation);
+    if (operation.unsynced ? asked_sites_.unsynced : asked_sites_.disks)
+        choose_at_disk(here, operation);
     if (!operation.awaited || operation.unsynced) return;
     const duration stall_time = nodes_.stalled_for(here);
     const duration time = std::max(operation.delay, stall_time);
@@ -334,7 +337,8 @@ void fault_sites::choose_at_each_node(const std::string& event, std::uint64_t or
 }
 
 bool fault_sites::at_end() {
-    if (!injector_.is_settling() || !asked_.nodes || std::exchange(has_ended_, true)) return false;
+    if (!injector_.is_settling() || !asked_sites_.nodes || std::exchange(has_ended_, true))
+        return false;
     const std::uint64_t old_crashes = nodes_.crash_count();
     offers_.allow_restarts(false);  // nothing happened since the last event
     choose_at_each_node("end", 1);

@@ -63,7 +63,7 @@ void interposition::install_pre(std::string name, pre_interposer hook) {
 }
 
 void interposition::install(std::string name, interposer hook) {
-    on_.put(std::move(name), std::move(hook));
+    main_.put(std::move(name), std::move(hook));
     refresh_empty();
 }
 
@@ -74,13 +74,13 @@ void interposition::install_post(std::string name, post_interposer hook) {
 
 bool interposition::remove(std::string_view name) {
     const bool pre = pre_.erase(name);
-    const bool middle = on_.erase(name);
+    const bool middle = main_.erase(name);
     const bool post = post_.erase(name);
     refresh_empty();
     return pre || middle || post;
 }
 
-void interposition::refresh_empty() { empty_ = !pre_.hooks && !on_.hooks && !post_.hooks; }
+void interposition::refresh_empty() { empty_ = !pre_.hooks && !main_.hooks && !post_.hooks; }
 
 namespace {
 
@@ -103,7 +103,7 @@ void merge(disposition& sum, disposition&& answer, envelope& message) {
 
 disposition interposition::apply(direction side, envelope& message) {
     const auto before = pre_.hooks;
-    const auto hooks = on_.hooks;
+    const auto hooks = main_.hooks;
     const auto after = post_.hooks;
     if (!before && !after && hooks && hooks->size() == 1) [[likely]] {
         disposition answer = hooks->front().hook(side, message);

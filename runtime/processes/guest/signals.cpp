@@ -52,14 +52,14 @@ long set_action(int signal, const signal_action* action, signal_action* old_acti
     return 0;
 }
 
-long set_mask(int how, const std::uint64_t* mask, std::uint64_t* old_mask) {
+long set_mask(int mode, const std::uint64_t* mask, std::uint64_t* old_mask) {
     const std::uint64_t previous = this_thread().mask;
     if (mask != nullptr) {
         const std::uint64_t bits = *mask;
-        if (how < SIG_BLOCK || how > SIG_SETMASK) return -EINVAL;
-        this_thread().mask = how == SIG_BLOCK     ? previous | bits
-                             : how == SIG_UNBLOCK ? previous & ~bits
-                                                  : bits;
+        if (mode < SIG_BLOCK || mode > SIG_SETMASK) return -EINVAL;
+        this_thread().mask = mode == SIG_BLOCK     ? previous | bits
+                             : mode == SIG_UNBLOCK ? previous & ~bits
+                                                   : bits;
     }
     if (old_mask != nullptr) *old_mask = previous;
     return 0;

@@ -33,7 +33,7 @@ class fault_sites final : private event_gate {
     fault_sites(nemesis&, const std::vector<message_rewrite>&, const action_table&);
 
     void ask(chooser& choices) { chooser_ = &choices; }
-    [[nodiscard]] asked_sites& asked() { return asked_; }
+    [[nodiscard]] asked_sites& asked() { return asked_sites_; }
     /// Whether a chosen action is being applied. The plan has counted it already.
     [[nodiscard]] bool is_acting() const { return is_acting_; }
 
@@ -59,7 +59,9 @@ class fault_sites final : private event_gate {
    private:
     [[nodiscard]] bool admits(envelope_ptr&, std::uint64_t lane) override;
     void before_local(const envelope&) override;
-    [[nodiscard]] bool follows_events() const { return asked_.nodes || asked_.arrivals; }
+    [[nodiscard]] bool follows_events() const {
+        return asked_sites_.nodes || asked_sites_.arrivals;
+    }
     /// Assigns the next ordinal for this kind of event.
     [[nodiscard]] event_label numbered(event_label);
     void happened(const event_label&, event_id cause = {});
@@ -82,7 +84,7 @@ class fault_sites final : private event_gate {
     const std::vector<message_rewrite>& rewrites_;
     const action_table& actions_;
     chooser* chooser_ = nullptr;
-    asked_sites asked_;
+    asked_sites asked_sites_;
     bool is_acting_ = false;
     bool has_ended_ = false;                            // at_end() has visited its sites
     std::vector<std::pair<node_id, site_id>> awaited_;  // by hold()

@@ -22,8 +22,8 @@ result<check_outcome> check_as(std::string_view model, std::string_view consiste
         ->check(operations, {});
 }
 
-property checked_as(const std::string& model, const std::string& consistency, const char* about) {
-    return {consistency, about, [=](const evidence& facts) {
+property checked_as(const std::string& model, const std::string& consistency, const char* summary) {
+    return {consistency, summary, [=](const evidence& facts) {
                 return finding_of(check_as(model, consistency, operations_of(facts.history)));
             }};
 }
@@ -103,7 +103,8 @@ std::optional<result<check_outcome>> check_replica(const std::string& model,
     return has_read ? std::optional(check_as(model, "eventual", operations)) : std::nullopt;
 }
 
-workload replicated(const std::string& name, const char* about, const command_definition& update) {
+workload replicated(const std::string& name, const char* summary,
+                    const command_definition& update) {
     const std::string model = name == "g-set" ? "set-full" : name;
     const auto check = [model](const evidence& facts) -> std::optional<finding> {
         bool is_complete = true;
@@ -118,7 +119,7 @@ workload replicated(const std::string& name, const char* about, const command_de
         return std::nullopt;
     };
     return {.name = name,
-            .about = about,
+            .about = summary,
             .commands = {update,
                          {.usage = "read",
                           .run = request_with({}, name == "broadcast" ? "messages" : "value"),
@@ -153,8 +154,8 @@ workload grow_only_set() {
                                          .arguments = one_integer(1, 99)}));
 }
 
-workload counter(const std::string& name, const char* about, int delta_min) {
-    return replicated(name, about,
+workload counter(const std::string& name, const char* summary, int delta_min) {
+    return replicated(name, summary,
                       {.usage = "add DELTA",
                        .run = request_with({"delta"}),
                        .arguments = one_integer(delta_min, 5)});
@@ -226,7 +227,7 @@ argument_generator random_transaction(const std::string& update) {
     return each_of(micro({"r", update}), optional, optional, optional);
 }
 
-workload transactions(const std::string& model, const char* about, const std::string& update) {
+workload transactions(const std::string& model, const char* summary, const std::string& update) {
     const auto run = [update](client& node, const command& request) {
         return json_text(
             node.call("txn", json_object().raw("txn", micro_operations(request, update)))["txn"]
@@ -247,7 +248,7 @@ workload transactions(const std::string& model, const char* about, const std::st
         if (each.model == model) level.choices.push_back(each.consistency);
     }
     return {.name = "txn-" + model,
-            .about = about,
+            .about = summary,
             .commands = {with_unique({.usage = "txn OPERATION ...",
                                       .about = "each is r KEY, or " + update + " KEY VALUE",
                                       .run = with_client(run),

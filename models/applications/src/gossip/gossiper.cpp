@@ -167,10 +167,10 @@ class gossiper {
         }
     }
 
-    void on_message(context& self, const letter& letter) {
-        (void)learn(self, letter.key, letter.content);
+    void on_message(context& self, const letter& mail) {
+        (void)learn(self, mail.key, mail.content);
         if (options_.protocol == protocol_kind::direct_mail_acked)
-            self.send(self.sender(), letter_received{letter.key, letter.content.when});
+            self.send(self.sender(), letter_received{mail.key, mail.content.when});
     }
 
     /// Ignores the acknowledgement if the key has a newer update to send.

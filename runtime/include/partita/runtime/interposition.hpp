@@ -84,7 +84,7 @@ class interposition {
     void refresh_empty();
 
     stage<pre_interposer> pre_;
-    stage<interposer> on_;
+    stage<interposer> main_;
     stage<post_interposer> post_;
     bool empty_ = true;
 };
