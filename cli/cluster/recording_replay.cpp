@@ -177,7 +177,7 @@ bool equal(const recorded_event& one, const recorded_event& other) {
 std::string content_text(const recorded_event& event) {
     if (event.type.empty()) return "wake";
     const message_type* const type = find_message_type(name_hash(event.type));
-    return type != nullptr ? type->print(event.payload) : event.type;
+    return type != nullptr ? print_payload(*type, event.payload) : event.type;
 }
 
 std::string event_text(const recorded_event& event) {

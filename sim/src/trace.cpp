@@ -119,7 +119,7 @@ std::string trace::message_text(const traced_event& event) const {
     if (event.type == nullptr) return event.source.valid() ? "wake" : "";
     if (detail_ != trace_detail::full && event.kind != event_kind::note)
         return std::string(event.type->name);
-    return event.type->print(payload(event));
+    return print_payload(*event.type, payload(event));
 }
 
 std::string trace::line(const traced_event& event) const {

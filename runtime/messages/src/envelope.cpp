@@ -5,7 +5,7 @@
 namespace partita {
 
 std::string envelope::text() const {
-    return type == nullptr ? "wake" : type->print(payload.bytes());
+    return type == nullptr ? "wake" : print_payload(*type, payload.bytes());
 }
 
 void envelope_pool::grow() {

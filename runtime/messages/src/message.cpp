@@ -2,14 +2,24 @@
 
 #include <map>
 #include <mutex>
+#include <set>
+#include <vector>
+
+#include <partita/text/list.hpp>
 
 namespace partita {
 namespace {
 
+/// The types that have one name. A message from another process carries only the name's hash.
+struct type_group {
+    message_type representative;  // a copy of the first member
+    std::vector<const message_type*> members{};
+};
+
 /// Created on first use, because static initialisers fill it in unspecified order.
 struct type_register {
     std::mutex mutex;
-    std::map<std::uint64_t, const message_type*> types;
+    std::map<std::uint64_t, type_group> groups;
 
     [[nodiscard]] static type_register& shared() {
         static type_register& instance = *new type_register;
@@ -17,19 +27,40 @@ struct type_register {
     }
 };
 
+/// Returns the types that `type` represents, or none if it is an ordinary type.
+std::vector<const message_type*> members_of(const message_type& type) {
+    type_register& registry = type_register::shared();
+    const std::lock_guard guard(registry.mutex);
+    const auto it = registry.groups.find(type.hash);
+    if (it == registry.groups.end() || &type != &it->second.representative) return {};
+    return it->second.members;
+}
+
 }  // namespace
 
 const message_type* find_message_type(std::uint64_t hash) {
     type_register& registry = type_register::shared();
     const std::lock_guard guard(registry.mutex);
-    const auto it = registry.types.find(hash);
-    return it == registry.types.end() ? nullptr : it->second;
+    const auto it = registry.groups.find(hash);
+    if (it == registry.groups.end()) return nullptr;
+    const type_group& group = it->second;
+    return group.members.size() == 1 ? group.members.front() : &group.representative;
+}
+
+std::string print_payload(const message_type& type, std::span<const std::byte> bytes) {
+    const std::vector<const message_type*> members = members_of(type);
+    if (members.empty()) return type.print(bytes);
+    const std::string undecodable = detail::undecodable(type.name, bytes.size());
+    std::set<std::string> texts;
+    for (const message_type* member : members) texts.insert(member->print(bytes));
+    texts.erase(undecodable);
+    return texts.empty() ? undecodable : joined(texts, " or ");
 }
 
 bool detail::register_message_type(const message_type& type) {
     type_register& registry = type_register::shared();
     const std::lock_guard guard(registry.mutex);
-    registry.types.emplace(type.hash, &type);
+    registry.groups.try_emplace(type.hash, type_group{type}).first->second.members.push_back(&type);
     return true;
 }
 

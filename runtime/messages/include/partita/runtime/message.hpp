@@ -41,8 +41,13 @@ template <described T>
 inline constexpr message_type message_type_of{
     description_of<T>.name, name_hash(description_of<T>.name), &detail::print_message<T>};
 
-/// Returns the type with this hash, or null if no actor of the program sends or accepts it.
+/// Returns the type with this hash, or null if no actor of the program sends or accepts it. If
+/// several types have the same name, the result represents all of them; see print_payload().
 [[nodiscard]] const message_type* find_message_type(std::uint64_t hash);
+
+/// Like `type.print`. For a type that represents several, prints each distinct way in which the
+/// bytes decode, joined by ` or `.
+[[nodiscard]] std::string print_payload(const message_type& type, std::span<const std::byte>);
 
 namespace detail {
 
