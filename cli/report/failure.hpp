@@ -1,10 +1,6 @@
 #pragma once
 
-#include <stdexcept>
-#include <string>
-#include <utility>
-
-#include <partita/text/result.hpp>
+#include <partita/text/failure.hpp>
 
 namespace partita::cli {
 
@@ -17,26 +13,8 @@ enum exit_code : int {
     inconclusive = 4
 };
 
-/// Bad input. The top level prints it as one line and exits. It is an exception rather than a
-/// result because no caller in between can handle it.
-class failure : public std::runtime_error {
-   public:
-    using std::runtime_error::runtime_error;
-};
-
-/// Returns the value or throws failure.
-template <typename T>
-[[nodiscard]] T value_or_throw(result<T> value) {
-    if (!value) throw failure(value.error().message);
-    return std::move(*value);
-}
-template <typename T>
-[[nodiscard]] T value_or_throw(tl::expected<T, std::string> value) {
-    if (!value) throw failure(value.error());
-    return std::move(*value);
-}
-inline void value_or_throw(const result<void>& value) {
-    if (!value) throw failure(value.error().message);
-}
+/// The top level prints a failure as one line and exits with `bad_input`.
+using partita::detail::failure;
+using partita::detail::value_or_throw;
 
 }  // namespace partita::cli

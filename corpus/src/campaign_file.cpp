@@ -161,7 +161,7 @@ campaign_results read_all(const store::database& file) {
 }  // namespace
 
 result<std::string> to_corpus_bytes(const campaign_results& results) {
-    return store::as_result([&] {
+    return detail::as_result([&] {
         const store::database file(":memory:", SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
                                    "the results of a campaign");
         store::migrate(file, store::corpus_migrations());
@@ -173,8 +173,8 @@ result<std::string> to_corpus_bytes(const campaign_results& results) {
 }
 
 result<campaign_results> read_campaign_results(const std::filesystem::path& path) {
-    return store::as_result(
-        [&] { return read_all(store::value_or_throw(store::open_corpus_file({.path = path}))); });
+    return detail::as_result(
+        [&] { return read_all(detail::value_or_throw(store::open_corpus_file({.path = path}))); });
 }
 
 }  // namespace partita

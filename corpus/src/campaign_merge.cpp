@@ -13,7 +13,7 @@ namespace {
 std::string short_digest(const std::string& digest) { return digest.substr(0, 12); }
 
 [[noreturn]] void refuse(const named_results& input, const std::string& reason) {
-    throw error{error_code::conflict, input.name + ": " + reason};
+    throw detail::failure(error{error_code::conflict, input.name + ": " + reason});
 }
 
 void check_compatible(const named_results& first, const named_results& other) {
@@ -57,6 +57,7 @@ void add_findings(const std::vector<counterexample>& findings,
 template <typename Map>
 auto values_of(Map map) {
     std::vector<typename Map::mapped_type> values;
+    values.reserve(map.size());
     for (auto& [key, value] : map) values.push_back(std::move(value));
     return values;
 }
@@ -125,7 +126,7 @@ result<campaign_results> merged(std::vector<named_results> inputs) {
         return !each.results.shards.empty();
     });
     const named_results& first = sharded == inputs.end() ? inputs.front() : *sharded;
-    return detail::store::as_result([&] {
+    return detail::as_result([&] {
         std::map<std::uint64_t, campaign_unit> units;
         std::map<std::string, counterexample> found;
         for (const named_results& each : inputs) {

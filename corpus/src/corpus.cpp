@@ -23,7 +23,7 @@ struct corpus::connection {
     /// Runs one statement that must change the row whose id is the first parameter.
     [[nodiscard]] result<void> change_row(std::string_view sql,
                                           const store::query_parameters& parameters) const {
-        return store::as_result([&] {
+        return detail::as_result([&] {
             check_writable();
             const store::transaction change(file, store::lock_mode::immediate);
             const auto id = std::get<std::string_view>(parameters.front());
@@ -49,7 +49,7 @@ result<corpus> corpus::open(const std::filesystem::path& path, access mode,
 }
 
 result<bool> corpus::add(const counterexample& finding) {
-    return store::as_result([&] {
+    return detail::as_result([&] {
         const store::database& file = connection_->file;
         store::check_storable(finding, file);
         connection_->check_writable();
@@ -62,14 +62,14 @@ result<bool> corpus::add(const counterexample& finding) {
 }
 
 result<std::vector<counterexample>> corpus::list(std::vector<error>* damaged) const {
-    return store::as_result([&] {
+    return detail::as_result([&] {
         std::vector<counterexample> entries;
         for (store::cursor row(connection_->file, store::select_rows("ORDER BY id")); row.next();) {
             try {
                 entries.push_back(store::read_row(row, connection_->file));
-            } catch (const error& damage) {
+            } catch (const detail::failure& damage) {
                 if (damaged == nullptr) throw;
-                damaged->push_back(damage);
+                damaged->push_back(damage.cause());
             }
         }
         return entries;
@@ -77,7 +77,7 @@ result<std::vector<counterexample>> corpus::list(std::vector<error>* damaged) co
 }
 
 result<counterexample> corpus::find(std::string_view prefix) const {
-    return store::as_result([&] {
+    return detail::as_result([&] {
         const store::database& file = connection_->file;
         // Without it, another process might remove the row between the two queries.
         const store::transaction snapshot(file, store::lock_mode::deferred);
@@ -101,10 +101,10 @@ result<void> corpus::set_trace_hash(std::string_view id, std::uint64_t hash) {
 }
 
 result<std::size_t> corpus::merge(const std::filesystem::path& other) {
-    return store::as_result([&] {
+    return detail::as_result([&] {
         connection_->check_writable();
         const store::database& file = connection_->file;
-        const store::database source = store::value_or_throw(store::open_corpus_file(
+        const store::database source = detail::value_or_throw(store::open_corpus_file(
             {.path = other, .busy_timeout = connection_->options.busy_timeout}));
         const store::transaction change(file, store::lock_mode::immediate);
         std::size_t new_rows = 0;

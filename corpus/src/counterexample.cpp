@@ -68,8 +68,8 @@ struct text_position {
     std::size_t line = 0;
 
     [[noreturn]] void refuse(std::size_t column, const std::string& message) const {
-        throw error{error_code::bad_input, std::string(source) + ':' + std::to_string(line) + ':' +
-                                               std::to_string(column) + ": " + message};
+        throw failure(std::string(source) + ':' + std::to_string(line) + ':' +
+                      std::to_string(column) + ": " + message);
     }
 };
 
@@ -198,10 +198,10 @@ std::string to_text(const counterexample& finding) {
 result<located_counterexample> locate_counterexample(std::string_view text,
                                                      std::string_view source) {
     using namespace detail::store;
-    return as_result([&] {
+    return detail::as_result([&] {
         counterexample finding;
         const text_position id_line = read_header(without_mark(text), source, finding);
-        located_schedule file = value_or_throw(locate_schedule(text, source));
+        located_schedule file = detail::value_or_throw(locate_schedule(text, source));
         finding.schedule = canonical(file.schedule);
         const std::string problem = content_problem(finding);
         if (!problem.empty()) id_line.refuse(1, problem);

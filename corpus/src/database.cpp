@@ -111,7 +111,7 @@ bool database::has_moved() const {
 }
 
 void database::refuse(error_code code, const std::string& reason) const {
-    throw error{code, name_ + ": " + reason};
+    throw failure(error{code, name_ + ": " + reason});
 }
 
 void database::refuse(int code) const {

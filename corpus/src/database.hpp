@@ -9,28 +9,11 @@
 
 #include <sqlite3.h>
 
-#include <partita/text/result.hpp>
+#include <partita/text/failure.hpp>
 
-/// Functions of this namespace that return no result throw `error`. Public functions call them
+/// Functions of this namespace that return no result throw `failure`. Public functions call them
 /// within as_result().
 namespace partita::detail::store {
-
-/// Returns the value of `body()`, or the error that it throws.
-template <typename Body>
-[[nodiscard]] auto as_result(const Body& body) -> result<decltype(body())> {
-    try {
-        return result<void>().map(body);  // also accepts a body without a value
-    } catch (const error& failure) {
-        return tl::unexpected(failure);
-    }
-}
-
-/// The inverse of as_result().
-template <typename T>
-[[nodiscard]] T value_or_throw(result<T> value) {
-    if (!value) throw error(value.error());
-    return std::move(*value);
-}
 
 /// The values of `?1`, `?2` and so on.
 using query_parameters = std::vector<std::variant<std::string_view, std::uint64_t>>;

@@ -52,7 +52,7 @@ file_location locate(const open_request& request) {
     file_location location;
     location.name = escaped(path.string());
     const auto require = [&](bool condition, error_code code, const std::string& reason) {
-        if (!condition) throw error{code, location.name + ": " + reason};
+        if (!condition) throw failure(error{code, location.name + ": " + reason});
     };
     require(path.has_filename(), bad_input, "expected the path of a corpus file");
     std::error_code failure;
