@@ -103,6 +103,7 @@ int run_one_shard(const session& invocation, const campaign_arguments& args) {
         print(name + " is up to date\n");
         return exit_code::holds;
     }
+    check_writable(file);
     const interruptions signal_guard;
     const campaign_results result = run_shard(invocation, work, shard, isolation_of(args.workers));
     write_results(file, result);

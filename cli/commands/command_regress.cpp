@@ -264,7 +264,7 @@ void add_regress(declaration& parser, session& invocation) {
     command.words({"--programs", "", "Replay with these builds of the application"}, args.programs);
     command.path({"--from", "DIR", "Exported files instead of a corpus"}, args.directory);
     command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, args.corpus);
-    command.word({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
+    command.output({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
     declare(command, args.workers, false);
     declare_progress(command, args.progress);
     command.toggle("--json", "Print JSON", args.json);

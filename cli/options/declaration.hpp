@@ -69,6 +69,13 @@ class declaration {
     void path(const value& argument, auto& target) {
         take(argument, [&target](const std::string& text) { target = as_operand(text); });
     }
+    /// A file that the command writes at its end. Refuses at once one that cannot be written.
+    void output(const value& argument, auto& target) {
+        take(argument, [&target](const std::string& text) {
+            check_writable(text);
+            target = as_operand(text);
+        });
+    }
     /// May be given more than once.
     void words(const value&, std::vector<std::string>& target);
     /// One of `choices`.

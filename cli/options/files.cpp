@@ -75,6 +75,18 @@ std::string read_all(std::istream& input, const fs::path& file, std::size_t byte
     return bytes;
 }
 
+/// Follows symbolic links, also to a file that does not exist yet.
+fs::path link_target(const fs::path& file) {
+    constexpr int links_max = 40;
+    std::error_code status;
+    fs::path target = file;
+    for (int links = 0; fs::is_symlink(target, status); ++links) {
+        if (links == links_max) refuse(file, "cannot be written", ELOOP);
+        target = target.parent_path() / fs::read_symlink(target, status);
+    }
+    return target;
+}
+
 }  // namespace
 
 bool is_file(const std::string& name) {
@@ -114,15 +126,16 @@ void write_file(const fs::path& file, std::string_view bytes) {
         if (!(output << bytes << std::flush)) refuse(file, "cannot be written", errno);
         return;
     }
-    constexpr int links_max = 40;
-    fs::path target = file;
-    for (int links = 0; fs::is_symlink(target, status); ++links) {
-        if (links == links_max) refuse(file, "cannot be written", ELOOP);
-        target = target.parent_path() / fs::read_symlink(target, status);
-    }
-    temporary_file temporary(target);
+    temporary_file temporary(link_target(file));
     temporary.write(bytes);
     temporary.commit();
+}
+
+void check_writable(const fs::path& file) {
+    std::error_code status;
+    if (file.empty()) throw failure("'': expected the name of a file to write");
+    if (fs::is_directory(file, status)) refuse(file, "cannot be written", EISDIR);
+    if (!fs::is_other(file, status)) const temporary_file probe(link_target(file));
 }
 
 std::vector<fs::path> schedule_files_in(const fs::path& directory) {

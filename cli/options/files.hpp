@@ -26,6 +26,8 @@ namespace partita::cli {
 
 /// Writes a file atomically by renaming a temporary file next to it. Throws failure.
 void write_file(const std::filesystem::path&, std::string_view bytes);
+/// Throws failure if write_file() could not create the file. Call it before long work.
+void check_writable(const std::filesystem::path&);
 
 /// Returns the `*.schedule` files of a directory, sorted by name. Throws failure on an error or if
 /// there are none.

@@ -166,7 +166,7 @@ class observation {
     [[nodiscard]] std::size_t healthy() const { return healthy_; }
 
    private:
-    void run_cycles(std::vector<std::uint64_t> cycles, const std::string& after) {
+    void run_cycles(const std::vector<std::uint64_t>& cycles, const std::string& after) {
         std::uint64_t done = 0;
         for (const std::uint64_t each : cycles) {
             if (each <= done || each > args_.cycles) continue;
@@ -292,7 +292,7 @@ void add_overlay(declaration& parser, session& invocation) {
                    {1, 10'000}, args.cycles);
     command.number({"--crash", "PERCENT", "Share of nodes that crash together after the cycles"},
                    {0, 99}, args.crash);
-    command.word({"--out", "FILE", "Output file (overlay.html)"}, args.out);
+    command.output({"--out", "FILE", "Output file (overlay.html)"}, args.out);
 }
 
 }  // namespace partita::cli
