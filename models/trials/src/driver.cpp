@@ -188,9 +188,11 @@ bool driver::apply_response(const open_command& open, std::optional<operation> r
                                     : shown(record->response);
     const auto slot = std::ranges::upper_bound(output.history, record->invoked_position, {},
                                                &operation::invoked_position);
-    const response& answer = output.history.insert(slot, std::move(*record))->response;
+    const operation& entry = *output.history.insert(slot, std::move(*record));
+    const response& answer = entry.response;
     if (definition.postcondition) {
         if (auto failure = definition.postcondition(state_, request, answer)) {
+            if (!output.violation) output.decided = entry.responded_position;
             set_verdict(verdict::violated,
                         {"postcondition of " + definition.name, std::move(failure->kind),
                          std::move(failure->explanation)});
