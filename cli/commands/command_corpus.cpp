@@ -72,11 +72,13 @@ std::string line_of(const corpus& store, const counterexample& each) {
     const std::size_t begin = parameters.find("app ") + 4;
     const std::string application = parameters.substr(begin, parameters.find('\n', begin) - begin);
     const provenance& origin = each.provenance;
-    // Not wrapped, so that grep and wc see one line per entry.
-    return short_id(store, each.id) + "  " + std::string(to_text(each.status)) + "  " +
-           application + "  " + each.violation.property + ": " + each.violation.kind + "  (" +
-           counted(fault_count(each.schedule), "fault") + ", " + origin.strategy +
-           (origin.found_at.empty() ? "" : ", ") + origin.found_at + ")\n";
+    const std::string line = short_id(store, each.id) + "  " + std::string(to_text(each.status)) +
+                             "  " + application + "  " + each.violation.property + ": " +
+                             each.violation.kind + "  (" +
+                             counted(fault_count(each.schedule), "fault") + ", " + origin.strategy +
+                             (origin.found_at.empty() ? "" : ", ") + origin.found_at + ")";
+    // In a pipe or file, grep and wc need one line per entry.
+    return output_on_terminal() ? wrapped(line, 6) : line + "\n";
 }
 
 void check(const corpus_filter& filter) {

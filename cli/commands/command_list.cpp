@@ -28,7 +28,8 @@ std::string format_application(const application& application) {
                        std::to_string(application.nodes_least) + " to " +
                        std::to_string(application.nodes_most) + ", default " +
                        std::to_string(application.nodes_usual) + "\n  commands\n";
-    for (const auto& each : application.commands) text += line(each.usage, each.about);
+    for (const auto& each : application.commands)
+        text += line(each.usage, each.about + (each.postcondition ? " (has a postcondition)" : ""));
     text += "  properties\n";
     for (const auto& each : application.properties) text += line(each.name, each.about);
     if (!application.occurrences.empty()) text += "  sometimes\n";
@@ -110,7 +111,7 @@ int list(const session& invocation, const list_arguments& args) {
         print(format_application(*chosen.front()));
         return exit_code::holds;
     }
-    for (const application* each : chosen) print(hanging(each->name, each->about, 20));
+    for (const application* each : chosen) print(hanging(each->name, each->about, 27));
     print("\n" + invocation.program + " list NAME shows commands, properties and parameters\n");
     return exit_code::holds;
 }

@@ -37,7 +37,7 @@ time_point steady_now() {
 static bool colour_wanted(bool no_colour) {
     // https://no-color.org: any value but an empty one.
     const char* const value = std::getenv("NO_COLOR");
-    return !no_colour && (value == nullptr || *value == '\0') && ::isatty(STDOUT_FILENO) == 1;
+    return !no_colour && (value == nullptr || *value == '\0') && output_on_terminal();
 }
 
 std::size_t columns_of(int descriptor, std::size_t usual) {
@@ -53,6 +53,7 @@ table_options table_for_output(bool no_colour) {
     return options;
 }
 
+bool output_on_terminal() { return ::isatty(STDOUT_FILENO) == 1; }
 bool errors_on_terminal() { return ::isatty(STDERR_FILENO) == 1; }
 
 }  // namespace partita::cli

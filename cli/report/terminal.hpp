@@ -18,6 +18,7 @@ void complain(const std::string& line);
 
 /// Uses the terminal's width or, without one, enough for five nodes.
 [[nodiscard]] table_options table_for_output(bool no_colour);
+[[nodiscard]] bool output_on_terminal();
 [[nodiscard]] bool errors_on_terminal();
 /// Returns the width of the descriptor's terminal, or `usual`.
 [[nodiscard]] std::size_t columns_of(int descriptor, std::size_t usual);

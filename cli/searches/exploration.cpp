@@ -218,20 +218,20 @@ std::string format_coverage(const coverage_report& report) {
         if (!counts.empty()) commands.push_back(name + " " + joined(counts));
     }
     if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
-    std::vector<std::string> injected;
+    std::vector<std::string> totals;  // a partition appears as the messages that it drops
     for (std::size_t index = 0; index < std::size(effects); ++index) {
         const std::uint64_t count = report.faults[index].second;
         const char* const noun = count == 1 ? effects[index].singular : effects[index].plural;
-        if (count != 0) injected.push_back(grouped(count) + " " + noun);
+        if (count != 0) totals.push_back(grouped(count) + " " + noun);
     }
-    if (injected.empty()) injected = {"no message, node or disk faults"};
+    if (totals.empty()) totals = {"no message, node or disk faults"};
     const std::string trials = "up to " + to_text(ceil<seconds>(report.virtual_ms_max * 1ms)) +
                                " of virtual time, " + counted(report.clients_max, "command") +
                                " at a time";
     const std::string coverage =
         counted(report.behaviours, "behaviour") + ", the last new one in trial " +
         grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");
-    return fields("commands", commands) + fields("injected", {joined(injected)}) +
+    return fields("commands", commands) + fields("effects", {joined(totals)}) +
            fields("trials", {trials}) + fields("coverage", {coverage}) +
            fields("not tried", report.not_tried);
 }

@@ -42,9 +42,9 @@ std::string format_row(const row_report& report) {
     const bool is_exact = report.row.least == report.row.most;
     const std::string band =
         is_exact ? with_decimals(report.row.least, 0) : report.least + " .. " + report.most;
-    return "  " + padded(report.what, 40) +
-           padded(report.published.empty() ? "-" : report.published, 12) + padded(band, 22) +
-           padded(report.ours, 12) + (report.holds ? "holds\n" : "MISSED\n");
+    const std::string published = report.published.empty() ? "" : "; published " + report.published;
+    return hanging(report.holds ? "  holds" : "  MISSED",
+                   report.what + ": " + report.ours + " (expected " + band + published + ")", 10);
 }
 
 std::vector<const published_table*> chosen(const std::vector<std::string>& names) {
@@ -71,7 +71,8 @@ int print_tables(const tables_arguments& args) {
             print(wrapped(std::string(each->name) + ": " + std::string(each->about), 2));
             print(wrapped("  (" + std::string(each->source) + ")"));
             if (args.scale != 100)
-                print("  using " + grouped(args.scale) + " % of the nodes; the bands assume all\n");
+                print("  using " + grouped(args.scale) +
+                      " % of the nodes; the ranges assume all\n");
         }
         std::vector<row_report> rows;
         if (!args.list)
@@ -95,7 +96,7 @@ void add_tables(declaration& parser, session& invocation) {
     auto& args = command.runs<tables_arguments>(invocation, print_tables);
     command.words({"TABLE", "", "Tables to compute (all)"}, args.names);
     command.number({"--seed", "N", "Random seed"}, {}, args.seed);
-    command.number({"--scale", "PERCENT", "Use this share of the nodes; the bands assume 100"},
+    command.number({"--scale", "PERCENT", "Use this share of the nodes; the ranges assume 100"},
                    {1, 100}, args.scale);
     command.toggle("--list", "Only list the tables", args.list);
     command.toggle("--json", "Print JSON", args.json);

@@ -295,25 +295,15 @@ std::vector<table_row> rows_of(const zoo_arguments& args) {
     return rows;
 }
 
-constexpr std::size_t cell_columns = 14;
+std::string overlay_of(const hunt& hunt) { return hunt.line.substr(hunt.line.rfind('=') + 1); }
 
-std::string text_of(const table_row& row, std::size_t name_columns) {
-    std::string text = padded(row.line, name_columns);
+std::string text_of(const table_row& row) {
+    std::string text = wrapped(row.line);
     for (const hunt& each : row.cells) {
-        std::string cell(word_of(ending_of(each)));
-        text += padded(cell.append(" ").append(tenths(each.result.seconds)), cell_columns);
+        text += "  " + padded(overlay_of(each), 16) + padded(word_of(ending_of(each)), 8) +
+                tenths(each.result.seconds) + " s\n";
     }
-    text.erase(text.find_last_not_of(' ') + 1);
-    return text + "\n";
-}
-
-std::string heading(const zoo_arguments& args, std::size_t name_columns) {
-    std::string text = "at most " + counted(args.trials_max(), "trial") + " each, seed " +
-                       std::to_string(args.seed) + "; times in seconds\n" +
-                       padded("", name_columns);
-    for (const std::string& each : overlay_names()) text += padded(each, cell_columns);
-    text.erase(text.find_last_not_of(' ') + 1);
-    return text + "\n";
+    return text;
 }
 
 /// Details printed below the table.
@@ -330,7 +320,7 @@ PARTITA_PARTIAL_MESSAGE(cell_finding, schedule, violation)
 
 struct cell_report {
     const hunt& search;
-    std::string overlay = search.line.substr(search.line.rfind('=') + 1);
+    std::string overlay = overlay_of(search);
     std::string_view ending = word_of(ending_of(search));
     std::uint64_t trials = search.result.outcome.trials;
     double seconds = search.result.seconds;
@@ -357,9 +347,10 @@ PARTITA_MESSAGE(overlays_report, seed, trials_max, false_alarms, interrupted, ro
 /// Runs the hunts under each overlay, prints a table and returns the exit code.
 int hunt_under_overlays(const zoo_arguments& args) {
     std::vector<table_row> rows = rows_of(args);
-    std::size_t name_columns = 0;
-    for (const table_row& each : rows) name_columns = std::max(name_columns, each.line.size() + 2);
-    if (!args.json) print(heading(args, name_columns));
+    if (!args.json) {
+        print("at most " + counted(args.trials_max(), "trial") + " each, seed " +
+              std::to_string(args.seed) + "\n");
+    }
     std::array<std::size_t, 6> counts{};
     std::string details;
     overlays_report report{.seed = args.seed, .trials_max = args.trials_max()};
@@ -373,7 +364,7 @@ int hunt_under_overlays(const zoo_arguments& args) {
         }
         if (interruptions::came() != 0) break;
         report.rows.push_back({row.line, reports_on<cell_report>(row.cells)});
-        if (!args.json) print(text_of(row, name_columns));
+        if (!args.json) print(text_of(row));
     }
     const auto count = [&](ending kind) { return counts.at(static_cast<std::size_t>(kind)); };
     report.interrupted = interruptions::came() != 0;
@@ -401,7 +392,8 @@ int print_catalogue(const zoo_arguments& args) {
         if (each.bug != nullptr) entries.push_back({*each.bug, each.line});
     }
     const auto summary = [](const catalogue_entry& it) {
-        return padded(it.id, 6) + it.application + "\n" + hanging("", std::string(it.about), 6) +
+        return hanging(std::string(it.id), it.application, 6) +
+               hanging("", std::string(it.about), 6) +
                hanging("", "(" + std::string(it.provenance) + ")", 6);
     };
     const auto schedule_text = [](const catalogue_entry& it) {
