@@ -54,6 +54,10 @@ class log_checker {
    public:
     explicit log_checker(const client_history& operations) : operations_(operations) {
         for (const client_operation& each : operations) {
+            if (each.function == "send" && each.outcome != response_kind::fail)
+                ++counts_[each.argument].sends;
+        }
+        for (const client_operation& each : operations) {
             if (each.outcome != response_kind::ok) continue;
             if (each.function == "send") {
                 add_send(each);
@@ -72,6 +76,11 @@ class log_checker {
         const client_operation* witness;
     };
 
+    struct message_counts {
+        std::size_t sends = 0;  ///< that may have taken effect
+        std::size_t entries = 0;
+    };
+
     void report(const char* kind, const client_operation& culprit, const std::string& text,
                 const client_operation* witness = nullptr) {
         if (anomaly) return;
@@ -81,17 +90,14 @@ class log_checker {
 
     void add_entry(std::int64_t offset, const history_value& content,
                    const client_operation& witness) {
-        const entry& first = log_.emplace(offset, entry{content, &witness}).first->second;
+        const auto [slot, is_new] = log_.emplace(offset, entry{content, &witness});
+        const entry& first = slot->second;
         if (first.content != content)
             report("inconsistent offsets", witness,
                    "has another message at offset " + std::to_string(offset) + " than",
                    first.witness);
-        const auto sends = std::ranges::count_if(operations_, [&](const client_operation& it) {
-            return it.function == "send" && it.argument == content &&
-                   it.outcome != response_kind::fail;
-        });
-        if (std::ranges::count_if(
-                log_, [&](const auto& it) { return it.second.content == content; }) > sends)
+        auto& [sends, entries] = counts_[content];
+        if (is_new && ++entries > sends)
             report(sends == 0 ? "unexpected message" : "duplicate message", witness,
                    "shows that the log has " + to_text(content) + " more often than it was sent");
     }
@@ -143,6 +149,7 @@ class log_checker {
     }
 
     const client_history& operations_;
+    std::map<history_value, message_counts> counts_;
     std::map<std::int64_t, entry> log_;
     std::map<std::int64_t, const client_operation*> last_sends_;  // by process
     std::vector<std::pair<const client_operation*, std::vector<std::int64_t>>> polls_;
