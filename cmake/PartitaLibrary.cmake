@@ -5,7 +5,7 @@
 # src/**/*.cpp. The folder can include only the headers of the targets that it links.
 #
 #     INTERNAL            the headers are not installed
-#     COLD                not in the inner loop of a search: -O1 is enough, and compiles faster
+#     COLD                not in the inner loop of a search: compiled with PARTITA_COLD_OPTIMIZATION
 #     PRECOMPILED trials  precompile the application API as well as the standard headers
 #     PRIVATE_HEADERS     header-only libraries that users of the installed package do not need
 function(partita_add_library name)
@@ -31,7 +31,7 @@ function(partita_add_library name)
         target_compile_definitions(${target} PRIVATE PARTITA_VERSION="${PROJECT_VERSION}")
         partita_set_build_options(${target} STRICT)
         if(arg_COLD AND PROJECT_IS_TOP_LEVEL AND NOT PARTITA_PRECOMPILE)
-            target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+            target_compile_options(${target} PRIVATE ${PARTITA_COLD_OPTIMIZATION})
         endif()
         if(arg_PRECOMPILED STREQUAL trials)
             partita_precompile(

@@ -7,8 +7,7 @@ include(GoogleTest)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 set(PARTITA_PRECOMPILE ON)
 
-# Tests need little optimisation. g++ compiles them fastest with -Og, which clang treats as -O1.
-string(REPLACE "-O2" "-Og" CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE}")
+add_compile_options(${PARTITA_COLD_OPTIMIZATION})
 # Lines for stack traces are enough here: the names of all locals take a quarter of the time.
 string(REPLACE "-g " "-g1 " CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
 
