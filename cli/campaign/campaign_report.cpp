@@ -116,6 +116,7 @@ std::vector<const counterexample*> campaign_report::news() const {
         if (best == nullptr || is_simpler(each, *best)) best = &each;
     }
     std::vector<const counterexample*> found;
+    found.reserve(simplest.size());
     for (const auto& [signature, each] : simplest) found.push_back(each);
     std::sort(found.begin(), found.end(),
               [](const auto* left, const auto* right) { return is_simpler(*left, *right); });

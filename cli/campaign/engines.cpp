@@ -107,6 +107,7 @@ std::optional<engine_shard> shard_of_engine(const environment_function& variable
 
 std::vector<std::string> engine_names() {
     std::vector<std::string> names;
+    names.reserve(std::size(engines));
     for (const engine& each : engines)
         names.push_back(std::string(each.name) + " (" + each.number + ")");
     return names;

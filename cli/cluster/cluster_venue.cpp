@@ -286,7 +286,7 @@ void cluster_venue::on_exit(cluster_member& target, const worker_end& status) {
     fail(target.id(), status.kind, message);
 }
 
-void cluster_venue::fail(node_id id, std::string kind, std::string explanation) {
+void cluster_venue::fail(node_id id, std::string kind, const std::string& explanation) {
     record(event_kind::failure, now(), id, explanation);
     if (end_) return;
     end_ = trial_end{verdict::violated,

@@ -69,7 +69,7 @@ class cluster_venue final : public venue, private node_control_port, private obs
     [[nodiscard]] nemesis_environment environment();
     [[nodiscard]] cluster_member& member(node_id);
     void record(event_kind, time_point, node_id, std::string_view text = {});
-    void fail(node_id, std::string kind, std::string explanation);
+    void fail(node_id, std::string kind, const std::string& explanation);
     void stop_all();
 
     /// Handles reports until `done`, the timeout or the end of the trial. Returns true for `done`.

@@ -379,7 +379,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
                           : "up to " + grouped(overlapping) + " started during another");
     frame.faults = bound_lines(bounds);
     if (!together.empty()) frame.faults.push_back(together);
-    if (args.space == "static") frame.faults.push_back("only at sites of the undisturbed run");
+    if (args.space == "static") frame.faults.emplace_back("only at sites of the undisturbed run");
     frame.not_tried = not_tried(plan, result.found);
     frame.settle_max = target.app.bounds.settle_max;
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +

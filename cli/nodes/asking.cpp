@@ -194,8 +194,8 @@ open_commands::ticket open_commands::begin() {
 
 std::function<void(node&, const envelope&, answer_function)> command_service(
     const application& app, open_commands& open, status_function current_status) {
-    return [&app, &open, current_status](node& here, const envelope& message,
-                                         const answer_function& answer) {
+    return [&app, &open, current_status = std::move(current_status)](
+               node& here, const envelope& message, const answer_function& answer) {
         if (const auto request = request_in<overlay_request>(message))
             return send_answer(answer, apply_switch(here, *request));
         if (const auto request = request_in<members_request>(message))

@@ -54,6 +54,7 @@ template <typename T>
 template <typename Report>
 [[nodiscard]] std::optional<Report> report_on(const auto& input, const auto&... context) {
     if (!input) return std::nullopt;
+    // NOLINTNEXTLINE(cppcoreguidelines-slicing): a report copies only the base that it describes
     return Report{*input, context...};
 }
 
@@ -61,6 +62,7 @@ template <typename Report>
 template <typename Report>
 [[nodiscard]] std::vector<Report> reports_on(const auto& inputs, const auto&... context) {
     std::vector<Report> reports;
+    reports.reserve(std::size(inputs));
     for (const auto& each : inputs) reports.push_back(Report{each, context...});
     return reports;
 }

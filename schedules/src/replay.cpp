@@ -241,6 +241,7 @@ class repair_search {
             return {replay_fit::repaired, best_->applied(), best_->edits(), best_report_, trials_};
         if (missing.empty()) return {replay_fit::exact, stored_, {}, first, trials_, neighbours_};
         std::vector<std::string> edits;
+        edits.reserve(missing.size());
         for (const std::size_t index : missing)
             edits.push_back("no repair for " + to_text(stored_.deviations[index]) +
                             " (site not met)");

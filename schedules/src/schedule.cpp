@@ -15,7 +15,7 @@ void command::refuse(std::size_t index, const std::string& expectation) const {
         ", found " +
         (index < arguments.size() ? "'" + escaped(arguments[index]) + "'" : "nothing"));
     if (index < arguments.size()) refusal.word = arguments[index];
-    throw refusal;
+    throw std::move(refusal);
 }
 
 const std::string& command::word(std::size_t index) const {

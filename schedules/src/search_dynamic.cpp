@@ -77,6 +77,7 @@ bool contains_failing(runner& trials, const schedule& base, const decision_set& 
         }
     }
     std::vector<trial_request> requests;
+    requests.reserve(subsets.size());
     for (const decision_set& each : subsets) requests.push_back({&base, each, wanted::verdict});
     bool fails = false;
     trials.run(requests, [&](std::size_t, const trial_report& report) {

@@ -131,6 +131,7 @@ std::vector<const envelope*> event_queue::messages_to(std::uint32_t host) const 
     std::sort(all.begin(), all.end(),
               [](const auto& one, const auto& other) { return one.first.before(other.first); });
     std::vector<const envelope*> messages;
+    messages.reserve(all.size());
     for (const auto& [due, message] : all) messages.push_back(message);
     return messages;
 }

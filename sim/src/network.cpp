@@ -80,6 +80,7 @@ bool world::network::applies_fate(envelope_ptr& message) {
     const std::uint32_t target = world_.host_index(message->link_to);
     for (const time_point& arrival : fate->arrivals) {
         const bool is_last = &arrival == &fate->arrivals.back();
+        // NOLINTNEXTLINE(bugprone-use-after-move): moved only in the last iteration
         envelope_ptr copy = is_last ? std::move(message) : world_.space_.envelopes_.copy(*message);
         world_.push(std::max(world_.now_, arrival),
                     {pending_kind::delivery, target, any_incarnation, 0, std::move(copy)});

@@ -16,16 +16,16 @@ namespace {
 /// Lists the faults that affected an operation.
 std::string faults_of(const disk_operation& request, const disk_operation& outcome) {
     std::vector<std::string_view> all;
-    if (outcome.error) all.push_back(*outcome.error == disk_error::full ? "full" : "failed");
-    if (outcome.lost) all.push_back("lost");
-    if (outcome.flipped) all.push_back("rotten");
-    if (outcome.offset != request.offset) all.push_back("misdirected");
-    if (outcome.delay > duration{0}) all.push_back("slow");
+    if (outcome.error) all.emplace_back(*outcome.error == disk_error::full ? "full" : "failed");
+    if (outcome.lost) all.emplace_back("lost");
+    if (outcome.flipped) all.emplace_back("rotten");
+    if (outcome.offset != request.offset) all.emplace_back("misdirected");
+    if (outcome.delay > duration{0}) all.emplace_back("slow");
     if (outcome.kept) {
         bool whole = true;
         for (std::uint64_t each = 1; each <= outcome.sectors(); ++each)
             whole = whole && outcome.kept(each);
-        all.push_back(whole ? "kept" : "kept in part");
+        all.emplace_back(whole ? "kept" : "kept in part");
     }
     return joined(all);
 }

@@ -88,6 +88,7 @@ envelope envelope_of(const message_record& record) {
     envelope message;
     message.source = record.source;
     message.destination = record.destination;
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): a forked process has the same addresses
     message.type = record.foreign_type.empty() ? reinterpret_cast<const message_type*>(record.type)
                                                : interned_type(record.type, record.foreign_type);
     message.channel = channel(interned_name(record.channel));

@@ -74,6 +74,9 @@ struct process_runner::pool {
         first_number_ += requests.size();
     }
 
+   private:
+    friend class process_runner;
+
     const application& application_;
     isolation_options options_;
     local_runner local_;  ///< runs trials in the workers; in the parent it only stores labels
@@ -82,7 +85,6 @@ struct process_runner::pool {
     std::vector<sampled_trial> sample_;
     std::time_t first_sample_time_ = 0;  ///< when the first sample was taken
 
-   private:
     /// Trials of a batch, by index.
     struct range {
         std::size_t first = 0;

@@ -32,6 +32,7 @@ bool is_finding(const trial_report& report) {
 
 std::vector<trial_request> requests_for(const std::vector<schedule>& schedules, wanted contents) {
     std::vector<trial_request> requests;
+    requests.reserve(schedules.size());
     for (const schedule& each : schedules) requests.push_back({&each, {}, contents});
     return requests;
 }

@@ -70,6 +70,7 @@ void local_runner::prepare(const schedule& base) {
     for (const site_action& each : engine_->actions) (void)engine_->prepared->actions.add(each);
 }
 
+// NOLINTBEGIN(cppcoreguidelines-slicing): a search needs only the report of an outcome
 trial_report local_runner::run_prepared(std::span<const decision> decisions, wanted level,
                                         observer* listener) {
     engine& state = *engine_;
@@ -90,6 +91,7 @@ trial_report local_runner::run_prepared(std::span<const decision> decisions, wan
     return detail::run_trial(*state.prepared, decisions, query,
                              {.detail = trace_detail::notes, .listener = listener}, state.space);
 }
+// NOLINTEND(cppcoreguidelines-slicing)
 
 void local_runner::run(std::span<const trial_request> requests, const sink& on_report) {
     const schedule* last_base = nullptr;

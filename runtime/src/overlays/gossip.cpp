@@ -442,7 +442,7 @@ void gossip_overlay::send_equal(node_id target, overlay_actions& out) {
     out.messages.push_back(overlay_message::of(target, checked(equal)));
 }
 
-void gossip_overlay::sync_if_needed(peer_map::iterator target, overlay_actions& out) {
+void gossip_overlay::sync_if_needed(const peer_map::iterator& target, overlay_actions& out) {
     if (target == peers_.end()) return;
     auto& [id, other] = *target;
     if (other.pending_digest == 0 && other.synced != log_end() &&

@@ -126,7 +126,7 @@ class gossip_overlay final : public overlay {
                                                              bool is_request) const;
     void send_news(node_id target, peer&, std::uint64_t answers, overlay_actions&);
     void send_equal(node_id target, overlay_actions&);
-    void sync_if_needed(peer_map::iterator, overlay_actions&);
+    void sync_if_needed(const peer_map::iterator&, overlay_actions&);
     void sync_peers(overlay_actions&);
     void vouch(overlay_actions&);
 

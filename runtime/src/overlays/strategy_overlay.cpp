@@ -261,6 +261,7 @@ class strategy_overlay final : public overlay {
             if (!event.is_well) strategy_->lost({event.peer, {}});
             return;
         }
+        // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the view may change
         const peer_address peer = *it;
         if (was_refused_by(peer)) {
             erase_peer(offered_, peer.id);

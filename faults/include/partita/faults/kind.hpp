@@ -39,7 +39,7 @@ enum class fault_kind : std::uint8_t {
     PARTITA_FAULTS(PARTITA_ENUMERATOR)
 #undef PARTITA_ENUMERATOR
 };
-#define PARTITA_ONE_MORE(name) +1
+#define PARTITA_ONE_MORE(name) +1  // NOLINT(bugprone-macro-parentheses): a term of a sum
 inline constexpr std::size_t fault_kinds = 0 PARTITA_FAULTS(PARTITA_ONE_MORE);
 #undef PARTITA_ONE_MORE
 

@@ -14,6 +14,7 @@ template <const auto&... tables>
 class bug_selector {
    public:
     constexpr bug_selector() = default;
+    // NOLINTNEXTLINE(google-explicit-constructor): callers write `has("name")`
     consteval bug_selector(const char* name) : index_(index_of(name)) {
         if (index_ == 0) throw "no such bug";
     }

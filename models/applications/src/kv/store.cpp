@@ -52,6 +52,7 @@ std::optional<roster> announce(fiber_context& self, const roster& members) {
     std::set<node_id> targets = members.members();
     targets.insert(self.node());
     std::vector<actor_id> all;
+    all.reserve(targets.size());
     for (const node_id each : targets) all.push_back(actor_id::named(each, replica_name));
     for (const auto& each : self.multicall<ring_members>(all, ring_changed{members}, ring_timeout,
                                                          {.monitored = false})) {

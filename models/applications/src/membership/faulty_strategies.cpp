@@ -67,6 +67,7 @@ class stale_parting final : public published {
     void on(node_id sender, const words::parting& message) override {
         const auto it = std::find(view().begin(), view().end(), peer_address{sender, {}});
         if (it == view().end()) return;
+        // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): drop() erases it
         const peer_address peer = *it;
         drop(peer);
         remember(peer, message.number);

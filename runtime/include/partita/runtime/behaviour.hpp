@@ -58,6 +58,7 @@ struct unlisted_message;
 template <typename... Types>
 struct unlisted_message<messages<Types...>> {
     template <described T>
+    // NOLINTNEXTLINE(google-explicit-constructor): the conversion is the test
     requires(!(std::is_base_of_v<T, Types> || ...)) operator const T&() const;
 };
 struct nobody {};

@@ -119,6 +119,7 @@ struct callback_function<method> {
     template <typename Handle>
     using pointer = Result (*)(Handle*, Arguments...);
     template <typename Handle>
+    // NOLINTNEXTLINE(google-explicit-constructor): assigned to C function pointers
     operator pointer<Handle>() const {
         return [](Handle*, Arguments... arguments) {
             return (foreign_actor::entered<Actor>().*method)(arguments...);
@@ -128,6 +129,7 @@ struct callback_function<method> {
 template <typename Result, typename... Arguments, Result (*function)(Arguments...)>
 struct callback_function<function> {
     using pointer = Result (*)(void*, Arguments...);
+    // NOLINTNEXTLINE(google-explicit-constructor): assigned to C function pointers
     operator pointer() const {
         return [](void*, Arguments... arguments) { return function(arguments...); };
     }

@@ -91,6 +91,7 @@ class task_port {
     /// The node's thread count. A posted envelope may be for an actor on any thread.
     [[nodiscard]] virtual std::size_t threads() const { return 1; }
     /// Runs `action` with the node object of that thread. Requires: threads() > 1, thread below it.
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides move it
     virtual void run_on(std::size_t thread, std::function<void(node&)> action) {
         (void)thread;
         (void)action;

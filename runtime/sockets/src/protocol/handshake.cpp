@@ -139,8 +139,8 @@ bytes_view without_proof(bytes_view challenge) {
 }
 
 handshake_step refuse(refusal_code code, std::string text) {
-    refusal reason{code, std::move(text)};
-    return {.send = refusal_frame(reason), .failed = std::move(reason)};
+    const refusal reason{code, std::move(text)};
+    return {.send = refusal_frame(reason), .failed = reason};
 }
 
 handshake_step malformed(std::string text) {

@@ -109,6 +109,7 @@ class command_function : public std::function<response(fiber_context&, const com
    public:
     command_function() = default;
     template <typename Function>
+    // NOLINTNEXTLINE(google-explicit-constructor): converts like std::function
     requires(!std::is_same_v<Function, command_function>) command_function(Function body) {
         if constexpr (std::is_constructible_v<function, Function>) {
             function::operator=(std::move(body));
@@ -385,6 +386,7 @@ class application_builder {
     /// For the worklist search.
     application_builder& annotate(const worklist_notes&);
 
+    // NOLINTNEXTLINE(google-explicit-constructor): a builder is returned as an application
     operator application() const { return application_; }
 
    private:
