@@ -1,5 +1,4 @@
 #include <benchmark/benchmark.h>
-#include <simgrid/version.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,6 +11,9 @@
 #include <simgrid/s4u.hpp>
 #include <string>
 #include <vector>
+
+// Must follow s4u.hpp: in SimGrid 3.32 it uses macros that it does not include.
+#include <simgrid/version.h>
 
 // SimGrid's model checker on two-phase commit in any order of messages: the program that
 // search_bench searches as two_phase_orders. Uses none of Partita.
