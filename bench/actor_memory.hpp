@@ -36,7 +36,7 @@ struct actor_memory {
 
 namespace detail {
 
-/// A line of /proc/self/status in KiB.
+/// Returns the value of a field of /proc/self/status in KiB, or 0 if the field is missing.
 inline double status_kib(const std::string& name) {
     std::ifstream status("/proc/self/status");
     for (std::string word; status >> word;) {
@@ -55,14 +55,14 @@ struct listener {
     void on_message(context&, const ping&) {}
 };
 
-inline void populate(world& in, const actor_population& wanted) {
+inline void populate(world& simulation, const actor_population& population) {
     std::vector<node_id> nodes;
-    for (std::size_t number = 1; number <= wanted.nodes; ++number) {
+    for (std::size_t number = 1; number <= population.nodes; ++number) {
         nodes.emplace_back(std::string("n").append(std::to_string(number)));
     }
-    in.start(nodes, [&](node& here) {
-        for (std::size_t actor = 0; actor < wanted.actors / wanted.nodes; ++actor) {
-            if (wanted.fibers) {
+    simulation.start(nodes, [&](node& here) {
+        for (std::size_t actor = 0; actor < population.actors / population.nodes; ++actor) {
+            if (population.fibers) {
                 here.spawn_fiber("", [](fiber_context& self) { (void)self.receive<ping>(); });
             } else {
                 here.spawn<listener>("");
@@ -71,64 +71,65 @@ inline void populate(world& in, const actor_population& wanted) {
     });
 }
 
-/// After as many messages as SimGrid's walks take.
+/// Measures memory after the same number of messages as the SimGrid random-walk benchmark.
 inline actor_memory measure_walks(std::size_t actors) {
     constexpr int messages = 200'000;
-    actor_memory used;
+    actor_memory usage;
     malloc_trim(0);
-    const double before = status_kib("VmRSS:");
+    const double baseline_kib = status_kib("VmRSS:");
     const auto start = std::chrono::steady_clock::now();
-    walks_world in(actors);
-    used.start_s = seconds_since(start);
-    for (int left = messages; left > 0; --left) in.step();
-    used.bytes_per_actor = (status_kib("VmRSS:") - before) * 1024 / static_cast<double>(actors);
-    used.peak_mib = status_kib("VmHWM:") / 1024;
-    return used;
+    walks_world simulation(actors);
+    usage.start_s = seconds_since(start);
+    for (int remaining = messages; remaining > 0; --remaining) simulation.step();
+    usage.bytes_per_actor =
+        (status_kib("VmRSS:") - baseline_kib) * 1024 / static_cast<double>(actors);
+    usage.peak_mib = status_kib("VmHWM:") / 1024;
+    return usage;
 }
 
-inline actor_memory measure(const actor_population& wanted) {
-    actor_memory used;
-    malloc_trim(0);  // what the benchmarks before this one left behind
-    const double before = status_kib("VmRSS:");
+inline actor_memory measure(const actor_population& population) {
+    actor_memory usage;
+    malloc_trim(0);  // releases memory that earlier benchmarks freed
+    const double baseline_kib = status_kib("VmRSS:");
     auto space = std::make_unique<workspace>();
     world_options options;
     options.detail = trace_detail::notes;
     auto start = std::chrono::steady_clock::now();
-    auto in = std::make_unique<world>(options, *space);
-    populate(*in, wanted);
-    used.start_s = seconds_since(start);
-    used.bytes_per_actor =
-        (status_kib("VmRSS:") - before) * 1024 / static_cast<double>(wanted.actors);
+    auto simulation = std::make_unique<world>(options, *space);
+    populate(*simulation, population);
+    usage.start_s = seconds_since(start);
+    usage.bytes_per_actor =
+        (status_kib("VmRSS:") - baseline_kib) * 1024 / static_cast<double>(population.actors);
     start = std::chrono::steady_clock::now();
-    in.reset();
-    used.teardown_s = seconds_since(start);
-    used.peak_mib = status_kib("VmHWM:") / 1024;
-    return used;
+    simulation.reset();
+    usage.teardown_s = seconds_since(start);
+    usage.peak_mib = status_kib("VmHWM:") / 1024;
+    return usage;
 }
 
 }  // namespace detail
 
 /// Measures in a separate process to isolate its memory use. Returns nothing if the process died.
 template <typename Measure>
-std::optional<actor_memory> memory_of(const Measure& measure) {
-    int ends[2];
-    if (pipe(ends) != 0) return std::nullopt;
+std::optional<actor_memory> measure_in_child(const Measure& measure) {
+    int pipe_ends[2];
+    if (pipe(pipe_ends) != 0) return std::nullopt;
     std::fflush(nullptr);
     const pid_t child = fork();
     if (child < 0) return std::nullopt;
     if (child == 0) {
-        const actor_memory used = measure();
-        const bool told = write(ends[1], &used, sizeof used) == sizeof used;
-        _exit(told ? 0 : 1);
+        const actor_memory usage = measure();
+        const bool write_succeeded = write(pipe_ends[1], &usage, sizeof usage) == sizeof usage;
+        _exit(write_succeeded ? 0 : 1);
     }
-    close(ends[1]);
-    actor_memory used;
-    const bool read_all = read(ends[0], &used, sizeof used) == sizeof used;
-    close(ends[0]);
+    close(pipe_ends[1]);
+    actor_memory usage;
+    const bool read_succeeded = read(pipe_ends[0], &usage, sizeof usage) == sizeof usage;
+    close(pipe_ends[0]);
     int status = 0;
     waitpid(child, &status, 0);
-    if (!read_all || !WIFEXITED(status) || WEXITSTATUS(status) != 0) return std::nullopt;
-    return used;
+    if (!read_succeeded || !WIFEXITED(status) || WEXITSTATUS(status) != 0) return std::nullopt;
+    return usage;
 }
 
 }  // namespace partita::bench

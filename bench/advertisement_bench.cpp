@@ -1,5 +1,5 @@
-// The trade-off of the talk (Scaling Lasp): the same counter over a server and from peer to peer.
-// Measures the traffic, in total and of the busiest node, and how long a trial takes.
+// Runs the advertisement counter of "Scaling Lasp" on a client-server and a peer-to-peer overlay.
+// Measures the total traffic, the traffic of the busiest node and the duration of a trial.
 
 #include <benchmark/benchmark.h>
 
@@ -14,48 +14,48 @@ namespace {
 
 using namespace partita;
 
-/// What each node sends, membership included.
-class sent_bytes final : public observer {
+/// Counts the payload bytes that each node sends, including membership messages.
+class traffic_counter final : public observer {
    public:
     event_id record(const trace_event& event) override {
         if (event.kind != event_kind::send || event.message == nullptr) return {};
-        by_node_[event.node] += event.message->payload.size();
+        bytes_by_node_[event.node] += event.message->payload.size();
         return {};
     }
-    [[nodiscard]] double all() const {
+    [[nodiscard]] double total() const {
         double sum = 0;
-        for (const auto& [node, bytes] : by_node_) sum += static_cast<double>(bytes);
+        for (const auto& [node, bytes] : bytes_by_node_) sum += static_cast<double>(bytes);
         return sum;
     }
-    [[nodiscard]] double most() const {
-        std::uint64_t found = 0;
-        for (const auto& [node, bytes] : by_node_) found = std::max(found, bytes);
-        return static_cast<double>(found);
+    [[nodiscard]] double maximum() const {
+        std::uint64_t bytes_max = 0;
+        for (const auto& [node, bytes] : bytes_by_node_) bytes_max = std::max(bytes_max, bytes);
+        return static_cast<double>(bytes_max);
     }
 
    private:
-    std::map<node_id, std::uint64_t> by_node_;
+    std::map<node_id, std::uint64_t> bytes_by_node_;
 };
 
-/// A thousand impressions, one a client every minute at most.
+/// Counts 1,000 impressions. Each client makes at most one per minute.
 void count_to_a_thousand(benchmark::State& state, const char* overlay) {
     const application counter = advertisement::counter();
-    const schedule asked{{counter.name,
-                          {{"nodes", std::to_string(state.range(0))},
-                           {"overlay", overlay},
-                           {"threshold", "1000"},
-                           {"every", "60s"}}},
-                         {wait_step{std::chrono::minutes(45)}},
-                         {}};
+    const schedule workload{{counter.name,
+                             {{"nodes", std::to_string(state.range(0))},
+                              {"overlay", overlay},
+                              {"threshold", "1000"},
+                              {"every", "60s"}}},
+                            {wait_step{std::chrono::minutes(45)}},
+                            {}};
     for (auto _ : state) {
-        sent_bytes sent;
-        const outcome done =
-            run(counter, asked,
-                {.detail = trace_detail::notes, .record_sites = false, .listener = &sent});
-        if (done.verdict != verdict::holds) state.SkipWithError("not all agree in the end");
+        traffic_counter traffic;
+        const outcome trial =
+            run(counter, workload,
+                {.detail = trace_detail::notes, .record_sites = false, .listener = &traffic});
+        if (trial.verdict != verdict::holds) state.SkipWithError("not all agree in the end");
         constexpr double million = 1e6;
-        state.counters["MB_sent"] = sent.all() / million;
-        state.counters["MB_sent_by_the_busiest"] = sent.most() / million;
+        state.counters["MB_sent"] = traffic.total() / million;
+        state.counters["MB_sent_by_the_busiest"] = traffic.maximum() / million;
     }
 }
 

@@ -17,23 +17,24 @@ PARTITA_MESSAGE(token, round)
 /// Sends to all other nodes each time it has received as many messages as it has peers.
 struct gossiper {
     using accepts = messages<token>;
-    std::size_t heard = 0;
+    std::size_t received_count = 0;
 
-    void on_start(context& self) { tell_all(self); }
+    void on_start(context& self) { broadcast(self); }
     void on_message(context& self, const token&) {
-        if (++heard % (self.members().size() - 1) == 0) tell_all(self);
+        if (++received_count % (self.members().size() - 1) == 0) broadcast(self);
     }
-    static void tell_all(context& self) {
-        for (const node_id each : self.members()) {
-            if (each != self.node()) self.send(self.peer(each), token{});
+    static void broadcast(context& self) {
+        for (const node_id member : self.members()) {
+            if (member != self.node()) self.send(self.peer(member), token{});
         }
     }
 };
 
-/// Rounds without end in which every actor sends to every other: what the peer's all-to-all does.
+/// Runs rounds indefinitely in which every actor sends to every other. sim_peer_simgrid.cpp has the
+/// same workload.
 class all_to_all_world {
    public:
-    all_to_all_world(std::size_t actors, bool fibers) : world_(shape(), space_) {
+    all_to_all_world(std::size_t actors, bool fibers) : world_(make_options(), space_) {
         std::vector<node_id> nodes;
         for (std::size_t number = 1; number <= actors; ++number) {
             nodes.emplace_back(std::string("n").append(std::to_string(number)));
@@ -49,17 +50,18 @@ class all_to_all_world {
     void step() { world_.step(); }
 
    private:
-    static world_options shape() {
-        world_options shape;
-        shape.events_max = UINT64_MAX;
-        shape.detail = trace_detail::notes;
-        return shape;
+    static world_options make_options() {
+        world_options options;
+        options.events_max = UINT64_MAX;
+        options.detail = trace_detail::notes;
+        return options;
     }
     static void serve(fiber_context& self) {
-        const std::size_t others = self.members().size() - 1;
+        const std::size_t peer_count = self.members().size() - 1;
         for (;;) {
-            gossiper::tell_all(self);
-            for (std::size_t heard = 0; heard < others; ++heard) (void)self.receive<token>();
+            gossiper::broadcast(self);
+            for (std::size_t received_count = 0; received_count < peer_count; ++received_count)
+                (void)self.receive<token>();
         }
     }
 

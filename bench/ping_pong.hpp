@@ -20,14 +20,14 @@ struct pong {
 };
 PARTITA_MESSAGE(pong, body)
 
-/// Answers a ping with a pong and a pong with a ping; `begins` sends the first.
+/// Answers a ping with a pong and a pong with a ping; `sends_first` starts the exchange.
 struct player {
     using accepts = messages<ping, pong>;
-    actor_id other;
-    bool begins = false;
+    actor_id peer;
+    bool sends_first = false;
 
     void on_start(context& self) {
-        if (begins) self.send(other, ping{});
+        if (sends_first) self.send(peer, ping{});
     }
     void on_message(context& self, const ping&) { self.send(self.sender(), pong{}); }
     void on_message(context& self, const pong&) { self.send(self.sender(), ping{}); }
@@ -40,55 +40,55 @@ class ping_pong_world {
         std::size_t pairs = 1;
         bool fibers = false;
         bool interposer = false;      ///< every node has a hook that passes everything
-        bool random_latency = false;  ///< a draw a message, and a heap instead of a ring
+        bool random_latency = false;  ///< one random number per message; uses the event heap
     };
 
-    explicit ping_pong_world(const options& wanted)
-        : options_(wanted), world_(shape_of(wanted), space_) {
+    explicit ping_pong_world(const options& config)
+        : options_(config), world_(make_world_options(config), space_) {
         std::vector<node_id> nodes;
-        for (std::size_t number = 1; number <= 2 * wanted.pairs; ++number) {
+        for (std::size_t number = 1; number <= 2 * config.pairs; ++number) {
             nodes.emplace_back(std::string("n").append(std::to_string(number)));
         }
-        std::size_t started = 0;
+        std::size_t started_count = 0;
         world_.start(nodes, [&](node& here) {
-            const std::size_t at = started++;
-            start(here, nodes[at ^ 1], at % 2 == 0);
+            const std::size_t index = started_count++;
+            start(here, nodes[index ^ 1], index % 2 == 0);
         });
     }
     void step() { world_.step(); }
 
    private:
-    static world_options shape_of(const options& wanted) {
-        world_options shape;
-        shape.events_max = UINT64_MAX;
-        shape.detail = trace_detail::notes;
-        if (wanted.random_latency) {
-            shape.latency =
+    static world_options make_world_options(const options& config) {
+        world_options result;
+        result.events_max = UINT64_MAX;
+        result.detail = trace_detail::notes;
+        if (config.random_latency) {
+            result.latency =
                 uniform_latency{std::chrono::microseconds(1), std::chrono::microseconds(2)};
         }
-        return shape;
+        return result;
     }
-    void start(node& here, node_id other, bool begins) const {
+    void start(node& here, node_id peer_node, bool sends_first) const {
         if (options_.interposer) {
             here.hooks().install("pass",
                                  [](direction, const envelope&) { return disposition::pass(); });
         }
-        const actor_id peer = actor_id::named(other, "player");
+        const actor_id peer = actor_id::named(peer_node, "player");
         if (!options_.fibers) {
-            here.spawn<player>("player", peer, begins);
+            here.spawn<player>("player", peer, sends_first);
             return;
         }
-        here.spawn_fiber("player", [peer, begins](fiber_context& self) {
-            begins ? serve(self, peer) : answer(self);
+        here.spawn_fiber("player", [peer, sends_first](fiber_context& self) {
+            sends_first ? send_pings(self, peer) : answer_pings(self);
         });
     }
-    static void serve(fiber_context& self, actor_id peer) {
+    static void send_pings(fiber_context& self, actor_id peer) {
         for (;;) {
             self.send(peer, ping{});
             (void)self.receive<pong>();
         }
     }
-    static void answer(fiber_context& self) {
+    static void answer_pings(fiber_context& self) {
         for (;;) {
             (void)self.receive<ping>();
             self.send(self.sender(), pong{});

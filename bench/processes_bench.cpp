@@ -1,4 +1,5 @@
-// Unchanged programs as nodes. The floor is the same program on a real socket pair.
+// Measures unmodified programs that run as nodes. The floor is the same program on a real socket
+// pair.
 
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -28,7 +29,7 @@ class echo_node final : public process_actor {
           requests_(requests) {}
     void on_start(context& self) override {
         process_actor::on_start(self);
-        ask_later(self);
+        schedule_request(self);
     }
     handling on_envelope(context& self, const envelope& message) override {
         if (*message.type != message_type_of<next_request>)
@@ -38,12 +39,12 @@ class echo_node final : public process_actor {
     }
 
    private:
-    void ask_later(context& self) const {
+    void schedule_request(context& self) const {
         if (requests_ > 0) self.send_after(std::chrono::milliseconds(1), next_request{});
     }
     void on_line(context& self, output_stream, std::string_view) override {
         --requests_;
-        ask_later(self);
+        schedule_request(self);
     }
     void on_exit(context&, int, const std::string& text) override {
         throw std::runtime_error(text);
@@ -52,21 +53,21 @@ class echo_node final : public process_actor {
 };
 
 void run_trials(benchmark::State& state, const std::string& command, int requests) {
-    int left = 0;
+    int remaining = 0;
     const application echo =
         define_application("echo")
             .nodes({.usual = 1})
             .bounds({.settle_max = std::chrono::milliseconds(2 * requests)})
-            .on_start([&](node& host, const settings&) {
-                host.spawn_behaviour("echo", std::make_unique<echo_node>(command, left));
+            .on_start([&](node& here, const settings&) {
+                here.spawn_behaviour("echo", std::make_unique<echo_node>(command, remaining));
             });
     const auto holds = [&] {
         return !run(echo, undisturbed(echo), {.record_sites = false}).violation;
     };
     (void)holds();  // takes the snapshot
     for ([[maybe_unused]] const auto iteration : state) {
-        left = requests;
-        if (!holds() || left != 0) return state.SkipWithError("a request has no reply");
+        remaining = requests;
+        if (!holds() || remaining != 0) return state.SkipWithError("a request has no reply");
     }
     state.SetItemsProcessed(state.iterations() * std::max(requests, 1));
 }
@@ -77,21 +78,21 @@ void deliveries(benchmark::State& state, const char* command) {
 void fork_and_end(benchmark::State& state, const char* command) { run_trials(state, command, 0); }
 
 void without_simulator(benchmark::State& state, const char* command) {
-    int ends[2] = {};
-    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends);
+    int sockets[2] = {};
+    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets);
     const pid_t child = fork();
     if (child == 0) {
-        dup2(ends[1], 0);
-        dup2(ends[1], 1);
+        dup2(sockets[1], 0);
+        dup2(sockets[1], 1);
         if (chdir(PARTITA_ECHO_DIRECTORY) == 0) execlp("sh", "sh", "-c", command, nullptr);
         _exit(1);
     }
-    close(ends[1]);
+    close(sockets[1]);
     const auto exchange = [&] {
         char reply[256];
-        ssize_t count = send(ends[0], request_line.data(), request_line.size(), MSG_NOSIGNAL);
+        ssize_t count = send(sockets[0], request_line.data(), request_line.size(), MSG_NOSIGNAL);
         while (count > 0) {
-            count = read(ends[0], reply, sizeof reply);
+            count = read(sockets[0], reply, sizeof reply);
             if (count > 0 && reply[count - 1] == '\n') return true;
         }
         return false;
@@ -99,7 +100,7 @@ void without_simulator(benchmark::State& state, const char* command) {
     if (!exchange()) state.SkipWithError("the program did not start");
     for ([[maybe_unused]] const auto iteration : state) exchange();
     state.SetItemsProcessed(state.iterations());
-    close(ends[0]);
+    close(sockets[0]);
     waitpid(child, nullptr, 0);
 }
 

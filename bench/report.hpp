@@ -11,12 +11,12 @@
 #include <string_view>
 #include <vector>
 
-/// What the suites share: Google Benchmark's console or JSON, and after the console a table that
-/// holds what was measured against the bars.
+/// Reporting for all suites: Google Benchmark's console or JSON output. Console output is followed
+/// by a table that compares the measurements with their targets.
 namespace partita::bench {
 
-/// What a run measured: medians over its repetitions, by name of benchmark ("handlers/pairs:64")
-/// and of counter ("items_per_second").
+/// The values of all repetitions, by benchmark name ("handlers/pairs:64") and counter name
+/// ("items_per_second").
 class measurements {
    public:
     void add(const std::string& benchmark, const std::string& counter, double value) {
@@ -30,36 +30,37 @@ class measurements {
         std::sort(sorted.begin(), sorted.end());
         return sorted[sorted.size() / 2];
     }
-    /// one / other, when both were measured.
-    [[nodiscard]] std::optional<double> ratio(const std::string& one,
-                                              const std::string& other) const {
-        const auto above = median(one);
-        const auto below = median(other);
-        if (!above || !below || *below == 0) return std::nullopt;
-        return *above / *below;
+    /// Returns the ratio of two median rates, or nothing if either was not measured.
+    [[nodiscard]] std::optional<double> ratio(const std::string& numerator_name,
+                                              const std::string& denominator_name) const {
+        const auto numerator = median(numerator_name);
+        const auto denominator = median(denominator_name);
+        if (!numerator || !denominator || *denominator == 0) return std::nullopt;
+        return *numerator / *denominator;
     }
 
    private:
     std::map<std::string, std::map<std::string, std::vector<double>>> values_;
 };
 
-/// One line of the table; nothing when what it needs was filtered out.
-struct bar {
-    std::string what;
+/// One row of the table. `measured` is empty if a filter excluded the benchmark.
+struct performance_target {
+    std::string description;
     std::optional<double> measured;
     double required = 0;
-    bool at_most = false;  ///< the measured value may not be above
+    bool is_upper_bound = false;  ///< `required` is a maximum, not a minimum
     const char* unit = "";
 };
 
-inline void print_bars(const std::vector<bar>& bars) {
+inline void print_targets(const std::vector<performance_target>& targets) {
     std::printf("\n%-66s %12s %12s\n", "bar", "measured", "required");
-    for (const bar& each : bars) {
-        if (!each.measured) continue;
-        const bool met =
-            each.at_most ? *each.measured <= each.required : *each.measured >= each.required;
-        std::printf("%-66s %12.2f %s%11.2f %-6s %s\n", each.what.c_str(), *each.measured,
-                    each.at_most ? "<" : ">", each.required, each.unit, met ? "met" : "NOT MET");
+    for (const performance_target& target : targets) {
+        if (!target.measured) continue;
+        const bool met = target.is_upper_bound ? *target.measured <= target.required
+                                               : *target.measured >= target.required;
+        std::printf("%-66s %12.2f %s%11.2f %-6s %s\n", target.description.c_str(), *target.measured,
+                    target.is_upper_bound ? "<" : ">", target.required, target.unit,
+                    met ? "met" : "NOT MET");
     }
 }
 
@@ -67,48 +68,50 @@ namespace detail {
 
 class collecting_reporter : public benchmark::ConsoleReporter {
    public:
-    explicit collecting_reporter(measurements& into) : into_(into) {}
+    explicit collecting_reporter(measurements& results) : results_(results) {}
     void ReportRuns(const std::vector<Run>& runs) override {
         ConsoleReporter::ReportRuns(runs);
-        for (const Run& each : runs) {
-            if (each.run_type != Run::RT_Iteration || each.error_occurred) continue;
-            for (const auto& [name, counter] : each.counters) {
-                into_.add(name_of(each), name, counter.value);
+        for (const Run& run : runs) {
+            if (run.run_type != Run::RT_Iteration || run.error_occurred) continue;
+            for (const auto& [name, counter] : run.counters) {
+                results_.add(name_of(run), name, counter.value);
             }
         }
     }
 
    private:
-    /// Without "iterations:1" and the like, which say how it was measured.
+    /// Returns the benchmark name without run settings such as "iterations:1".
     static std::string name_of(const Run& run) {
         return run.run_name.function_name + (run.run_name.args.empty() ? "" : "/") +
                run.run_name.args;
     }
-    measurements& into_;
+    measurements& results_;
 };
 
-inline bool wants_console(int count, char** words) {
-    return std::none_of(words, words + count, [](std::string_view word) {
-        return word.starts_with("--benchmark_format=") && word != "--benchmark_format=console";
+inline bool wants_console(int argc, char** argv) {
+    return std::none_of(argv, argv + argc, [](std::string_view argument) {
+        return argument.starts_with("--benchmark_format=") &&
+               argument != "--benchmark_format=console";
     });
 }
 
 }  // namespace detail
 
 /// The main function of a suite.
-inline int run_suite(int count, char** words,
-                     const std::function<std::vector<bar>(measurements&)>& bars_of) {
-    const bool console = detail::wants_console(count, words);
-    benchmark::Initialize(&count, words);
-    if (benchmark::ReportUnrecognizedArguments(count, words)) return 2;
+inline int run_suite(
+    int argc, char** argv,
+    const std::function<std::vector<performance_target>(measurements&)>& make_targets) {
+    const bool console = detail::wants_console(argc, argv);
+    benchmark::Initialize(&argc, argv);
+    if (benchmark::ReportUnrecognizedArguments(argc, argv)) return 2;
     if (!console) {
         benchmark::RunSpecifiedBenchmarks();
         return 0;
     }
-    measurements seen;
-    detail::collecting_reporter reporter(seen);
+    measurements results;
+    detail::collecting_reporter reporter(results);
     benchmark::RunSpecifiedBenchmarks(&reporter);
-    print_bars(bars_of(seen));
+    print_targets(make_targets(results));
     return 0;
 }
 

@@ -7,13 +7,13 @@
 #include <partita/schedules/search.hpp>
 #include <partita/trials/run.hpp>
 
-// The runner of the program's own searches, which no public header offers.
+// Provides the runner that the command-line searches use.
 #include <partita/workers/isolation.hpp>
 #include "report.hpp"
 #include "sim_peer.hpp"
 
-// Exhaustive searches over the omissions of a commit protocol's messages, or over their orders,
-// set-up and certificate included. An iteration is a whole search; an item is a trial.
+// Measures exhaustive searches over the omissions or the orders of a commit protocol's messages.
+// Times include setup and the certificate. An iteration is a whole search; an item is a trial.
 
 namespace partita::bench {
 namespace {
@@ -25,24 +25,25 @@ struct expected_counts {
 
 enum class branching { dynamic_search, static_search };
 
-certificate search(runner& trials, const schedule& base, branching how) {
-    return how == branching::static_search ? exhaust_static(trials, base)
-                                           : exhaust_dynamic(trials, base);
+certificate search(runner& trials, const schedule& base, branching strategy) {
+    return strategy == branching::static_search ? exhaust_static(trials, base)
+                                                : exhaust_dynamic(trials, base);
 }
 
-/// Counts that are not the golden ones make the time worthless.
-bool agrees(benchmark::State& state, const certificate& found, const expected_counts& expected) {
-    if (found.trials == expected.trials && found.failing == expected.failing) return true;
+/// Returns false and fails the benchmark if the search did not produce the golden counts.
+bool check_counts(benchmark::State& state, const certificate& result,
+                  const expected_counts& expected) {
+    if (result.trials == expected.trials && result.failing == expected.failing) return true;
     state.SkipWithError("the search did not find the golden counts");
     return false;
 }
 
-void exhaust(benchmark::State& state, const application& of, branching how,
+void exhaust(benchmark::State& state, const application& target, branching strategy,
              const expected_counts& expected) {
-    const schedule base = undisturbed(of, {{"nodes", "4"}});
-    for (auto each : state) {
-        local_runner trials(of, fault_plan::of(fault_kind::omission));
-        if (!agrees(state, search(trials, base, how), expected)) return;
+    const schedule base = undisturbed(target, {{"nodes", "4"}});
+    for (auto iteration : state) {
+        local_runner trials(target, fault_plan::of(fault_kind::omission));
+        if (!check_counts(state, search(trials, base, strategy), expected)) return;
     }
     state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(expected.trials));
 }
@@ -64,17 +65,18 @@ BENCHMARK(two_phase_static)->Unit(benchmark::kMillisecond);
 BENCHMARK(cooperative_static)->Unit(benchmark::kMillisecond);
 BENCHMARK(three_phase_dynamic)->Unit(benchmark::kMillisecond);
 
-/// Each order in which the coordinator can receive votes and acknowledgements: search_peer_simgrid
-/// does the same. With losses as well: `partita exhaust lampson-2pc --kinds order,omission`.
+/// Searches every order in which the coordinator can receive votes and acknowledgements, like
+/// search_peer_simgrid. With omissions in `plan`, this is the search of
+/// `partita exhaust lampson-2pc --kinds order,omission`.
 void search_orders(benchmark::State& state, fault_plan plan, const expected_counts& expected) {
     const application target = commit::lampson_2pc();
     const std::string nodes = std::to_string(state.range(0) + 1);
     const schedule base = undisturbed(target, {{"nodes", nodes}});
     plan.allow(fault_kind::order);
     plan.skips_unobservable = true;
-    for (auto each : state) {
+    for (auto iteration : state) {
         local_runner trials(target, plan);
-        if (!agrees(state, exhaust_dynamic(trials, base), expected)) return;
+        if (!check_counts(state, exhaust_dynamic(trials, base), expected)) return;
     }
     state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(expected.trials));
 }
@@ -90,28 +92,29 @@ BENCHMARK(two_phase_orders_and_losses)
     ->Arg(4)
     ->Unit(benchmark::kMillisecond);
 
-/// One trial of the undisturbed schedule, in memory that is used again.
+/// Runs one trial of the undisturbed schedule per iteration, reusing its memory.
 void two_phase_trial(benchmark::State& state) {
-    const application of = commit::lampson_2pc();
-    local_runner trials(of, fault_plan::of(fault_kind::omission));
-    trials.prepare(undisturbed(of, {{"nodes", "4"}}));
-    for (auto each : state) {
+    const application target = commit::lampson_2pc();
+    local_runner trials(target, fault_plan::of(fault_kind::omission));
+    trials.prepare(undisturbed(target, {{"nodes", "4"}}));
+    for (auto iteration : state) {
         benchmark::DoNotOptimize(trials.run_prepared({}, wanted::offers));
     }
     state.SetItemsProcessed(state.iterations());
 }
 BENCHMARK(two_phase_trial);
 
-/// As `partita exhaust --jobs N` does it: trials in worker processes, one in 64 run twice.
-/// Wall-clock time, since it is about cores.
+/// Searches like `partita exhaust --jobs N`: trials run in worker processes, and one in 64 runs
+/// twice. Uses wall-clock time to show the speedup from more cores.
 void three_phase_static(benchmark::State& state) {
-    const application of = commit::skeen_3pc();
-    const schedule base = undisturbed(of, {{"nodes", "4"}});
+    const application target = commit::skeen_3pc();
+    const schedule base = undisturbed(target, {{"nodes", "4"}});
     cli::isolation_options options;
     options.jobs = static_cast<std::size_t>(state.range(0));
-    for (auto each : state) {
-        cli::process_runner trials(of, fault_plan::of(fault_kind::omission), options);
-        if (!agrees(state, search(trials, base, branching::static_search), {262'144, 0})) return;
+    for (auto iteration : state) {
+        cli::process_runner trials(target, fault_plan::of(fault_kind::omission), options);
+        if (!check_counts(state, search(trials, base, branching::static_search), {262'144, 0}))
+            return;
     }
     state.SetItemsProcessed(state.iterations() * 262'144);
     state.counters["seconds"] =
@@ -126,10 +129,10 @@ BENCHMARK(three_phase_static)
     ->Iterations(1)
     ->Unit(benchmark::kMillisecond);
 
-std::vector<bar> bars_of(measurements& seen) {
-    add_peer(seen, {"search_peer_simgrid", "checker", "traces"});
+std::vector<performance_target> make_targets(measurements& results) {
+    add_peer_results(results, {"search_peer_simgrid", "checker", "traces"});
     const auto thousands = [&](const std::string& name) {
-        const auto rate = seen.median(name);
+        const auto rate = results.median(name);
         return rate ? std::optional(*rate / 1'000) : std::nullopt;
     };
     return {
@@ -142,18 +145,19 @@ std::vector<bar> bars_of(measurements& seen) {
         {"2PC, orders and losses: executions a second and core",
          thousands("two_phase_orders_and_losses/participants:4"), 25, false, "k/s"},
         {"2PC, orders: executions a second / traces of SimGrid's model checker",
-         seen.ratio("two_phase_orders/participants:4", "checker_two_phase_orders/participants:4"),
+         results.ratio("two_phase_orders/participants:4",
+                       "checker_two_phase_orders/participants:4"),
          30, false, "x"},
         {"3PC static, two jobs: the whole search",
-         seen.median("three_phase_static/jobs:2", "seconds"), 10, true, "s"},
+         results.median("three_phase_static/jobs:2", "seconds"), 10, true, "s"},
         {"3PC static: rate of two jobs / of one",
-         seen.ratio("three_phase_static/jobs:2", "three_phase_static/jobs:1"), 1.8, false, "x"},
+         results.ratio("three_phase_static/jobs:2", "three_phase_static/jobs:1"), 1.8, false, "x"},
     };
 }
 
 }  // namespace
 }  // namespace partita::bench
 
-int main(int count, char** words) {
-    return partita::bench::run_suite(count, words, partita::bench::bars_of);
+int main(int argc, char** argv) {
+    return partita::bench::run_suite(argc, argv, partita::bench::make_targets);
 }

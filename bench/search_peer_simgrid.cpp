@@ -15,11 +15,11 @@
 // Must follow s4u.hpp: in SimGrid 3.32 it uses macros that it does not include.
 #include <simgrid/version.h>
 
-// SimGrid's model checker on two-phase commit in any order of messages: the program that
-// search_bench searches as two_phase_orders. Uses none of Partita.
+// Runs SimGrid's model checker on two-phase commit with all message orders. This is the workload of
+// two_phase_orders in search_bench. Does not use Partita.
 //
 // The checker is the program simgrid-mc, which runs this program again with the argument
-// `two-phase`. Debian's package of SimGrid has no model checker: then there is nothing to measure.
+// `two-phase`. Debian's SimGrid package lacks simgrid-mc; without it, the benchmark is skipped.
 
 namespace {
 
@@ -28,26 +28,27 @@ namespace s4u = simgrid::s4u;
 constexpr std::uint64_t message_bytes = 64;
 int token = 1;
 
-/// Requests, as many votes, decisions, as many acknowledgements.
+/// Sends requests and collects the votes, then sends decisions and collects the acknowledgements.
 void coordinate(const std::vector<s4u::Mailbox*>& participants) {
-    s4u::Mailbox* const own = s4u::Mailbox::by_name("coordinator");
+    s4u::Mailbox* const mailbox = s4u::Mailbox::by_name("coordinator");
     for (int phase = 0; phase < 2; ++phase) {
-        for (s4u::Mailbox* each : participants) each->put(&token, message_bytes);
-        for (std::size_t got = 0; got < participants.size(); ++got) own->get<int>();
+        for (s4u::Mailbox* participant : participants) participant->put(&token, message_bytes);
+        for (std::size_t received_count = 0; received_count < participants.size(); ++received_count)
+            mailbox->get<int>();
     }
 }
 
-void participate(s4u::Mailbox* own) {
+void participate(s4u::Mailbox* mailbox) {
     s4u::Mailbox* const coordinator = s4u::Mailbox::by_name("coordinator");
     for (int phase = 0; phase < 2; ++phase) {
-        own->get<int>();
+        mailbox->get<int>();
         coordinator->put(&token, message_bytes);
     }
 }
 
-int run_two_phase_commit(int count, char** words) {
-    s4u::Engine engine(&count, words);
-    const int participants = std::atoi(words[2]);
+int run_two_phase_commit(int argc, char** argv) {
+    s4u::Engine engine(&argc, argv);
+    const int participants = std::atoi(argv[2]);
 #if SIMGRID_VERSION_MAJOR >= 4
     auto* const zone = engine.get_netzone_root()->add_netzone_empty("zone");
 #else
@@ -57,39 +58,39 @@ int run_two_phase_commit(int count, char** words) {
     for (int host = 0; host <= participants; ++host)
         hosts.push_back(zone->create_host("h" + std::to_string(host), 1e9));
     zone->seal();
-    std::vector<s4u::Mailbox*> boxes;
-    for (int each = 1; each <= participants; ++each) {
-        boxes.push_back(s4u::Mailbox::by_name("p" + std::to_string(each)));
-        s4u::Actor::create("participant", hosts[static_cast<std::size_t>(each)], participate,
-                           boxes.back());
+    std::vector<s4u::Mailbox*> mailboxes;
+    for (int index = 1; index <= participants; ++index) {
+        mailboxes.push_back(s4u::Mailbox::by_name("p" + std::to_string(index)));
+        s4u::Actor::create("participant", hosts[static_cast<std::size_t>(index)], participate,
+                           mailboxes.back());
     }
-    s4u::Actor::create("coordinator", hosts[0], coordinate, boxes);
+    s4u::Actor::create("coordinator", hosts[0], coordinate, mailboxes);
     engine.run();
     return 0;
 }
 
 struct exploration {
-    double seconds = 0;  ///< of a processor, of the checker and what it runs
+    double seconds = 0;  ///< processor time of the checker and its child processes
     std::int64_t traces = 0;
 };
 
 double processor_seconds() {
-    rusage used{};
-    getrusage(RUSAGE_CHILDREN, &used);
+    rusage usage{};
+    getrusage(RUSAGE_CHILDREN, &usage);
     const auto seconds = [](const timeval& time) {
         return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
     };
-    return seconds(used.ru_utime) + seconds(used.ru_stime);
+    return seconds(usage.ru_utime) + seconds(usage.ru_stime);
 }
 
-/// No traces: there is no model checker, or it failed.
+/// Runs the model checker. Returns zero traces if it is missing or fails.
 exploration explore(int participants) {
     char path[PATH_MAX] = "";
     if (readlink("/proc/self/exe", path, sizeof path - 1) <= 0) return {};
     const std::string command = "simgrid-mc --cfg=model-check/reduction:odpor '" +
                                 std::string(path) + "' two-phase " + std::to_string(participants) +
                                 " --cfg=network/model:Constant 2>&1 </dev/null";
-    const double before = processor_seconds();
+    const double start_seconds = processor_seconds();
     exploration result;
     FILE* const output = popen(command.c_str(), "r");
     if (output == nullptr) return {};
@@ -102,17 +103,17 @@ exploration explore(int participants) {
             result.traces = std::atoll(text.c_str() + text.rfind(' ', end - 1));
     }
     if (pclose(output) != 0) return {};
-    result.seconds = processor_seconds() - before;
+    result.seconds = processor_seconds() - start_seconds;
     return result;
 }
 
 void checker_two_phase_orders(benchmark::State& state) {
     std::int64_t traces = 0;
-    for (auto each : state) {
-        const exploration found = explore(static_cast<int>(state.range(0)));
-        if (found.traces == 0) return state.SkipWithError("no simgrid-mc that works in PATH");
-        state.SetIterationTime(found.seconds);
-        traces += found.traces;
+    for (auto iteration : state) {
+        const exploration result = explore(static_cast<int>(state.range(0)));
+        if (result.traces == 0) return state.SkipWithError("no simgrid-mc that works in PATH");
+        state.SetIterationTime(result.seconds);
+        traces += result.traces;
     }
     state.SetItemsProcessed(traces);
 }
@@ -126,10 +127,9 @@ BENCHMARK(checker_two_phase_orders)
 
 }  // namespace
 
-int main(int count, char** words) {
-    if (count > 2 && std::string(words[1]) == "two-phase")
-        return run_two_phase_commit(count, words);
-    benchmark::Initialize(&count, words);
+int main(int argc, char** argv) {
+    if (argc > 2 && std::string(argv[1]) == "two-phase") return run_two_phase_commit(argc, argv);
+    benchmark::Initialize(&argc, argv);
     benchmark::RunSpecifiedBenchmarks();
     return 0;
 }

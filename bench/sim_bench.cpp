@@ -13,22 +13,22 @@
 #include "sim_peer.hpp"
 #include "walks.hpp"
 
-// Messages from actor to actor through the whole runtime: spawn, address, encode, interposition,
-// network, queue, trace hash, decode. An iteration is a batch of messages of a world that never
-// ends.
+// Measures messages between actors through the whole runtime: spawning, addressing, encoding,
+// interposition, network, event queue, trace hash and decoding. An iteration is one batch of
+// messages in a world that runs indefinitely.
 
 namespace partita::bench {
 namespace {
 
-constexpr int batch = 10'000;
+constexpr int batch_size = 10'000;
 
 template <typename Simulator>
 void run_batches(benchmark::State& state, Simulator& simulator) {
-    for (int warm = 0; warm < batch; ++warm) simulator.step();
-    for (auto each : state) {
-        for (int message = 0; message < batch; ++message) simulator.step();
+    for (int warmup = 0; warmup < batch_size; ++warmup) simulator.step();
+    for (auto iteration : state) {
+        for (int message = 0; message < batch_size; ++message) simulator.step();
     }
-    state.SetItemsProcessed(state.iterations() * batch);
+    state.SetItemsProcessed(state.iterations() * batch_size);
 }
 
 std::size_t pairs_of(const benchmark::State& state) {
@@ -85,21 +85,21 @@ BENCHMARK(fibers)->ArgName("pairs")->Arg(1)->Arg(64)->Arg(5'000);
 // ---- memory ------------------------------------------------------------------------------------
 
 template <typename Measure>
-void report_memory_of(benchmark::State& state, const Measure& measure) {
-    for (auto each : state) {
-        const auto used = memory_of(measure);
-        if (!used) return state.SkipWithError("the measuring process did not survive");
-        state.counters["bytes_per_actor"] = used->bytes_per_actor;
-        state.counters["peak_mib"] = used->peak_mib;
-        state.counters["start_s"] = used->start_s;
-        state.counters["teardown_s"] = used->teardown_s;
+void report_measured_memory(benchmark::State& state, const Measure& measure) {
+    for (auto iteration : state) {
+        const auto usage = measure_in_child(measure);
+        if (!usage) return state.SkipWithError("the measuring process did not survive");
+        state.counters["bytes_per_actor"] = usage->bytes_per_actor;
+        state.counters["peak_mib"] = usage->peak_mib;
+        state.counters["start_s"] = usage->start_s;
+        state.counters["teardown_s"] = usage->teardown_s;
     }
 }
 void report_memory(benchmark::State& state, const actor_population& population) {
-    report_memory_of(state, [&] { return detail::measure(population); });
+    report_measured_memory(state, [&] { return detail::measure(population); });
 }
 void memory_walks(benchmark::State& state) {
-    report_memory_of(state, [&] { return detail::measure_walks(pairs_of(state)); });
+    report_measured_memory(state, [&] { return detail::measure_walks(pairs_of(state)); });
 }
 void memory_handlers(benchmark::State& state) {
     report_memory(state, {.actors = 1'000'000, .nodes = static_cast<std::size_t>(state.range(0))});
@@ -128,70 +128,73 @@ BENCHMARK(memory_fibers)
     ->Iterations(1)
     ->Unit(benchmark::kMillisecond);
 
-// ---- against the bars --------------------------------------------------------------------------
+// ---- targets -----------------------------------------------------------------------------------
 
 std::optional<double> millions(std::optional<double> rate) {
     return rate ? std::optional(*rate / 1e6) : std::nullopt;
 }
 
-std::vector<bar> bars_of(measurements& seen) {
-    add_peer(seen, {"sim_peer_simgrid", "constant", "messages"});
-    std::vector<bar> bars{
-        {"handler actors, 64 pairs: messages a second", millions(seen.median("handlers/pairs:64")),
-         5, false, "M/s"},
-        {"fiber actors, 64 pairs: messages a second", millions(seen.median("fibers/pairs:64")), 3,
-         false, "M/s"},
+std::vector<performance_target> make_targets(measurements& results) {
+    add_peer_results(results, {"sim_peer_simgrid", "constant", "messages"});
+    std::vector<performance_target> targets{
+        {"handler actors, 64 pairs: messages a second",
+         millions(results.median("handlers/pairs:64")), 5, false, "M/s"},
+        {"fiber actors, 64 pairs: messages a second", millions(results.median("fibers/pairs:64")),
+         3, false, "M/s"},
         {"handler actors: rate of 64 pairs / of 1",
-         seen.ratio("handlers/pairs:64", "handlers/pairs:1"), 0.4, false, "x"},
-        {"fiber actors: rate of 64 pairs / of 1", seen.ratio("fibers/pairs:64", "fibers/pairs:1"),
-         0.4, false, "x"},
+         results.ratio("handlers/pairs:64", "handlers/pairs:1"), 0.4, false, "x"},
+        {"fiber actors: rate of 64 pairs / of 1",
+         results.ratio("fibers/pairs:64", "fibers/pairs:1"), 0.4, false, "x"},
         {"handler actors: rate of 5,000 pairs / of 1",
-         seen.ratio("handlers/pairs:5000", "handlers/pairs:1"), 0.2, false, "x"},
+         results.ratio("handlers/pairs:5000", "handlers/pairs:1"), 0.2, false, "x"},
         {"fiber actors: rate of 5,000 pairs / of 1",
-         seen.ratio("fibers/pairs:5000", "fibers/pairs:1"), 0.2, false, "x"},
+         results.ratio("fibers/pairs:5000", "fibers/pairs:1"), 0.2, false, "x"},
         {"a million handlers, 1,000 nodes: peak",
-         seen.median("memory_handlers/nodes:1000", "peak_mib"), 4'096, true, "MiB"},
+         results.median("memory_handlers/nodes:1000", "peak_mib"), 4'096, true, "MiB"},
         {"a million handlers, a node each: peak",
-         seen.median("memory_handlers/nodes:1000000", "peak_mib"), 4'096, true, "MiB"},
-        {"100,000 fibers, 100 nodes: peak", seen.median("memory_fibers/nodes:100", "peak_mib"),
+         results.median("memory_handlers/nodes:1000000", "peak_mib"), 4'096, true, "MiB"},
+        {"100,000 fibers, 100 nodes: peak", results.median("memory_fibers/nodes:100", "peak_mib"),
          4'096, true, "MiB"},
-        {"100,000 fibers, a node each: peak", seen.median("memory_fibers/nodes:100000", "peak_mib"),
-         4'096, true, "MiB"},
+        {"100,000 fibers, a node each: peak",
+         results.median("memory_fibers/nodes:100000", "peak_mib"), 4'096, true, "MiB"},
     };
     for (const std::string actors : {"1000", "10000"}) {
-        const std::string theirs = "constant_walks/actors:" + actors;
-        bars.push_back({"handlers_walks/actors:" + actors + " / SimGrid's " + theirs,
-                        seen.ratio("handlers_walks/actors:" + actors, theirs), 5, false, "x"});
-        const auto bytes = seen.median("memory_walks/actors:" + actors, "bytes_per_actor");
-        const auto their_bytes = seen.median(theirs, "bytes_per_actor");
-        bars.push_back({"the same: bytes an actor",
-                        bytes && their_bytes ? std::optional(*bytes / *their_bytes) : std::nullopt,
-                        0.2, true, "x"});
+        const std::string peer_name = "constant_walks/actors:" + actors;
+        targets.push_back({"handlers_walks/actors:" + actors + " / SimGrid's " + peer_name,
+                           results.ratio("handlers_walks/actors:" + actors, peer_name), 5, false,
+                           "x"});
+        const auto bytes = results.median("memory_walks/actors:" + actors, "bytes_per_actor");
+        const auto peer_bytes = results.median(peer_name, "bytes_per_actor");
+        targets.push_back({"the same: bytes an actor",
+                           bytes && peer_bytes ? std::optional(*bytes / *peer_bytes) : std::nullopt,
+                           0.2, true, "x"});
     }
-    for (const std::string shape : {"handlers", "fibers"}) {
-        const auto rival = [&](const std::string& ours, const std::string& theirs) {
-            bars.push_back({shape + ours + " / SimGrid's " + theirs,
-                            seen.ratio(shape + ours, theirs), 10, false, "x"});
+    for (const std::string actor_kind : {"handlers", "fibers"}) {
+        const auto compare_with_peer = [&](const std::string& suffix,
+                                           const std::string& peer_name) {
+            targets.push_back({actor_kind + suffix + " / SimGrid's " + peer_name,
+                               results.ratio(actor_kind + suffix, peer_name), 10, false, "x"});
         };
-        rival("/pairs:64", "constant_ping_pong");
-        rival("/pairs:1", "constant_ping_pong");
+        compare_with_peer("/pairs:64", "constant_ping_pong");
+        compare_with_peer("/pairs:1", "constant_ping_pong");
         for (const std::string actors : {"3", "16", "64"}) {
-            rival("_all_to_all/actors:" + actors, "constant_all_to_all/actors:" + actors);
+            compare_with_peer("_all_to_all/actors:" + actors,
+                              "constant_all_to_all/actors:" + actors);
         }
     }
-    return bars;
+    return targets;
 }
 
-/// The floor in the same process: how many times its time a message takes.
-void print_floor(const measurements& seen) {
+/// Prints the time per message of Partita and of the floor, and their ratio.
+void print_floor(const measurements& results) {
     std::printf("\n%-28s %10s %10s %8s\n", "ns a message", "Partita", "floor", "ratio");
-    for (const std::string shape : {"handlers", "fibers"}) {
+    for (const std::string actor_kind : {"handlers", "fibers"}) {
         for (const std::string pairs : {"/pairs:1", "/pairs:64", "/pairs:5000"}) {
-            const auto ours = seen.median(shape + pairs);
-            const auto bare = seen.median("floor_" + shape + pairs);
-            if (!ours || !bare) continue;
-            std::printf("%-28s %10.1f %10.1f %7.2fx\n", (shape + pairs).c_str(), 1e9 / *ours,
-                        1e9 / *bare, *bare / *ours);
+            const auto partita_rate = results.median(actor_kind + pairs);
+            const auto floor_rate = results.median("floor_" + actor_kind + pairs);
+            if (!partita_rate || !floor_rate) continue;
+            std::printf("%-28s %10.1f %10.1f %7.2fx\n", (actor_kind + pairs).c_str(),
+                        1e9 / *partita_rate, 1e9 / *floor_rate, *floor_rate / *partita_rate);
         }
     }
 }
@@ -199,11 +202,11 @@ void print_floor(const measurements& seen) {
 }  // namespace
 }  // namespace partita::bench
 
-int main(int count, char** words) {
+int main(int argc, char** argv) {
     using namespace partita::bench;
-    return run_suite(count, words, [](measurements& seen) {
-        auto bars = bars_of(seen);
-        print_floor(seen);
-        return bars;
+    return run_suite(argc, argv, [](measurements& results) {
+        auto targets = make_targets(results);
+        print_floor(results);
+        return targets;
     });
 }

@@ -12,8 +12,8 @@
 
 namespace partita::bench {
 
-/// The path of another program of this build, next to this one.
-inline std::string beside_this_program(const std::string& name) {
+/// Returns the path of the program `name` in the directory of this program.
+inline std::string sibling_program_path(const std::string& name) {
     char path[PATH_MAX];
     const ssize_t size = readlink("/proc/self/exe", path, sizeof path);
     if (size <= 0) return name;
@@ -24,14 +24,15 @@ inline std::string beside_this_program(const std::string& name) {
 /// A suite of the simulator that Partita is compared with.
 struct peer_suite {
     std::string program;
-    std::string prefix;  ///< of the benchmarks to compare with
-    std::string items;   ///< what it counts
+    std::string prefix;  ///< selects the benchmarks to compare with
+    std::string items;   ///< the unit of its rates, such as "messages"
 };
 
-/// Runs the peer, if it was built, and adds its rates under its own names. As a program of its own,
-/// since SimGrid's engine is one a process and takes over contexts and signals.
-inline void add_peer(measurements& to, const peer_suite& peer) {
-    const std::string program = beside_this_program(peer.program);
+/// Runs the peer, if it was built, and adds its results under its own benchmark names. The peer is
+/// a separate program because SimGrid allows one engine per process and takes over contexts and
+/// signals.
+inline void add_peer_results(measurements& results, const peer_suite& peer) {
+    const std::string program = sibling_program_path(peer.program);
     if (access(program.c_str(), X_OK) != 0) return;
     std::fflush(nullptr);
     const std::string command = "'" + program + "' --benchmark_format=csv 2>/dev/null </dev/null";
@@ -46,15 +47,15 @@ inline void add_peer(measurements& to, const peer_suite& peer) {
         for (int column = 0; std::getline(fields, field, ','); ++column) {
             // ..., label, error_occurred, error_message, bytes_per_actor
             if (column == 10 && !field.empty()) {
-                const std::string without = name.substr(0, name.find("/iterations:"));
-                to.add(without.substr(0, without.find("/manual_time")), "bytes_per_actor",
-                       std::stod(field));
+                const std::string base_name = name.substr(0, name.find("/iterations:"));
+                results.add(base_name.substr(0, base_name.find("/manual_time")), "bytes_per_actor",
+                            std::stod(field));
             }
             if (column == 0) name = field.substr(1, field.find_last_not_of('"'));
             if (column == 6 && !field.empty() && name.starts_with(peer.prefix)) {
-                const std::string without = name.substr(0, name.find("/iterations:"));
-                to.add(without.substr(0, without.find("/manual_time")), "items_per_second",
-                       std::stod(field));
+                const std::string base_name = name.substr(0, name.find("/iterations:"));
+                results.add(base_name.substr(0, base_name.find("/manual_time")), "items_per_second",
+                            std::stod(field));
                 std::printf("SimGrid %-40s %14.0f %s/s\n", name.c_str(), std::stod(field),
                             peer.items.c_str());
             }

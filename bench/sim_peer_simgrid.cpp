@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-// Messages from actor to actor in SimGrid, in its fastest model of a network (Constant: no links at
-// all) and in its default one. Uses none of Partita. Every measurement is a process of its own:
-// SimGrid's engine is one a process.
+// Measures messages between actors in SimGrid, with its fastest network model (Constant, which has
+// no links) and with its default model. Does not use Partita. Each measurement runs in a separate
+// process because SimGrid allows one engine per process.
 
 namespace {
 
@@ -35,10 +35,10 @@ std::vector<s4u::Host*> make_hosts(int count, network model) {
     if (model == network::links) {
         s4u::Link* const link = zone->create_link("bus", 125e9)->set_latency(1e-3);
         link->set_sharing_policy(s4u::Link::SharingPolicy::FATPIPE)->seal();
-        for (int one = 0; one < count; ++one) {
-            for (int other = one + 1; other < count; ++other) {
-                zone->add_route(hosts[static_cast<std::size_t>(one)]->get_netpoint(),
-                                hosts[static_cast<std::size_t>(other)]->get_netpoint(), nullptr,
+        for (int first = 0; first < count; ++first) {
+            for (int second = first + 1; second < count; ++second) {
+                zone->add_route(hosts[static_cast<std::size_t>(first)]->get_netpoint(),
+                                hosts[static_cast<std::size_t>(second)]->get_netpoint(), nullptr,
                                 nullptr, {s4u::LinkInRoute(link)}, true);
             }
         }
@@ -49,62 +49,65 @@ std::vector<s4u::Host*> make_hosts(int count, network model) {
 
 void make_ping_pong(network model, int messages) {
     const auto hosts = make_hosts(2, model);
-    auto* const one = s4u::Mailbox::by_name("one");
-    auto* const other = s4u::Mailbox::by_name("other");
+    auto* const first = s4u::Mailbox::by_name("one");
+    auto* const second = s4u::Mailbox::by_name("other");
     s4u::Actor::create("one", hosts[0], [=] {
-        for (int sent = 0; sent < messages / 2; ++sent) {
-            other->put(&token, message_bytes);
-            one->get<int>();
+        for (int sent_count = 0; sent_count < messages / 2; ++sent_count) {
+            second->put(&token, message_bytes);
+            first->get<int>();
         }
     });
     s4u::Actor::create("other", hosts[1], [=] {
-        for (int got = 0; got < messages / 2; ++got) {
-            other->get<int>();
-            one->put(&token, message_bytes);
+        for (int received_count = 0; received_count < messages / 2; ++received_count) {
+            second->get<int>();
+            first->put(&token, message_bytes);
         }
     });
 }
 
 void make_all_to_all(network model, int actors, int rounds) {
     const auto hosts = make_hosts(actors, model);
-    std::vector<s4u::Mailbox*> boxes;
+    std::vector<s4u::Mailbox*> mailboxes;
     for (int actor = 0; actor < actors; ++actor) {
-        boxes.push_back(s4u::Mailbox::by_name("m" + std::to_string(actor)));
+        mailboxes.push_back(s4u::Mailbox::by_name("m" + std::to_string(actor)));
     }
-    for (std::size_t self = 0; self < boxes.size(); ++self) {
+    for (std::size_t self = 0; self < mailboxes.size(); ++self) {
         s4u::Actor::create("actor", hosts[self], [=] {
-            boxes[self]->set_receiver(s4u::Actor::self());
+            mailboxes[self]->set_receiver(s4u::Actor::self());
             for (int round = 0; round < rounds; ++round) {
-                for (std::size_t to = 0; to < boxes.size(); ++to) {
-                    if (to != self) boxes[to]->put_init(&token, message_bytes)->detach();
+                for (std::size_t destination = 0; destination < mailboxes.size(); ++destination) {
+                    if (destination != self)
+                        mailboxes[destination]->put_init(&token, message_bytes)->detach();
                 }
-                for (std::size_t got = 1; got < boxes.size(); ++got) boxes[self]->get<int>();
+                for (std::size_t received_count = 1; received_count < mailboxes.size();
+                     ++received_count)
+                    mailboxes[self]->get<int>();
             }
         });
     }
 }
 
-/// See walks.hpp.
+/// Creates the workload of walks.hpp.
 void make_walks(network model, int actors, int messages) {
     const auto hosts = make_hosts(actors, model);
-    std::vector<s4u::Mailbox*> boxes;
+    std::vector<s4u::Mailbox*> mailboxes;
     for (int actor = 0; actor < actors; ++actor)
-        boxes.push_back(s4u::Mailbox::by_name("m" + std::to_string(actor)));
-    auto* const left = new int(messages);
-    for (std::size_t self = 0; self < boxes.size(); ++self) {
+        mailboxes.push_back(s4u::Mailbox::by_name("m" + std::to_string(actor)));
+    auto* const remaining = new int(messages);
+    for (std::size_t self = 0; self < mailboxes.size(); ++self) {
         s4u::Actor::create("actor", hosts[self], [=] {
-            boxes[self]->set_receiver(s4u::Actor::self());
+            mailboxes[self]->set_receiver(s4u::Actor::self());
             std::minstd_rand random(static_cast<unsigned>(self + 1));
             std::array<s4u::Mailbox*, 5> neighbours{};
-            for (auto& each : neighbours) each = boxes[random() % boxes.size()];
-            const auto pass_on = [&] {
+            for (auto& neighbour : neighbours) neighbour = mailboxes[random() % mailboxes.size()];
+            const auto forward_walk = [&] {
                 neighbours[random() % 5]->put_init(&token, message_bytes)->detach();
             };
-            pass_on();
+            forward_walk();
             for (;;) {
-                boxes[self]->get<int>();
-                if (--*left <= 0) return s4u::Actor::kill_all();  // all others
-                pass_on();
+                mailboxes[self]->get<int>();
+                if (--*remaining <= 0) return s4u::Actor::kill_all();  // kills all other actors
+                forward_walk();
             }
         });
     }
@@ -112,59 +115,59 @@ void make_walks(network model, int actors, int messages) {
 
 struct measurement {
     double seconds = 0;
-    double bytes = 0;  ///< of memory that the run took
+    double bytes = 0;  ///< growth of resident memory during the run
 };
 
 double resident_bytes() {
     std::ifstream sizes("/proc/self/statm");
-    double all = 0;
+    double total = 0;
     double resident = 0;
-    sizes >> all >> resident;
+    sizes >> total >> resident;
     return resident * static_cast<double>(sysconf(_SC_PAGESIZE));
 }
 
-double run_engine(network model, const std::function<void()>& make) {
-    std::vector<std::string> words{"peer", "--log=root.thres:error",
-                                   "--cfg=contexts/stack-size:64"};
-    if (model == network::constant) words.emplace_back("--cfg=network/model:Constant");
+double run_engine(network model, const std::function<void()>& create_actors) {
+    std::vector<std::string> arguments{"peer", "--log=root.thres:error",
+                                       "--cfg=contexts/stack-size:64"};
+    if (model == network::constant) arguments.emplace_back("--cfg=network/model:Constant");
     std::vector<char*> pointers;
-    for (std::string& word : words) pointers.push_back(word.data());
+    for (std::string& argument : arguments) pointers.push_back(argument.data());
     int count = static_cast<int>(pointers.size());
     s4u::Engine engine(&count, pointers.data());
-    make();
+    create_actors();
     const std::clock_t start = std::clock();
     engine.run();
     return static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
 }
 
-/// Seconds of a processor that the run took, or 0 when its process died.
-measurement measured(network model, const std::function<void()>& make) {
-    int ends[2];
-    if (pipe(ends) != 0) return {};
+/// Returns the processor time and memory of one run, or zeros if its process died.
+measurement measure_in_child(network model, const std::function<void()>& create_actors) {
+    int pipe_ends[2];
+    if (pipe(pipe_ends) != 0) return {};
     const pid_t child = fork();
     if (child == 0) {
-        measurement seen;
-        const double before = resident_bytes();
-        seen.seconds = run_engine(model, make);
-        seen.bytes = resident_bytes() - before;
-        const bool told = write(ends[1], &seen, sizeof seen) == sizeof seen;
-        _exit(told ? 0 : 1);
+        measurement result;
+        const double baseline_bytes = resident_bytes();
+        result.seconds = run_engine(model, create_actors);
+        result.bytes = resident_bytes() - baseline_bytes;
+        const bool write_succeeded = write(pipe_ends[1], &result, sizeof result) == sizeof result;
+        _exit(write_succeeded ? 0 : 1);
     }
-    close(ends[1]);
-    measurement seen;
-    if (read(ends[0], &seen, sizeof seen) != sizeof seen) seen = {};
-    close(ends[0]);
+    close(pipe_ends[1]);
+    measurement result;
+    if (read(pipe_ends[0], &result, sizeof result) != sizeof result) result = {};
+    close(pipe_ends[0]);
     if (child > 0) waitpid(child, nullptr, 0);
-    return seen;
+    return result;
 }
 
 void measure(benchmark::State& state, network model, int messages, int actors,
-             const std::function<void()>& make) {
-    for (auto each : state) {
-        const measurement seen = measured(model, make);
-        if (seen.seconds == 0) return state.SkipWithError("the simulation's process died");
-        state.SetIterationTime(seen.seconds);
-        state.counters["bytes_per_actor"] = seen.bytes / actors;
+             const std::function<void()>& create_actors) {
+    for (auto iteration : state) {
+        const measurement result = measure_in_child(model, create_actors);
+        if (result.seconds == 0) return state.SkipWithError("the simulation's process died");
+        state.SetIterationTime(result.seconds);
+        state.counters["bytes_per_actor"] = result.bytes / actors;
     }
     state.SetItemsProcessed(state.iterations() * messages);
 }
@@ -175,9 +178,9 @@ void ping_pong(benchmark::State& state, network model) {
 }
 void all_to_all(benchmark::State& state, network model) {
     const int actors = static_cast<int>(state.range(0));
-    const int a_round = actors * (actors - 1);
-    const int rounds = std::max(40'000 / a_round, 2);
-    measure(state, model, rounds * a_round, actors,
+    const int messages_per_round = actors * (actors - 1);
+    const int rounds = std::max(40'000 / messages_per_round, 2);
+    measure(state, model, rounds * messages_per_round, actors,
             [=] { make_all_to_all(model, actors, rounds); });
 }
 

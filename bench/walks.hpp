@@ -13,8 +13,8 @@ struct walk {
 };
 PARTITA_MESSAGE(walk, steps)
 
-/// Passes a walk on to one of five neighbours, at random, and begins another when one ends: what
-/// overlays do to mix their views.
+/// Forwards a random walk to one of five neighbours, and starts a new walk when one ends. Overlays
+/// use such walks to shuffle their views.
 struct walker {
     using accepts = messages<walk>;
     const std::vector<node_id>* nodes = nullptr;
@@ -23,20 +23,20 @@ struct walker {
     void on_start(context& self) {
         while (neighbours.size() < 5)
             neighbours.push_back((*nodes)[self.random().below(nodes->size())]);
-        pass_on(self, 6);
+        forward_walk(self, 6);
     }
-    void on_message(context& self, const walk& it) {
-        pass_on(self, it.steps == 1 ? 6 : it.steps - 1);
+    void on_message(context& self, const walk& message) {
+        forward_walk(self, message.steps == 1 ? 6 : message.steps - 1);
     }
-    void pass_on(context& self, std::uint64_t steps) {
+    void forward_walk(context& self, std::uint64_t steps) {
         self.send(self.peer(neighbours[self.random().below(neighbours.size())]), walk{steps});
     }
 };
 
-/// Walks without end, one an actor, each actor on a node of its own.
+/// Runs one random walk per actor indefinitely. Each actor has its own node.
 class walks_world {
    public:
-    explicit walks_world(std::size_t actors) : world_(shape(), space_) {
+    explicit walks_world(std::size_t actors) : world_(make_options(), space_) {
         for (std::size_t number = 1; number <= actors; ++number)
             nodes_.emplace_back(std::string("n").append(std::to_string(number)));
         world_.start(nodes_, [this](node& here) { here.spawn<walker>("walker", &nodes_); });
@@ -44,12 +44,12 @@ class walks_world {
     void step() { world_.step(); }
 
    private:
-    static world_options shape() {
-        world_options shape;
-        shape.events_max = UINT64_MAX;
-        shape.detail = trace_detail::notes;
-        shape.numbers = false;
-        return shape;
+    static world_options make_options() {
+        world_options options;
+        options.events_max = UINT64_MAX;
+        options.detail = trace_detail::notes;
+        options.numbers = false;
+        return options;
     }
 
     std::vector<node_id> nodes_;

@@ -16,9 +16,9 @@
 
 namespace {
 
-constexpr partita::duration all_joined_within = std::chrono::seconds(50);
+constexpr partita::duration join_period = std::chrono::seconds(50);
 
-/// Of this process: others use the machine, too.
+/// Returns the processor time of this process. Wall-clock time would depend on other load.
 double processor_seconds() {
     std::timespec now{};
     (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
@@ -26,13 +26,13 @@ double processor_seconds() {
 }
 
 double peak_mebibytes() {
-    rusage used{};
-    (void)getrusage(RUSAGE_SELF, &used);
-    return static_cast<double>(used.ru_maxrss) / 1024;
+    rusage usage{};
+    (void)getrusage(RUSAGE_SELF, &usage);
+    return static_cast<double>(usage.ru_maxrss) / 1024;
 }
 
-int complain(const std::string& why) {
-    (void)std::fprintf(stderr, "overlay_growth: %s\n", why.c_str());
+int report_error(const std::string& message) {
+    (void)std::fprintf(stderr, "overlay_growth: %s\n", message.c_str());
     return 2;
 }
 
@@ -40,28 +40,29 @@ int complain(const std::string& why) {
 
 int main(int argc, char** argv) {
     using namespace partita;
-    constexpr std::uint64_t nodes_most = 10'000'000;
-    constexpr std::size_t cycles_most = 1'000'000;
-    if (argc < 2 || argc > 4) return complain("expected NODES [OVERLAY [CYCLES]]");
-    const auto nodes = parse_number<std::uint64_t>(argv[1], 2, nodes_most);
-    if (!nodes) return complain("NODES: expected a number from 2 to 10000000");
-    const auto chosen = parse_overlay(argc >= 3 ? argv[2] : "hyparview");
-    if (!chosen) return complain(chosen.error());
-    const auto cycles = parse_number<std::size_t>(argc == 4 ? argv[3] : "10", 0, cycles_most);
-    if (!cycles) return complain("CYCLES: expected a number from 0 to 1000000");
+    constexpr std::uint64_t nodes_max = 10'000'000;
+    constexpr std::size_t cycles_max = 1'000'000;
+    if (argc < 2 || argc > 4) return report_error("expected NODES [OVERLAY [CYCLES]]");
+    const auto nodes = parse_number<std::uint64_t>(argv[1], 2, nodes_max);
+    if (!nodes) return report_error("NODES: expected a number from 2 to 10000000");
+    const auto overlay_choice = parse_overlay(argc >= 3 ? argv[2] : "hyparview");
+    if (!overlay_choice) return report_error(overlay_choice.error());
+    const auto cycles = parse_number<std::size_t>(argc == 4 ? argv[3] : "10", 0, cycles_max);
+    if (!cycles) return report_error("CYCLES: expected a number from 0 to 1000000");
 
     overlay_study study(
-        {.nodes = *nodes, .overlay = [&](const peer_spec& self, std::uint64_t life) {
-             return make_overlay(*chosen, self, life);
+        {.nodes = *nodes, .overlay = [&](const peer_spec& self, std::uint64_t incarnation) {
+             return make_overlay(*overlay_choice, self, incarnation);
          }});
-    study.join_all(overlay_study::contact::first,
-                   all_joined_within / static_cast<std::int64_t>(*nodes));
-    const double joined = processor_seconds();
+    study.join_all(overlay_study::contact::first, join_period / static_cast<std::int64_t>(*nodes));
+    const double join_seconds = processor_seconds();
     study.run(*cycles);
-    const std::size_t reached = study.flood().delivered;
-    if (reached != *nodes) return complain("a flood reached " + std::to_string(reached) + " only");
+    const std::size_t reached_count = study.flood().delivered;
+    if (reached_count != *nodes)
+        return report_error("a flood reached " + std::to_string(reached_count) + " only");
     std::printf(
         "{\"nodes\": %llu, \"join_seconds\": %.3f, \"seconds\": %.3f, \"mebibytes\": %.1f}\n",
-        static_cast<unsigned long long>(*nodes), joined, processor_seconds(), peak_mebibytes());
+        static_cast<unsigned long long>(*nodes), join_seconds, processor_seconds(),
+        peak_mebibytes());
     return 0;
 }

@@ -1,5 +1,5 @@
-// The two-node workload on CAF 0.17: one receiver actor a sender, one connection (BASP), the
-// default scheduler. Bulk and pings share that connection, for CAF has no other.
+// The two-node workload on CAF 0.17, with one receiver actor per sender and the default scheduler.
+// Bulk messages and pings share one connection (BASP), because CAF opens only one.
 #include <unistd.h>
 
 #include <caf/all.hpp>
@@ -42,26 +42,27 @@ behavior factory(caf::event_based_actor* self) {
 }
 
 struct sender_state {
-    std::size_t left = 0;
-    bench_clock::time_point sent;
-    latencies seen;
+    std::size_t remaining = 0;
+    bench_clock::time_point send_time;
+    latencies round_trips;
 };
 
-/// Echoes `count` times and stores its latencies through `into`, which outlives it.
+/// Sends `count` echo requests and stores their latencies in `*result`, which must outlive the
+/// actor.
 behavior sender(caf::stateful_actor<sender_state>* self, const actor& sink, const actor& peer,
-                const std::string& payload, std::size_t count, latencies* into) {
-    self->state.left = count;
-    self->state.seen.reserve(count);
+                const std::string& payload, std::size_t count, latencies* result) {
+    self->state.remaining = count;
+    self->state.round_trips.reserve(count);
     const auto send = [=] {
-        self->state.sent = bench_clock::now();
+        self->state.send_time = bench_clock::now();
         self->send(peer, echo_atom::value, payload);
     };
     return {[=](start_atom) { send(); },
             [=](reply_atom, const std::string&) {
                 sender_state& state = self->state;
-                state.seen.add(bench_clock::now() - state.sent);
-                if (--state.left > 0) return send();
-                *into = std::move(state.seen);
+                state.round_trips.add(bench_clock::now() - state.send_time);
+                if (--state.remaining > 0) return send();
+                *result = std::move(state.round_trips);
                 self->send(sink, done_atom::value);
                 self->quit();
             }};
@@ -72,7 +73,8 @@ struct bulk_state {
     bool stopping = false;
 };
 
-/// Sends, waits for the acknowledgement and sends again. Counts those within the time of the pings.
+/// Sends the next message when the previous one is acknowledged. Counts the acknowledgements
+/// between `start` and `end`.
 behavior bulk(caf::stateful_actor<bulk_state>* self, const actor& sink, const actor& peer,
               const std::string& payload, bench_clock::time_point start,
               bench_clock::time_point end) {
@@ -90,9 +92,10 @@ behavior bulk(caf::stateful_actor<bulk_state>* self, const actor& sink, const ac
             }};
 }
 
-void serve(caf::actor_system& system, const command& asked) {
+void serve(caf::actor_system& system, const command& arguments) {
     const auto service = system.spawn(factory);
-    const auto port = system.middleman().publish(service, asked.port, asked.address.c_str(), true);
+    const auto port =
+        system.middleman().publish(service, arguments.port, arguments.address.c_str(), true);
     if (!port) throw std::runtime_error("cannot listen: " + system.render(port.error()));
     std::puts("ready");
     std::fflush(stdout);
@@ -103,61 +106,66 @@ void serve(caf::actor_system& system, const command& asked) {
 
 class client {
    public:
-    client(caf::actor_system& system, const command& asked)
-        : system_(system), asked_(asked), self_(system), payload_(asked.payload_bytes, '\7') {
-        auto found = system.middleman().remote_actor(asked.address, asked.port);
-        if (!found) throw std::runtime_error("cannot connect: " + system.render(found.error()));
-        factory_ = caf::actor_cast<actor>(*found);
+    client(caf::actor_system& system, const command& arguments)
+        : system_(system),
+          arguments_(arguments),
+          self_(system),
+          payload_(arguments.payload_bytes, '\7') {
+        auto remote = system.middleman().remote_actor(arguments.address, arguments.port);
+        if (!remote) throw std::runtime_error("cannot connect: " + system.render(remote.error()));
+        factory_ = caf::actor_cast<actor>(*remote);
     }
 
     void echo() {
-        std::vector<latencies> by_sender(asked_.actors);
+        std::vector<latencies> latencies_by_sender(arguments_.actors);
         std::vector<actor> senders;
-        senders.reserve(asked_.actors);
-        for (latencies& each : by_sender) {
-            senders.push_back(
-                system_.spawn(sender, sink(), new_peer(), payload_, asked_.count, &each));
+        senders.reserve(arguments_.actors);
+        for (latencies& sender_latencies : latencies_by_sender) {
+            senders.push_back(system_.spawn(sender, sink(), new_peer(), payload_, arguments_.count,
+                                            &sender_latencies));
         }
         const auto start = bench_clock::now();
-        for (const actor& each : senders) self_->send(each, start_atom::value);
-        for (std::size_t done = 0; done < senders.size(); ++done) self_->receive([](done_atom) {});
+        for (const actor& handle : senders) self_->send(handle, start_atom::value);
+        for (std::size_t finished_count = 0; finished_count < senders.size(); ++finished_count)
+            self_->receive([](done_atom) {});
         const auto total = bench_clock::now() - start;
-        latencies seen;
-        for (const latencies& each : by_sender) seen.add_all(each);
-        print_echo("caf", asked_, total, std::move(seen));
+        latencies round_trips;
+        for (const latencies& sender_latencies : latencies_by_sender)
+            round_trips.add_all(sender_latencies);
+        print_echo("caf", arguments_, total, std::move(round_trips));
     }
 
     void head_of_line() {
         const actor ping_peer = new_peer();
         std::vector<actor> peers;
-        while (peers.size() < asked_.actors) peers.push_back(new_peer());
-        const auto start = bench_clock::now() + bulk_lead;
-        const auto end = start + std::chrono::milliseconds(asked_.count);
+        while (peers.size() < arguments_.actors) peers.push_back(new_peer());
+        const auto start = bench_clock::now() + bulk_warmup;
+        const auto end = start + std::chrono::milliseconds(arguments_.count);
         std::vector<actor> senders;
-        for (const actor& each : peers) {
-            senders.push_back(system_.spawn(bulk, sink(), each, payload_, start, end));
+        for (const actor& peer : peers) {
+            senders.push_back(system_.spawn(bulk, sink(), peer, payload_, start, end));
             self_->send(senders.back(), start_atom::value);
         }
         std::this_thread::sleep_until(start);
         latencies pings = ping_until(end, ping_peer);
-        for (const actor& each : senders) self_->send(each, stop_atom::value);
+        for (const actor& handle : senders) self_->send(handle, stop_atom::value);
         std::size_t acknowledged = 0;
-        for (std::size_t done = 0; done < senders.size(); ++done) {
+        for (std::size_t finished_count = 0; finished_count < senders.size(); ++finished_count) {
             self_->receive([&](done_atom, std::uint64_t count) { acknowledged += count; });
         }
-        print_hol("caf", asked_, end - start, std::move(pings), acknowledged);
+        print_hol("caf", arguments_, end - start, std::move(pings), acknowledged);
     }
 
    private:
     actor sink() { return caf::actor_cast<actor>(self_); }
     actor new_peer() {
-        actor made;
+        actor peer;
         self_->request(factory_, caf::infinite, new_receiver::value)
-            .receive([&](const actor& fresh) { made = fresh; },
-                     [&](const caf::error& why) {
-                         throw std::runtime_error("no receiver: " + system_.render(why));
+            .receive([&](const actor& reply) { peer = reply; },
+                     [&](const caf::error& error) {
+                         throw std::runtime_error("no receiver: " + system_.render(error));
                      });
-        return made;
+        return peer;
     }
     latencies ping_until(bench_clock::time_point end, const actor& peer) {
         const std::string payload(ping_bytes, '\7');
@@ -172,23 +180,23 @@ class client {
     }
 
     caf::actor_system& system_;
-    const command& asked_;
+    const command& arguments_;
     caf::scoped_actor self_;
     std::string payload_;
     actor factory_;
 };
 
-behavior returner(caf::event_based_actor*) {
-    return {[](std::uint64_t left) { return left; }};
+behavior ponger(caf::event_based_actor*) {
+    return {[](std::uint64_t remaining) { return remaining; }};
 }
 
-/// Two messages a round: one there, one back.
+/// Each round is two messages: a ping and its reply.
 behavior pinger(caf::event_based_actor* self, const actor& sink, const actor& peer,
                 std::uint64_t rounds) {
     return {[=](start_atom) { self->send(peer, rounds); },
-            [=](std::uint64_t left) {
-                if (left > 1) {
-                    self->send(peer, left - 1);
+            [=](std::uint64_t remaining) {
+                if (remaining > 1) {
+                    self->send(peer, remaining - 1);
                     return;
                 }
                 self->send(sink, done_atom::value);
@@ -196,26 +204,27 @@ behavior pinger(caf::event_based_actor* self, const actor& sink, const actor& pe
             }};
 }
 
-void ping_pong(caf::actor_system& system, const command& asked) {
+void ping_pong(caf::actor_system& system, const command& arguments) {
     caf::scoped_actor self(system);
-    const actor pong = system.spawn(returner);
-    const actor ping =
-        system.spawn(pinger, caf::actor_cast<actor>(self), pong, std::uint64_t{asked.count / 2});
+    const actor pong = system.spawn(ponger);
+    const actor ping = system.spawn(pinger, caf::actor_cast<actor>(self), pong,
+                                    std::uint64_t{arguments.count / 2});
     const auto start = bench_clock::now();
     self->send(ping, start_atom::value);
     self->receive([](done_atom) {});
-    print_pingpong("caf", asked, bench_clock::now() - start);
+    print_pingpong("caf", arguments, bench_clock::now() - start);
     caf::anon_send_exit(pong, caf::exit_reason::kill);
 }
 
-void measure(caf::actor_system& system, const command& asked) {
-    if (asked.what == command::task::pingpong) {
-        for (std::size_t done = 0; done < asked.repetitions; ++done) ping_pong(system, asked);
+void measure(caf::actor_system& system, const command& arguments) {
+    if (arguments.mode == command::task::pingpong) {
+        for (std::size_t repetition = 0; repetition < arguments.repetitions; ++repetition)
+            ping_pong(system, arguments);
         return;
     }
-    client load(system, asked);
-    for (std::size_t done = 0; done < asked.repetitions; ++done) {
-        if (asked.what == command::task::echo) {
+    client load(system, arguments);
+    for (std::size_t repetition = 0; repetition < arguments.repetitions; ++repetition) {
+        if (arguments.mode == command::task::echo) {
             load.echo();
         } else {
             load.head_of_line();
@@ -223,14 +232,14 @@ void measure(caf::actor_system& system, const command& asked) {
     }
 }
 
-/// Ends the process at once: an actor system waits for its connections when it is destroyed.
-void run(const command& asked) {
+/// Exits without destroying the actor system, whose destructor would wait for its connections.
+void run(const command& arguments) {
     configuration config;
     caf::actor_system system(config);
-    if (asked.what == command::task::serve) {
-        serve(system, asked);
+    if (arguments.mode == command::task::serve) {
+        serve(system, arguments);
     } else {
-        measure(system, asked);
+        measure(system, arguments);
     }
     std::fflush(stdout);
     _exit(0);
@@ -239,7 +248,7 @@ void run(const command& asked) {
 }  // namespace
 }  // namespace partita::bench
 
-int main(int count, char** words) {
+int main(int argc, char** argv) {
     using namespace partita::bench;
-    return run_peer(count, words, {}, run);
+    return run_peer(argc, argv, {}, run);
 }

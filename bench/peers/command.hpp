@@ -17,7 +17,7 @@
 ///     X cli ADDRESS:PORT echo N BYTES COUNT REPETITIONS [OPTION...]
 ///     X cli ADDRESS:PORT hol N BYTES MILLISECONDS REPETITIONS [OPTION...]
 ///     X local pingpong COUNT REPETITIONS
-/// What works on a ring of nodes has other tasks, and takes the addresses of two servers:
+/// The hash ring programs have other tasks, and take the addresses of two servers:
 ///     X cli ADDRESS:PORT,ADDRESS:PORT ring|kvs N BYTES COUNT REPETITIONS [OPTION...]
 namespace partita::bench {
 
@@ -27,12 +27,12 @@ struct endpoint {
     [[nodiscard]] std::string text() const { return address + ":" + std::to_string(port); }
 };
 
-/// What a program was asked to do. `count` is requests an actor (echo, ring, kvs), the milliseconds
-/// of pinging (hol) or messages in all (pingpong). A switch among the options has the value 1.
+/// A parsed command line. `count` is requests per actor (echo, ring, kvs), milliseconds of pinging
+/// (hol) or total messages (pingpong). A switch has the value 1 in `options`.
 struct command {
     enum class task { serve, echo, hol, pingpong, ring, kvs };
 
-    task what = task::serve;
+    task mode = task::serve;
     std::string address;  // of the first server
     std::uint16_t port = 0;
     std::vector<endpoint> servers;
@@ -42,29 +42,29 @@ struct command {
     std::size_t repetitions = 1;
     std::map<std::string, std::size_t, std::less<>> options;
 
-    [[nodiscard]] std::size_t option(std::string_view name, std::size_t otherwise) const {
-        const auto given = options.find(name);
-        return given == options.end() ? otherwise : given->second;
+    [[nodiscard]] std::size_t option(std::string_view name, std::size_t fallback) const {
+        const auto entry = options.find(name);
+        return entry == options.end() ? fallback : entry->second;
     }
 };
 
-/// An option that a program knows; a switch takes no value.
-struct known_option {
+/// An option that a program accepts. A switch takes no value.
+struct option_spec {
     std::string name;
     bool is_switch = false;
 };
 
-/// What a client can be asked for, and of how many servers.
+/// The tasks that a client supports, and the number of servers that it needs.
 struct client_tasks {
     std::map<std::string, command::task, std::less<>> by_name;
-    std::size_t servers;
+    std::size_t server_count;
 };
-inline const client_tasks on_two_nodes{{{"echo", command::task::echo}, {"hol", command::task::hol}},
-                                       1};
-inline const client_tasks on_a_ring{{{"kvs", command::task::kvs}, {"ring", command::task::ring}},
-                                    2};
+inline const client_tasks two_node_tasks{
+    {{"echo", command::task::echo}, {"hol", command::task::hol}}, 1};
+inline const client_tasks ring_tasks{{{"kvs", command::task::kvs}, {"ring", command::task::ring}},
+                                     2};
 
-/// The command line is not one of the above; what() says what was expected.
+/// Thrown for an invalid command line. what() describes the expected input.
 struct bad_command : std::runtime_error {
     using std::runtime_error::runtime_error;
 };
@@ -73,117 +73,120 @@ namespace detail {
 
 class command_reader {
    public:
-    command_reader(int count, char** words, const std::vector<known_option>& known,
+    command_reader(int argc, char** argv, const std::vector<option_spec>& option_specs,
                    const client_tasks& tasks)
-        : words_(words + 1, words + count), known_(known), tasks_(tasks) {}
+        : arguments_(argv + 1, argv + argc), option_specs_(option_specs), tasks_(tasks) {}
 
     command read() {
-        const std::string side = next("srv, cli or local");
-        if (side == "srv") {
+        const std::string role = next("srv, cli or local");
+        if (role == "srv") {
             read_servers(1);
-        } else if (side == "cli") {
-            read_servers(tasks_.servers);
+        } else if (role == "cli") {
+            read_servers(tasks_.server_count);
             read_client();
-        } else if (side == "local") {
+        } else if (role == "local") {
             read_local();
         } else {
-            throw bad_command("'" + side + "': expected srv, cli or local");
+            throw bad_command("'" + role + "': expected srv, cli or local");
         }
-        while (at_ < words_.size()) read_option();
-        return read_;
+        while (position_ < arguments_.size()) read_option();
+        return command_;
     }
 
    private:
     std::string next(const std::string& expected) {
-        if (at_ == words_.size()) throw bad_command("expected " + expected);
-        return words_[at_++];
+        if (position_ == arguments_.size()) throw bad_command("expected " + expected);
+        return arguments_[position_++];
     }
-    static std::size_t number_in(const std::string& word, const std::string& expected,
-                                 std::size_t most = SIZE_MAX / 2) {
+    static std::size_t parse_unsigned(const std::string& argument, const std::string& expected,
+                                      std::size_t value_max = SIZE_MAX / 2) {
         std::size_t value = 0;
-        const auto [end, failed] = std::from_chars(word.data(), word.data() + word.size(), value);
-        if (failed != std::errc() || end != word.data() + word.size() || value > most) {
-            throw bad_command("'" + word + "': expected " + expected);
+        const auto [end, error] =
+            std::from_chars(argument.data(), argument.data() + argument.size(), value);
+        if (error != std::errc() || end != argument.data() + argument.size() || value > value_max) {
+            throw bad_command("'" + argument + "': expected " + expected);
         }
         return value;
     }
-    std::size_t number(const std::string& expected, std::size_t most = SIZE_MAX / 2) {
-        return number_in(next(expected), expected, most);
+    std::size_t number(const std::string& expected, std::size_t value_max = SIZE_MAX / 2) {
+        return parse_unsigned(next(expected), expected, value_max);
     }
-    static endpoint endpoint_in(const std::string& word) {
-        const std::size_t colon = word.rfind(':');
-        if (colon == std::string::npos) throw bad_command("'" + word + "': expected ADDRESS:PORT");
-        const std::size_t port = number_in(word.substr(colon + 1), "a port", UINT16_MAX);
-        return {word.substr(0, colon), static_cast<std::uint16_t>(port)};
+    static endpoint parse_endpoint(const std::string& argument) {
+        const std::size_t colon = argument.rfind(':');
+        if (colon == std::string::npos)
+            throw bad_command("'" + argument + "': expected ADDRESS:PORT");
+        const std::size_t port = parse_unsigned(argument.substr(colon + 1), "a port", UINT16_MAX);
+        return {argument.substr(0, colon), static_cast<std::uint16_t>(port)};
     }
     void read_servers(std::size_t expected) {
-        const std::string word = next("ADDRESS:PORT");
-        for (std::size_t from = 0; from <= word.size();) {
-            const std::size_t comma = std::min(word.find(',', from), word.size());
-            read_.servers.push_back(endpoint_in(word.substr(from, comma - from)));
-            from = comma + 1;
+        const std::string argument = next("ADDRESS:PORT");
+        for (std::size_t start = 0; start <= argument.size();) {
+            const std::size_t comma = std::min(argument.find(',', start), argument.size());
+            command_.servers.push_back(parse_endpoint(argument.substr(start, comma - start)));
+            start = comma + 1;
         }
-        if (read_.servers.size() != expected) {
-            throw bad_command("'" + word + "': expected " + std::to_string(expected) +
+        if (command_.servers.size() != expected) {
+            throw bad_command("'" + argument + "': expected " + std::to_string(expected) +
                               " times ADDRESS:PORT, with commas between");
         }
-        read_.address = read_.servers.front().address;
-        read_.port = read_.servers.front().port;
+        command_.address = command_.servers.front().address;
+        command_.port = command_.servers.front().port;
     }
     void read_client() {
         std::string names;
         for (const auto& [name, task] : tasks_.by_name) {
             names += (names.empty() ? "" : " or ") + name;
         }
-        const std::string mode = next(names);
-        const auto task = tasks_.by_name.find(mode);
-        if (task == tasks_.by_name.end()) throw bad_command("'" + mode + "': expected " + names);
-        read_.what = task->second;
-        read_.actors = number("a number of actors", 100'000);
-        read_.payload_bytes = number("a payload in bytes", UINT32_MAX / 2);
-        read_.count = number(mode == "hol" ? "milliseconds" : "a number of requests");
-        read_.repetitions = number("a number of repetitions");
+        const std::string mode_name = next(names);
+        const auto task = tasks_.by_name.find(mode_name);
+        if (task == tasks_.by_name.end())
+            throw bad_command("'" + mode_name + "': expected " + names);
+        command_.mode = task->second;
+        command_.actors = number("a number of actors", 100'000);
+        command_.payload_bytes = number("a payload in bytes", UINT32_MAX / 2);
+        command_.count = number(mode_name == "hol" ? "milliseconds" : "a number of requests");
+        command_.repetitions = number("a number of repetitions");
     }
     void read_local() {
-        if (const std::string mode = next("pingpong"); mode != "pingpong") {
-            throw bad_command("'" + mode + "': expected pingpong");
+        if (const std::string mode_name = next("pingpong"); mode_name != "pingpong") {
+            throw bad_command("'" + mode_name + "': expected pingpong");
         }
-        read_.what = command::task::pingpong;
-        read_.count = number("a number of messages");
-        read_.repetitions = number("a number of repetitions");
+        command_.mode = command::task::pingpong;
+        command_.count = number("a number of messages");
+        command_.repetitions = number("a number of repetitions");
     }
     void read_option() {
         const std::string name = next("an option");
-        for (const known_option& each : known_) {
-            if (each.name != name) continue;
-            read_.options[name] = each.is_switch ? 1 : number("a number after " + name);
+        for (const option_spec& spec : option_specs_) {
+            if (spec.name != name) continue;
+            command_.options[name] = spec.is_switch ? 1 : number("a number after " + name);
             return;
         }
         throw bad_command("unknown option " + name);
     }
 
-    std::vector<std::string> words_;
-    const std::vector<known_option>& known_;
+    std::vector<std::string> arguments_;
+    const std::vector<option_spec>& option_specs_;
     const client_tasks& tasks_;
-    command read_;
-    std::size_t at_ = 0;
+    command command_;
+    std::size_t position_ = 0;
 };
 
 }  // namespace detail
 
-/// The main function of a program: reads the command line and runs it. Exits with 2 when the
-/// command line is bad, with 1 when the run failed; either says why in one line.
+/// Parses the command line and passes it to `run`. Returns the exit status: 0 on success, 2 for an
+/// invalid command line, 1 if the run failed. Prints errors as one line on stderr.
 template <class Run>
-int run_peer(int count, char** words, const std::vector<known_option>& known, Run run,
-             const client_tasks& tasks = on_two_nodes) {
+int run_peer(int argc, char** argv, const std::vector<option_spec>& option_specs, Run run,
+             const client_tasks& tasks = two_node_tasks) {
     try {
-        run(detail::command_reader(count, words, known, tasks).read());
+        run(detail::command_reader(argc, argv, option_specs, tasks).read());
         return 0;
     } catch (const bad_command& failure) {
-        std::fprintf(stderr, "%s: %s\n", words[0], failure.what());
+        std::fprintf(stderr, "%s: %s\n", argv[0], failure.what());
         return 2;
     } catch (const std::exception& failure) {
-        std::fprintf(stderr, "%s: %s\n", words[0], failure.what());
+        std::fprintf(stderr, "%s: %s\n", argv[0], failure.what());
         return 1;
     }
 }

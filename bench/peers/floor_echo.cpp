@@ -1,10 +1,10 @@
-// The floor below any runtime of actors: the same two-node workload on bare sockets. One thread a
-// side, one epoll, K connections, actors that are a counter and a time stamp. No mailbox, no
-// scheduler, no addressing, no codec.
-//     --connections K   an actor uses the connection of its number modulo K; beside a pinger, which
-//                       has the first one, bulk uses the others when there are any (default 1)
-//     --turn BYTES      what a connection may move before the others get their turn (1 MiB)
-//     --spin            never sleeps
+// The floor for any actor runtime: the two-node workload on bare sockets. Each side has one thread,
+// one epoll instance and K connections. An actor is only a counter and a timestamp; there is no
+// mailbox, scheduler, addressing or codec.
+//     --connections K   actor i uses connection i modulo K (default 1); in hol, the pinger uses the
+//                       first connection and bulk actors use the others, if there are any
+//     --turn BYTES      bytes that a connection may transfer per turn (default 1 MiB)
+//     --spin            poll continuously instead of sleeping
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -15,29 +15,29 @@
 namespace partita::bench {
 namespace {
 
-constexpr std::size_t turn_default = 1u << 20;
+constexpr std::size_t default_turn_bytes = 1u << 20;
 
-sockaddr_in address_of(const command& asked) {
+sockaddr_in server_address(const command& arguments) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
-    address.sin_port = htons(asked.port);
-    if (inet_pton(AF_INET, asked.address.c_str(), &address.sin_addr) != 1) {
-        throw bad_command("'" + asked.address + "': expected an IPv4 address");
+    address.sin_port = htons(arguments.port);
+    if (inet_pton(AF_INET, arguments.address.c_str(), &address.sin_addr) != 1) {
+        throw bad_command("'" + arguments.address + "': expected an IPv4 address");
     }
     return address;
 }
 
-void prepare(int descriptor) {
-    const int on = 1;
-    setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+void configure_socket(int descriptor) {
+    const int enabled = 1;
+    setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
     fcntl(descriptor, F_SETFL, O_NONBLOCK);
 }
 
-int listening_socket(const command& asked) {
-    const sockaddr_in address = address_of(asked);
+int listening_socket(const command& arguments) {
+    const sockaddr_in address = server_address(arguments);
     const int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const int on = 1;
-    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    const int enabled = 1;
+    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
     if (bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
         listen(listener, SOMAXCONN) != 0) {
         throw std::runtime_error("cannot listen: " + std::string(std::strerror(errno)));
@@ -46,148 +46,152 @@ int listening_socket(const command& asked) {
     return listener;
 }
 
-int connected_socket(const command& asked) {
-    const sockaddr_in address = address_of(asked);
-    const int connected = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (connect(connected, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+int connected_socket(const command& arguments) {
+    const sockaddr_in address = server_address(arguments);
+    const int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (connect(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
         throw std::runtime_error("cannot connect: " + std::string(std::strerror(errno)));
     }
-    prepare(connected);
-    return connected;
+    configure_socket(descriptor);
+    return descriptor;
 }
 
-void serve(const command& asked) {
-    floor_loop loop(asked.option("--turn", turn_default), asked.option("--spin", 0) != 0);
-    loop.on_frame([](floor_connection& from, floor_connection::arrival arrived) {
-        frame head = arrived.head;
-        if (head.wants_echo == 0) head.length = 0;
-        if (head.wants_echo != 0 && arrived.owned) {
-            from.send(head, std::move(arrived.owned));
+void serve(const command& arguments) {
+    floor_loop loop(arguments.option("--turn", default_turn_bytes),
+                    arguments.option("--spin", 0) != 0);
+    loop.on_frame([](floor_connection& connection, floor_connection::received_frame received) {
+        frame header = received.header;
+        if (header.wants_echo == 0) header.length = 0;
+        if (header.wants_echo != 0 && received.owned) {
+            connection.send(header, std::move(received.owned));
         } else {
-            from.send(head, arrived.bytes);
+            connection.send(header, received.bytes);
         }
     });
-    const int listener = listening_socket(asked);
+    const int listener = listening_socket(arguments);
     loop.watch(listener, [&] {
-        for (int fresh = 0; (fresh = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC)) >= 0;) {
-            prepare(fresh);
-            loop.add(fresh);
+        for (int accepted = 0;
+             (accepted = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC)) >= 0;) {
+            configure_socket(accepted);
+            loop.add(accepted);
         }
     });
-    bool ended = false;
+    bool stdin_closed = false;
     const auto read_stdin = [&] {
         char ignored[256];
-        ended = read(STDIN_FILENO, ignored, sizeof ignored) <= 0;
+        stdin_closed = read(STDIN_FILENO, ignored, sizeof ignored) <= 0;
     };
     if (!loop.watch(STDIN_FILENO, read_stdin)) throw std::runtime_error("stdin is no pipe");
     std::puts("ready");
     std::fflush(stdout);
-    while (!ended) loop.turn();
+    while (!stdin_closed) loop.turn();
     close(listener);
 }
 
 class client {
    public:
-    explicit client(const command& asked)
-        : asked_(asked),
-          loop_(asked.option("--turn", turn_default), asked.option("--spin", 0) != 0),
-          payload_(std::max(asked.payload_bytes, ping_bytes), '\7') {
-        const std::size_t wanted = std::max<std::size_t>(asked.option("--connections", 1), 1);
-        while (connections_.size() < wanted) {
-            connections_.push_back(&loop_.add(connected_socket(asked)));
+    explicit client(const command& arguments)
+        : arguments_(arguments),
+          loop_(arguments.option("--turn", default_turn_bytes), arguments.option("--spin", 0) != 0),
+          payload_(std::max(arguments.payload_bytes, ping_bytes), '\7') {
+        const std::size_t connection_count =
+            std::max<std::size_t>(arguments.option("--connections", 1), 1);
+        while (connections_.size() < connection_count) {
+            connections_.push_back(&loop_.add(connected_socket(arguments)));
         }
     }
 
     void echo() {
-        std::vector<std::size_t> left(asked_.actors, asked_.count);
-        std::vector<bench_clock::time_point> sent(asked_.actors);
-        std::size_t running = asked_.count == 0 ? 0 : asked_.actors;
-        latencies seen;
-        seen.reserve(asked_.actors * asked_.count);
+        std::vector<std::size_t> remaining(arguments_.actors, arguments_.count);
+        std::vector<bench_clock::time_point> send_times(arguments_.actors);
+        std::size_t running = arguments_.count == 0 ? 0 : arguments_.actors;
+        latencies round_trips;
+        round_trips.reserve(arguments_.actors * arguments_.count);
         const auto send = [&](std::uint32_t actor) {
-            sent[actor] = bench_clock::now();
+            send_times[actor] = bench_clock::now();
             connections_[actor % connections_.size()]->send(
-                {static_cast<std::uint32_t>(asked_.payload_bytes), actor, 1}, payload_.data());
+                {static_cast<std::uint32_t>(arguments_.payload_bytes), actor, 1}, payload_.data());
         };
-        loop_.on_frame([&](floor_connection&, const floor_connection::arrival& arrived) {
-            const std::uint32_t actor = arrived.head.actor;
-            seen.add(bench_clock::now() - sent[actor]);
-            if (--left[actor] > 0) {
+        loop_.on_frame([&](floor_connection&, const floor_connection::received_frame& received) {
+            const std::uint32_t actor = received.header.actor;
+            round_trips.add(bench_clock::now() - send_times[actor]);
+            if (--remaining[actor] > 0) {
                 send(actor);
             } else {
                 --running;
             }
         });
         const auto start = bench_clock::now();
-        for (std::uint32_t actor = 0; running > 0 && actor < asked_.actors; ++actor) send(actor);
+        for (std::uint32_t actor = 0; running > 0 && actor < arguments_.actors; ++actor)
+            send(actor);
         while (running > 0) turn();
-        print_echo("floor", asked_, bench_clock::now() - start, std::move(seen));
+        print_echo("floor", arguments_, bench_clock::now() - start, std::move(round_trips));
     }
 
-    /// The pinger is actor 0, bulk are the others.
+    /// Actor 0 is the pinger. The other actors send bulk messages.
     void head_of_line() {
         latencies pings;
         std::size_t outstanding = 0;
         std::size_t acknowledged = 0;
         bool pinging = false;
         bool stopping = false;
-        auto next_ping = bench_clock::now() + bulk_lead;
+        auto next_ping = bench_clock::now() + bulk_warmup;
         const auto start = next_ping;
-        const auto end = start + std::chrono::milliseconds(asked_.count);
-        auto pinged = start;
-        loop_.on_frame([&](floor_connection&, const floor_connection::arrival& arrived) {
-            if (arrived.head.actor == 0) {
+        const auto end = start + std::chrono::milliseconds(arguments_.count);
+        auto ping_time = start;
+        loop_.on_frame([&](floor_connection&, const floor_connection::received_frame& received) {
+            if (received.header.actor == 0) {
                 pinging = false;
                 const auto now = bench_clock::now();
-                pings.add(now - pinged);
+                pings.add(now - ping_time);
                 next_ping = now + think_time;
                 return;
             }
             --outstanding;
             if (const auto now = bench_clock::now(); now >= start && now < end) ++acknowledged;
-            if (!stopping) send_bulk(arrived.head.actor, outstanding);
+            if (!stopping) send_bulk(received.header.actor, outstanding);
         });
-        for (std::uint32_t actor = 1; actor <= asked_.actors; ++actor) {
+        for (std::uint32_t actor = 1; actor <= arguments_.actors; ++actor) {
             send_bulk(actor, outstanding);
         }
         for (auto now = bench_clock::now(); now < end || pinging; now = bench_clock::now()) {
             if (!pinging && now >= next_ping) {
                 pinging = true;
-                pinged = now;
+                ping_time = now;
                 connections_[0]->send({ping_bytes, 0, 0}, payload_.data());
             }
-            turn(pinging ? end - now + bulk_lead : next_ping - now);
+            turn(pinging ? end - now + bulk_warmup : next_ping - now);
         }
         stopping = true;
         while (outstanding > 0) turn();
-        print_hol("floor", asked_, end - start, std::move(pings), acknowledged);
+        print_hol("floor", arguments_, end - start, std::move(pings), acknowledged);
     }
 
    private:
     void send_bulk(std::uint32_t actor, std::size_t& outstanding) {
-        const std::size_t others = connections_.size() - 1;
-        const std::size_t which = others == 0 ? 0 : 1 + (actor - 1) % others;
-        connections_[which]->send({static_cast<std::uint32_t>(asked_.payload_bytes), actor, 0},
+        const std::size_t bulk_connections = connections_.size() - 1;
+        const std::size_t index = bulk_connections == 0 ? 0 : 1 + (actor - 1) % bulk_connections;
+        connections_[index]->send({static_cast<std::uint32_t>(arguments_.payload_bytes), actor, 0},
                                   payload_.data());
         ++outstanding;
     }
-    void turn(std::optional<nanoseconds> wait_most = std::nullopt) {
-        if (wait_most) wait_most = std::max(*wait_most, nanoseconds(0));
-        if (loop_.turn(wait_most) > 0) throw std::runtime_error("the server is gone");
+    void turn(std::optional<nanoseconds> wait_max = std::nullopt) {
+        if (wait_max) wait_max = std::max(*wait_max, nanoseconds(0));
+        if (loop_.turn(wait_max) > 0) throw std::runtime_error("the server is gone");
     }
 
-    const command& asked_;
+    const command& arguments_;
     floor_loop loop_;
     std::vector<char> payload_;
     std::vector<floor_connection*> connections_;
 };
 
-void run(const command& asked) {
-    if (asked.what == command::task::serve) return serve(asked);
-    if (asked.what == command::task::pingpong) throw bad_command("the floor has no pingpong");
-    client load(asked);
-    for (std::size_t done = 0; done < asked.repetitions; ++done) {
-        if (asked.what == command::task::echo) {
+void run(const command& arguments) {
+    if (arguments.mode == command::task::serve) return serve(arguments);
+    if (arguments.mode == command::task::pingpong) throw bad_command("the floor has no pingpong");
+    client load(arguments);
+    for (std::size_t repetition = 0; repetition < arguments.repetitions; ++repetition) {
+        if (arguments.mode == command::task::echo) {
             load.echo();
         } else {
             load.head_of_line();
@@ -198,7 +202,7 @@ void run(const command& asked) {
 }  // namespace
 }  // namespace partita::bench
 
-int main(int count, char** words) {
+int main(int argc, char** argv) {
     using namespace partita::bench;
-    return run_peer(count, words, {{"--connections"}, {"--turn"}, {"--spin", true}}, run);
+    return run_peer(argc, argv, {{"--connections"}, {"--turn"}, {"--spin", true}}, run);
 }

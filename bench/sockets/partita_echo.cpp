@@ -1,10 +1,10 @@
-// Partita itself in the two-node workload: actors on two socket nodes that found each other through
-// the membership of a full mesh, as an application would have them.
-//     --parallelism K   connections of the channel that the echoes (beside a pinger: bulk) use
-//     --turn BYTES      what a connection may move before the others get their turn
-//     --spin            asks for work again and again instead of sleeping
-//     --sleep           sleeps whenever there is nothing to do
-//     --threads N       threads of each node
+// The two-node workload on Partita. The actors run on two socket nodes that discover each other
+// through full-mesh membership, as in an application.
+//     --parallelism K   connections of the echo channel (in hol, of the bulk channel)
+//     --turn BYTES      bytes that a connection may transfer per turn
+//     --spin            poll continuously instead of sleeping
+//     --sleep           sleep whenever there is no work
+//     --threads N       threads per node
 #include <csignal>
 #include <future>
 #include <partita/runtime/blob.hpp>
@@ -23,7 +23,7 @@ struct receivers_opened {
     std::vector<actor_id> receivers;
 };
 PARTITA_MESSAGE(receivers_opened, receivers)
-/// To be sent back.
+/// The receiver returns the payload in `echoed`.
 struct echo {
     blob data;
 };
@@ -32,7 +32,7 @@ struct echoed {
     blob data;
 };
 PARTITA_MESSAGE(echoed, data)
-/// To be confirmed.
+/// The receiver acknowledges it with `bulk_arrived`.
 struct bulk {
     blob data;
 };
@@ -45,91 +45,94 @@ inline constexpr channel bulk_channel{"bulk"};
 class receiver {
    public:
     using accepts = messages<echo, bulk>;
-    void on_message(context& self, const echo& it) { self.send(self.sender(), echoed{it.data}); }
+    void on_message(context& self, const echo& request) {
+        self.send(self.sender(), echoed{request.data});
+    }
     void on_message(context& self, const bulk&) { self.send(self.sender(), bulk_arrived{}); }
 };
 
-class desk {
+class receiver_factory {
    public:
     using accepts = messages<open_receivers>;
-    void on_message(context& self, const open_receivers& asked) {
-        receivers_opened opened;
-        for (std::uint32_t made = 0; made < asked.count; ++made) {
-            opened.receivers.push_back(self.spawn<receiver>(""));
+    void on_message(context& self, const open_receivers& request) {
+        receivers_opened response;
+        for (std::uint32_t index = 0; index < request.count; ++index) {
+            response.receivers.push_back(self.spawn<receiver>(""));
         }
-        self.reply(self.caller(), opened);
+        self.reply(self.caller(), response);
     }
 };
 
-/// What the senders of one repetition share; all are on one thread.
+/// State shared by the senders of one repetition. They all run on one thread.
 struct repetition {
-    std::size_t left = 0;  // echoes an actor has still to do
     std::size_t running = 0;
     std::size_t acknowledged = 0;
-    latencies seen;
+    latencies round_trips;
     std::function<void()> done;
 };
 
 class echo_sender {
    public:
     using accepts = messages<echoed>;
-    echo_sender(repetition& shared, actor_id to, blob data, std::size_t count)
-        : shared_(shared), to_(to), data_(std::move(data)), left_(count) {}
+    echo_sender(repetition& shared, actor_id destination, blob data, std::size_t count)
+        : shared_(shared), destination_(destination), data_(std::move(data)), remaining_(count) {}
     void on_start(context& self) { send(self); }
     void on_message(context& self, const echoed&) {
-        shared_.seen.add(bench_clock::now() - sent_);
-        if (--left_ != 0) return send(self);
+        shared_.round_trips.add(bench_clock::now() - send_time_);
+        if (--remaining_ != 0) return send(self);
         if (--shared_.running == 0) shared_.done();
         self.exit();
     }
 
    private:
     void send(context& self) {
-        sent_ = bench_clock::now();
-        self.send(to_, echo{data_});
+        send_time_ = bench_clock::now();
+        self.send(destination_, echo{data_});
     }
     repetition& shared_;
-    actor_id to_;
+    actor_id destination_;
     blob data_;
-    std::size_t left_;
-    bench_clock::time_point sent_;
+    std::size_t remaining_;
+    bench_clock::time_point send_time_;
 };
 
 class bulk_sender {
    public:
     using accepts = messages<bulk_arrived>;
-    bulk_sender(repetition& shared, actor_id to, blob data)
-        : shared_(shared), to_(to), data_(std::move(data)) {}
-    void on_start(context& self) { self.send(to_, bulk{data_}, {.channel = bulk_channel}); }
+    bulk_sender(repetition& shared, actor_id destination, blob data)
+        : shared_(shared), destination_(destination), data_(std::move(data)) {}
+    void on_start(context& self) {
+        self.send(destination_, bulk{data_}, {.channel = bulk_channel});
+    }
     void on_message(context& self, const bulk_arrived&) {
         ++shared_.acknowledged;
         if (shared_.running == 0) return self.exit();
-        self.send(to_, bulk{data_}, {.channel = bulk_channel});
+        self.send(destination_, bulk{data_}, {.channel = bulk_channel});
     }
 
    private:
     repetition& shared_;
-    actor_id to_;
+    actor_id destination_;
     blob data_;
 };
 
 struct think {};
 PARTITA_MESSAGE(think)
 
-/// Pings, thinks for a millisecond, pings again, until the time is up.
+/// Sends pings until the deadline, and pauses for `think_time` after each reply.
 class pinger {
    public:
     using accepts = messages<bulk_arrived, think>;
-    pinger(repetition& shared, actor_id to, bench_clock::time_point until)
-        : shared_(shared), to_(to), until_(until) {}
-    void on_start(context& self) { self.send_after(bulk_lead, think{}); }
+    pinger(repetition& shared, actor_id destination, bench_clock::time_point deadline)
+        : shared_(shared), destination_(destination), deadline_(deadline) {}
+    void on_start(context& self) { self.send_after(bulk_warmup, think{}); }
     void on_message(context& self, const think&) {
-        sent_ = bench_clock::now();
-        self.send(to_, bulk{data_});
+        send_time_ = bench_clock::now();
+        self.send(destination_, bulk{data_});
     }
     void on_message(context& self, const bulk_arrived&) {
-        shared_.seen.add(bench_clock::now() - sent_);
-        if (bench_clock::now() < until_) {
+        shared_.round_trips.add(bench_clock::now() - send_time_);
+        if (bench_clock::now() < deadline_) {
             self.send_after(think_time, think{});
             return;
         }
@@ -140,45 +143,50 @@ class pinger {
 
    private:
     repetition& shared_;
-    actor_id to_;
-    bench_clock::time_point until_;
-    bench_clock::time_point sent_;
+    actor_id destination_;
+    bench_clock::time_point deadline_;
+    bench_clock::time_point send_time_;
     blob data_{std::string(ping_bytes, 'p')};
 };
 
-std::unique_ptr<socket_node> echo_node(const command& asked, const std::string& name,
+std::unique_ptr<socket_node> echo_node(const command& arguments, const std::string& name,
                                        const std::string& listen,
                                        const std::vector<std::string>& contacts,
                                        socket_node::start_function start) {
-    socket_node_options options = options_for(asked, name, listen, contacts);
-    channel_options lanes;
-    lanes.parallelism = static_cast<std::uint32_t>(asked.option("--parallelism", 1));
-    channel_options bulk_lanes = lanes;
-    bulk_lanes.name = bulk_channel.name;
+    socket_node_options options = make_node_options(arguments, name, listen, contacts);
+    channel_options default_options;
+    default_options.parallelism = static_cast<std::uint32_t>(arguments.option("--parallelism", 1));
+    channel_options bulk_options = default_options;
+    bulk_options.name = bulk_channel.name;
     // The pinger's own channel needs one connection.
-    if (asked.what == command::task::hol) lanes.parallelism = 1;
-    options.channels = {lanes, bulk_lanes};
-    return opened(options, std::move(start));
+    if (arguments.mode == command::task::hol) default_options.parallelism = 1;
+    options.channels = {default_options, bulk_options};
+    return open_node(options, std::move(start));
 }
 
-void serve(const command& asked) {
-    const auto node = echo_node(asked, "server", asked.servers.front().text(), {},
-                                [](partita::node& here) { here.spawn<desk>("desk"); });
+void serve(const command& arguments) {
+    const auto node = echo_node(arguments, "server", arguments.servers.front().text(), {},
+                                [](partita::node& here) { here.spawn<receiver_factory>("desk"); });
     serve_until_stdin_closes();
 }
 
-/// A client's node, and what it has agreed on with the server.
+/// The client node and the addresses of its receivers on the server.
 class client {
    public:
-    explicit client(const command& asked)
-        : asked_(asked),
-          node_(echo_node(asked, "client", own_address(asked) + ":0",
-                          {asked.servers.front().text()}, {})) {}
+    explicit client(const command& arguments)
+        : arguments_(arguments),
+          node_(echo_node(arguments, "client", local_address(arguments) + ":0",
+                          {arguments.servers.front().text()}, {})) {}
 
     void run() {
-        for (std::size_t done = 0; done < asked_.repetitions; ++done) {
+        for (std::size_t repetition_index = 0; repetition_index < arguments_.repetitions;
+             ++repetition_index) {
             open();
-            asked_.what == command::task::echo ? echo_once() : hol_once();
+            if (arguments_.mode == command::task::echo) {
+                echo_once();
+            } else {
+                hol_once();
+            }
         }
     }
 
@@ -187,13 +195,13 @@ class client {
         std::promise<void> ready;
         node_->post([&](partita::node& here) {
             here.spawn_fiber("", [&](fiber_context& self) {
-                const auto desk_there = actor_id::named(node_id("server"), "desk");
-                const open_receivers wanted{static_cast<std::uint32_t>(asked_.actors + 1)};
+                const auto factory = actor_id::named(node_id("server"), "desk");
+                const open_receivers request{static_cast<std::uint32_t>(arguments_.actors + 1)};
                 for (;;) {
-                    const auto answer =
-                        self.call<receivers_opened>(desk_there, wanted, std::chrono::seconds(1));
-                    if (!answer) continue;
-                    receivers_ = answer->receivers;
+                    const auto response =
+                        self.call<receivers_opened>(factory, request, std::chrono::seconds(1));
+                    if (!response) continue;
+                    receivers_ = response->receivers;
                     return ready.set_value();
                 }
             });
@@ -203,99 +211,99 @@ class client {
 
     void echo_once() {
         repetition shared;
-        shared.running = asked_.actors;
-        shared.seen.reserve(asked_.actors * asked_.count);
-        const blob data(std::string(asked_.payload_bytes, 'x'));
-        const nanoseconds taken = timed(shared, [&](partita::node& here) {
-            for (std::size_t actor = 0; actor < asked_.actors; ++actor) {
-                here.spawn<echo_sender>("", shared, receivers_[actor + 1], data, asked_.count);
+        shared.running = arguments_.actors;
+        shared.round_trips.reserve(arguments_.actors * arguments_.count);
+        const blob data(std::string(arguments_.payload_bytes, 'x'));
+        const nanoseconds elapsed = time_until_done(shared, [&](partita::node& here) {
+            for (std::size_t actor = 0; actor < arguments_.actors; ++actor) {
+                here.spawn<echo_sender>("", shared, receivers_[actor + 1], data, arguments_.count);
             }
         });
-        print_echo("partita", asked_, taken, std::move(shared.seen));
+        print_echo("partita", arguments_, elapsed, std::move(shared.round_trips));
     }
 
     void hol_once() {
         const auto shared = std::make_shared<repetition>();
         shared->running = 1;
-        const blob data(std::string(asked_.payload_bytes, 'x'));
-        const nanoseconds taken = timed(*shared, [&](partita::node& here) {
-            for (std::size_t actor = 0; actor < asked_.actors; ++actor) {
+        const blob data(std::string(arguments_.payload_bytes, 'x'));
+        const nanoseconds elapsed = time_until_done(*shared, [&](partita::node& here) {
+            for (std::size_t actor = 0; actor < arguments_.actors; ++actor) {
                 here.spawn<bulk_sender>("", *shared, receivers_[actor + 1], data);
             }
-            const auto until =
-                bench_clock::now() + bulk_lead + std::chrono::milliseconds(asked_.count);
-            here.spawn<pinger>("", *shared, receivers_[0], until);
+            const auto deadline =
+                bench_clock::now() + bulk_warmup + std::chrono::milliseconds(arguments_.count);
+            here.spawn<pinger>("", *shared, receivers_[0], deadline);
         });
-        print_hol("partita", asked_, taken, shared->seen, shared->acknowledged);
-        kept_.push_back(shared);  // until the last bulk senders have ended
+        print_hol("partita", arguments_, elapsed, shared->round_trips, shared->acknowledged);
+        past_repetitions_.push_back(shared);  // bulk senders may still refer to it
     }
 
     template <typename Start>
-    nanoseconds timed(repetition& shared, const Start& start) {
+    nanoseconds time_until_done(repetition& shared, const Start& start) {
         std::promise<void> done;
         shared.done = [&] { done.set_value(); };
-        const auto begun = bench_clock::now();
+        const auto start_time = bench_clock::now();
         node_->post(start);
         done.get_future().wait();
-        return bench_clock::now() - begun;
+        return bench_clock::now() - start_time;
     }
 
-    command asked_;
-    std::vector<std::shared_ptr<repetition>> kept_;
+    command arguments_;
+    std::vector<std::shared_ptr<repetition>> past_repetitions_;
     std::vector<actor_id> receivers_;
     std::unique_ptr<socket_node> node_;
 };
 
 struct ball {
-    std::uint64_t left = 0;
+    std::uint64_t remaining = 0;
 };
-PARTITA_MESSAGE(ball, left)
+PARTITA_MESSAGE(ball, remaining)
 
 void play(fiber_context& self, std::promise<void>* done) {
     for (;;) {
-        const auto caught = self.receive<ball>();
-        if (caught->left == 0) {
+        const auto message = self.receive<ball>();
+        if (message->remaining == 0) {
             if (done != nullptr) done->set_value();
             return;
         }
-        self.send(self.sender(), ball{caught->left - 1});
+        self.send(self.sender(), ball{message->remaining - 1});
     }
 }
 
-void ping_pong(const command& asked) {
-    const auto node = echo_node(asked, "local", "127.0.0.1:0", {}, {});
-    for (std::size_t at = 0; at < asked.repetitions; ++at) {
+void ping_pong(const command& arguments) {
+    const auto node = echo_node(arguments, "local", "127.0.0.1:0", {}, {});
+    for (std::size_t index = 0; index < arguments.repetitions; ++index) {
         std::promise<void> done;
-        const auto begun = bench_clock::now();
+        const auto start_time = bench_clock::now();
         node->post([&](partita::node& here) {
-            const actor_id one =
+            const actor_id first_player =
                 here.spawn_fiber("", [&](fiber_context& self) { play(self, &done); });
-            here.spawn_fiber("", [&, one](fiber_context& self) {
-                self.send(one, ball{asked.count});
+            here.spawn_fiber("", [&, first_player](fiber_context& self) {
+                self.send(first_player, ball{arguments.count});
                 play(self, &done);
             });
         });
         done.get_future().wait();
-        print_pingpong("partita", asked, bench_clock::now() - begun);
+        print_pingpong("partita", arguments, bench_clock::now() - start_time);
     }
 }
 
 }  // namespace
 }  // namespace partita::bench
 
-int main(int count, char** words) {
+int main(int argc, char** argv) {
     using namespace partita::bench;
     std::signal(SIGTERM, [](int) { _exit(0); });
-    const std::vector<known_option> known{
+    const std::vector<option_spec> option_specs{
         {"--parallelism"}, {"--turn"}, {"--spin", true}, {"--sleep", true}, {"--threads"}};
-    return run_peer(count, words, known, [](const command& asked) {
-        switch (asked.what) {
+    return run_peer(argc, argv, option_specs, [](const command& arguments) {
+        switch (arguments.mode) {
             case command::task::serve:
-                return serve(asked);
+                return serve(arguments);
             case command::task::pingpong:
-                return ping_pong(asked);
+                return ping_pong(arguments);
             default:
-                return client(asked).run();
+                return client(arguments).run();
         }
     });
 }

@@ -15,55 +15,56 @@
 
 #include "peers/command.hpp"
 
-/// What the programs of Partita in the socket benchmarks have in common: nodes that find each other
-/// through the membership of a full mesh, as an application would have them.
+/// Helpers for the Partita programs of the socket benchmarks. Nodes discover each other through
+/// full-mesh membership, as in an application.
 namespace partita::bench {
 
-/// With limits that no payload meets; without channels. Contacts are `host:port`.
-inline socket_node_options options_for(const command& asked, const std::string& name,
-                                       const std::string& listen,
-                                       const std::vector<std::string>& contacts) {
+/// Returns options without channels, and with limits that no benchmark payload reaches. Contacts
+/// are `host:port`.
+inline socket_node_options make_node_options(const command& arguments, const std::string& name,
+                                             const std::string& listen,
+                                             const std::vector<std::string>& contacts) {
     socket_node_options options;
     options.name = name;
     options.listen = listen;
-    options.threads = asked.option("--threads", 1);
-    options.limits.turn_bytes = asked.option("--turn", options.limits.turn_bytes);
+    options.threads = arguments.option("--threads", 1);
+    options.limits.turn_bytes = arguments.option("--turn", options.limits.turn_bytes);
     options.limits.frame_bytes_max = std::size_t{512} << 20;
     options.limits.queue_bytes_max = std::size_t{4} << 30;
-    // As in Distributed Erlang: a machine that is busy with others must not cost a connection.
+    // As in Distributed Erlang, so that other load on the machine does not close a connection.
     options.timing.silence_max = std::chrono::seconds(60);
-    if (asked.option("--spin", 0) != 0) options.busy_poll = std::chrono::seconds(1);
-    if (asked.option("--sleep", 0) != 0) options.busy_poll = duration{0};
-    std::vector<peer_spec> known;
-    for (const std::string& each : contacts) known.push_back(contact_at(each));
-    options.overlay_with = [known](const peer_spec& self, std::uint64_t incarnation) {
-        return make_overlay({.contacts = known}, self, incarnation);
+    if (arguments.option("--spin", 0) != 0) options.busy_poll = std::chrono::seconds(1);
+    if (arguments.option("--sleep", 0) != 0) options.busy_poll = duration{0};
+    std::vector<peer_spec> contact_specs;
+    for (const std::string& contact : contacts) contact_specs.push_back(contact_at(contact));
+    options.overlay_with = [contact_specs](const peer_spec& self, std::uint64_t incarnation) {
+        return make_overlay({.contacts = contact_specs}, self, incarnation);
     };
     return options;
 }
 
-inline std::unique_ptr<socket_node> opened(const socket_node_options& options,
-                                           socket_node::start_function start) {
-    auto made = socket_node::open(options, std::move(start));
-    if (!made) throw std::runtime_error(made.error());
-    return std::move(*made);
+inline std::unique_ptr<socket_node> open_node(const socket_node_options& options,
+                                              socket_node::start_function start) {
+    auto result = socket_node::open(options, std::move(start));
+    if (!result) throw std::runtime_error(result.error());
+    return std::move(*result);
 }
 
-/// This machine as the (first) server sees it: where the server can dial back.
-inline std::string own_address(const command& asked) {
+/// Returns the local address at which the first server can connect to this machine.
+inline std::string local_address(const command& arguments) {
     sockaddr_in server{};
     server.sin_family = AF_INET;
-    server.sin_port = htons(asked.port);
-    inet_pton(AF_INET, asked.address.c_str(), &server.sin_addr);
+    server.sin_port = htons(arguments.port);
+    inet_pton(AF_INET, arguments.address.c_str(), &server.sin_addr);
     const int probe = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    sockaddr_in own{};
-    socklen_t size = sizeof own;
+    sockaddr_in local{};
+    socklen_t size = sizeof local;
     const bool found = connect(probe, reinterpret_cast<sockaddr*>(&server), sizeof server) == 0 &&
-                       getsockname(probe, reinterpret_cast<sockaddr*>(&own), &size) == 0;
+                       getsockname(probe, reinterpret_cast<sockaddr*>(&local), &size) == 0;
     close(probe);
-    if (!found) throw std::runtime_error("no way to " + asked.address);
+    if (!found) throw std::runtime_error("no way to " + arguments.address);
     char text[INET_ADDRSTRLEN] = {};
-    inet_ntop(AF_INET, &own.sin_addr, text, sizeof text);
+    inet_ntop(AF_INET, &local.sin_addr, text, sizeof text);
     return text;
 }
 
