@@ -14,12 +14,13 @@ ROOT = Path(__file__).resolve().parents[1]
 def first_line(*command):
     """Returns the first line of a command's output, or "unknown"."""
     try:
-        ran = subprocess.run(
+        process = subprocess.run(
             command, capture_output=True, text=True, timeout=10, cwd=ROOT, stdin=subprocess.DEVNULL
         )
     except (OSError, subprocess.TimeoutExpired):
         return "unknown"
-    return ran.stdout.splitlines()[0] if ran.returncode == 0 and ran.stdout else "unknown"
+    succeeded = process.returncode == 0 and process.stdout
+    return process.stdout.splitlines()[0] if succeeded else "unknown"
 
 
 def read_setting(path):
@@ -30,8 +31,8 @@ def read_setting(path):
 
 
 def cpu_model():
-    found = re.search(r"^model name\s*:\s*(.*)$", read_setting("/proc/cpuinfo"), re.MULTILINE)
-    return found.group(1) if found else platform.machine()
+    match = re.search(r"^model name\s*:\s*(.*)$", read_setting("/proc/cpuinfo"), re.MULTILINE)
+    return match.group(1) if match else platform.machine()
 
 
 def commit():

@@ -16,18 +16,18 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 import machine  # noqa: E402
 
 SIZES = (1_000, 3_000, 10_000, 30_000, 100_000)
-QUICK = (100, 1_000)
-WHAT_WAS_MEASURED = ("date", "commit", "cpu", "load average before")
+QUICK_SIZES = (100, 1_000)
+MACHINE_KEYS = ("date", "commit", "cpu", "load average before")
 
 
 def measure(program, nodes, overlay, cycles, rounds):
     """Runs one configuration several times and returns the medians."""
     runs = []
     for _ in range(rounds):
-        done = subprocess.run(
+        process = subprocess.run(
             [program, str(nodes), overlay, str(cycles)], capture_output=True, text=True, check=True
         )
-        runs.append(json.loads(done.stdout))
+        runs.append(json.loads(process.stdout))
     return {key: statistics.median(run[key] for run in runs) for key in runs[0]}
 
 
@@ -58,32 +58,32 @@ def main():
     parser.add_argument("--cycles", type=int, default=10, help="after all have joined (10)")
     parser.add_argument("--nodes", type=int, help="that size only")
     parser.add_argument("--plot", type=Path, help="an SVG file, drawn by gnuplot")
-    given = parser.parse_args()
-    if given.rounds < 1:
+    options = parser.parse_args()
+    if options.rounds < 1:
         parser.error("--rounds: expected 1 or more")
-    if given.cycles < 0:
+    if options.cycles < 0:
         parser.error("--cycles: expected 0 or more")
-    if given.nodes is not None and given.nodes < 2:
+    if options.nodes is not None and options.nodes < 2:
         parser.error("--nodes: expected 2 or more")
-    if given.program is None:
+    if options.program is None:
         return  # tools/bench validates the options before it builds
-    about = machine.describe(given.rounds, pin=False)
-    for key in WHAT_WAS_MEASURED:
-        print(f"{key}: {about[key]}")
+    description = machine.describe(options.rounds, pin=False)
+    for key in MACHINE_KEYS:
+        print(f"{key}: {description[key]}")
     print(f"{'nodes':>8} {'joins, s':>10} {'all, s':>10} {'MiB':>8}")
     rows = []
-    sizes = (given.nodes,) if given.nodes else QUICK if given.quick else SIZES
+    sizes = (options.nodes,) if options.nodes else QUICK_SIZES if options.quick else SIZES
     for nodes in sizes:
-        rounds = 1 if given.quick else given.rounds
-        row = measure(given.program, nodes, given.overlay, given.cycles, rounds)
+        rounds = 1 if options.quick else options.rounds
+        row = measure(options.program, nodes, options.overlay, options.cycles, rounds)
         rows.append(row)
         print(
             f"{nodes:>8,} {row['join_seconds']:>10.2f} {row['seconds']:>10.2f}"
             f" {row['mebibytes']:>8,.0f}",
             flush=True,
         )
-    if given.plot:
-        draw(rows, given.overlay, given.cycles, given.plot)
+    if options.plot:
+        draw(rows, options.overlay, options.cycles, options.plot)
 
 
 if __name__ == "__main__":

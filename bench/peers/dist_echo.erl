@@ -3,13 +3,13 @@
 %%     erl ... -run dist_echo main cli NODE echo N BYTES COUNT REPETITIONS
 %%     erl ... -run dist_echo main cli NODE hol N BYTES MILLISECONDS REPETITIONS
 %%     erl ... -run dist_echo main local pingpong COUNT REPETITIONS
-%% One receiver process a sender. Prints the same lines as the C++ programs (measured.hpp).
+%% One receiver process per sender. Prints the same lines as the C++ programs (measured.hpp).
 -module(dist_echo).
 -export([main/1, receiver/0]).
 -export([connect/1, now_ns/0, print_requests/6, repeat/2]). % for dist_ring.erl
 
 -define(THINK_MS, 1).
--define(BULK_LEAD_MS, 200).
+-define(BULK_WARMUP_MS, 200).
 -define(PING_BYTES, 64).
 -define(CONNECT_TRIES, 100).
 
@@ -41,7 +41,7 @@ connect(Node, Tries) ->
     end.
 
 repeat(0, _) -> ok;
-repeat(Times, Do) -> Do(), repeat(Times - 1, Do).
+repeat(Times, Action) -> Action(), repeat(Times - 1, Action).
 
 now_ns() -> erlang:monotonic_time(nanosecond).
 
@@ -64,41 +64,43 @@ echo(Node, N, Bytes, Count) ->
     Receivers = receivers(Node, N),
     Payload = payload(Bytes),
     Main = self(),
-    Senders = [spawn_link(fun() -> sender(Main, To, Payload, Count) end) || To <- Receivers],
+    Senders = [spawn_link(fun() -> sender(Main, Receiver, Payload, Count) end)
+               || Receiver <- Receivers],
     [receive {up, Each} -> ok end || Each <- Senders],
     Start = now_ns(),
     [Each ! start || Each <- Senders],
-    Seen = [receive {done, Each, Taken} -> Taken end || Each <- Senders],
+    LatencyLists = [receive {done, Each, Latencies} -> Latencies end || Each <- Senders],
     Total = now_ns() - Start,
-    print_requests("echo", N, Bytes, Count, Total, lists:append(Seen)),
+    print_requests("echo", N, Bytes, Count, Total, lists:append(LatencyLists)),
     stop_all(Receivers).
 
-sender(Main, To, Payload, Count) ->
+sender(Main, Receiver, Payload, Count) ->
     Main ! {up, self()},
     receive start -> ok end,
-    Main ! {done, self(), echoes(To, Payload, Count, [])}.
+    Main ! {done, self(), echoes(Receiver, Payload, Count, [])}.
 
-echoes(_, _, 0, Taken) -> Taken;
-echoes(To, Payload, Left, Taken) ->
-    Sent = now_ns(),
-    To ! {echo, self(), Payload},
+echoes(_, _, 0, Latencies) -> Latencies;
+echoes(Receiver, Payload, Remaining, Latencies) ->
+    SendTime = now_ns(),
+    Receiver ! {echo, self(), Payload},
     receive {reply, _} -> ok end,
-    echoes(To, Payload, Left - 1, [now_ns() - Sent | Taken]).
+    echoes(Receiver, Payload, Remaining - 1, [now_ns() - SendTime | Latencies]).
 
-%% --- a pinger beside bulk
+%% --- pings during bulk transfers
 
 head_of_line(Node, N, Bytes, Ms) ->
     [PingReceiver | Receivers] = receivers(Node, N + 1),
     Payload = payload(Bytes),
     Main = self(),
-    Start = now_ns() + ?BULK_LEAD_MS * 1000000,
+    Start = now_ns() + ?BULK_WARMUP_MS * 1000000,
     End = Start + Ms * 1000000,
-    Bulk = [spawn_link(fun() -> bulk(Main, To, Payload, Start, End, 0) end) || To <- Receivers],
-    timer:sleep(?BULK_LEAD_MS),
+    Bulk = [spawn_link(fun() -> bulk(Main, Receiver, Payload, Start, End, 0) end)
+            || Receiver <- Receivers],
+    timer:sleep(?BULK_WARMUP_MS),
     Pinger = spawn_link(fun() ->
         Main ! {done, self(), pings(PingReceiver, payload(?PING_BYTES), End, [])}
     end),
-    Pings = receive {done, Pinger, Taken} -> Taken end,
+    Pings = receive {done, Pinger, Latencies} -> Latencies end,
     Acknowledged = lists:sum([receive {done, Each, Acks} -> Acks end || Each <- Bulk]),
     io:format("mode=hol peer=disterl n=~b payload=~b count=~b total_ms=~.3f pings=~b ~s "
               "bulk_mb_per_s=~.3f~n",
@@ -106,26 +108,26 @@ head_of_line(Node, N, Bytes, Ms) ->
                Acknowledged * Bytes * 1000.0 / Ms / 1.0e6]),
     stop_all([PingReceiver | Receivers]).
 
-%% Counts the acknowledgements within the time of the pings.
-bulk(Main, To, Payload, Start, End, Acknowledged) ->
-    To ! {ack, self(), Payload},
+%% Counts the acknowledgements between Start and End.
+bulk(Main, Receiver, Payload, Start, End, Acknowledged) ->
+    Receiver ! {ack, self(), Payload},
     receive reply -> ok end,
     case now_ns() of
         Now when Now >= End -> Main ! {done, self(), Acknowledged};
-        Now when Now < Start -> bulk(Main, To, Payload, Start, End, Acknowledged);
-        _ -> bulk(Main, To, Payload, Start, End, Acknowledged + 1)
+        Now when Now < Start -> bulk(Main, Receiver, Payload, Start, End, Acknowledged);
+        _ -> bulk(Main, Receiver, Payload, Start, End, Acknowledged + 1)
     end.
 
-pings(To, Payload, End, Taken) ->
+pings(Receiver, Payload, End, Latencies) ->
     case now_ns() of
         Now when Now >= End ->
-            Taken;
-        Sent ->
-            To ! {ack, self(), Payload},
+            Latencies;
+        SendTime ->
+            Receiver ! {ack, self(), Payload},
             receive reply -> ok end,
-            All = [now_ns() - Sent | Taken],
+            Updated = [now_ns() - SendTime | Latencies],
             timer:sleep(?THINK_MS),
-            pings(To, Payload, End, All)
+            pings(Receiver, Payload, End, Updated)
     end.
 
 %% --- two processes in one node
@@ -140,27 +142,29 @@ ping_pong(Count) ->
               [Count, Total / 1.0e6, Total / Count]).
 
 ping(_, 0) -> ok;
-ping(Pong, Left) -> Pong ! {self(), Left}, receive {Pong, Left} -> ping(Pong, Left - 1) end.
+ping(Pong, Remaining) ->
+    Pong ! {self(), Remaining},
+    receive {Pong, Remaining} -> ping(Pong, Remaining - 1) end.
 
 pong() ->
     receive
-        {From, Left} -> From ! {self(), Left}, pong();
+        {From, Remaining} -> From ! {self(), Remaining}, pong();
         stop -> ok
     end.
 
 %% --- figures
 
-print_requests(Mode, N, Bytes, Count, Total, Taken) ->
+print_requests(Mode, N, Bytes, Count, Total, Latencies) ->
     Rate = N * Count * 1.0e9 / Total,
     io:format("mode=~s peer=disterl n=~b payload=~b count=~b total_ms=~.3f msgs_per_s=~.1f "
               "mb_per_s=~.3f ~s~n",
               [Mode, N, Bytes, Count, Total / 1.0e6, Rate, Rate * Bytes / 1.0e6,
-               percentiles(Taken)]).
+               percentiles(Latencies)]).
 
 payload(Bytes) -> binary:copy(<<7>>, Bytes).
 
-percentiles(Taken) ->
-    Sorted = lists:sort(Taken),
+percentiles(Latencies) ->
+    Sorted = lists:sort(Latencies),
     io_lib:format("p50_us=~.1f p99_us=~.1f max_us=~.1f",
                   [percentile_us(Sorted, Each) || Each <- [50, 99, 100]]).
 

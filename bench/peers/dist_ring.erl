@@ -1,5 +1,5 @@
-%% The services on a hash ring of three nodes, on Distributed Erlang: the very protocol of
-%% bench/sockets/partita_ring.cpp, which says what it is. Started by bench/sockets/peers.py:
+%% The hash ring services of bench/sockets/partita_ring.cpp, on Distributed Erlang. That file
+%% describes the protocol. Started by bench/sockets/peers.py:
 %%     erl ... -run dist_ring main srv
 %%     erl ... -run dist_ring main cli NODE,NODE ring|kvs N BYTES COUNT REPETITIONS
 -module(dist_ring).
@@ -7,7 +7,7 @@
 
 -define(PARTITIONS, 64).
 -define(QUORUM, 2).
--define(REQUESTS_A_WRITE, 10).
+-define(REQUESTS_PER_WRITE, 10).
 -define(STORED_KEYS, 10000).
 -define(ECHOED_KEYS, 1024).
 
@@ -24,9 +24,9 @@ main(["cli", Servers, Mode | Numbers]) ->
 %% --- the ring: for each partition the processes that hold its keys, clockwise, one on each node
 
 ring(Nodes, Bytes) ->
-    Places = lists:zip(lists:seq(0, length(Nodes) - 1), Nodes),
-    [spawn(Node, ?MODULE, open, [self(), lists:seq(Place, ?PARTITIONS - 1, length(Nodes)), Bytes])
-     || {Place, Node} <- Places],
+    IndexedNodes = lists:zip(lists:seq(0, length(Nodes) - 1), Nodes),
+    [spawn(Node, ?MODULE, open, [self(), lists:seq(Index, ?PARTITIONS - 1, length(Nodes)), Bytes])
+     || {Index, Node} <- IndexedNodes],
     Vnodes = maps:from_list(lists:append([receive {opened, Each} -> Each end || _ <- Nodes])),
     list_to_tuple([holders(Partition, Vnodes, length(Nodes), [])
                    || Partition <- lists:seq(0, ?PARTITIONS - 1)]).
@@ -42,8 +42,8 @@ holders(Partition, Vnodes, Nodes, Found) ->
 holders(Key, Ring) -> element(hash(Key, 16#811c9dc5) rem ?PARTITIONS + 1, Ring).
 
 %% FNV-1a
-hash(<<Letter, Rest/binary>>, Hash) ->
-    hash(Rest, ((Hash bxor Letter) * 16#01000193) band 16#ffffffff);
+hash(<<Byte, Rest/binary>>, Hash) ->
+    hash(Rest, ((Hash bxor Byte) * 16#01000193) band 16#ffffffff);
 hash(<<>>, Hash) -> Hash.
 
 %% --- vnodes
@@ -63,9 +63,9 @@ vnode(First, Written) ->
             From ! {got, Request, Stamp, Value},
             vnode(First, Written);
         {put, From, Request, Key, Stamp, Value} ->
-            {Held, _} = maps:get(Key, Written, First),
+            {CurrentStamp, _} = maps:get(Key, Written, First),
             From ! {stored, Request},
-            vnode(First, case Stamp > Held of
+            vnode(First, case Stamp > CurrentStamp of
                              true -> Written#{Key => {Stamp, Value}};
                              false -> Written
                          end)
@@ -76,24 +76,24 @@ vnode(First, Written) ->
 measure(Mode, Ring, N, Bytes, Count) ->
     Payload = binary:copy(<<"y">>, Bytes),
     Main = self(),
-    Clients = [spawn_client(Main, Mode, Ring, Payload, Place, Count)
-               || Place <- lists:seq(0, N - 1)],
+    Clients = [spawn_client(Main, Mode, Ring, Payload, Index, Count)
+               || Index <- lists:seq(0, N - 1)],
     [receive {up, Each} -> ok end || Each <- Clients],
     Start = dist_echo:now_ns(),
     [Each ! start || Each <- Clients],
-    Seen = [receive {done, Each, Taken} -> Taken end || Each <- Clients],
+    LatencyLists = [receive {done, Each, Latencies} -> Latencies end || Each <- Clients],
     Total = dist_echo:now_ns() - Start,
     [receive {settled, Each} -> ok end || Each <- Clients],
-    dist_echo:print_requests(Mode, N, Bytes, Count, Total, lists:append(Seen)).
+    dist_echo:print_requests(Mode, N, Bytes, Count, Total, lists:append(LatencyLists)).
 
-spawn_client(Main, Mode, Ring, Payload, Place, Count) ->
+spawn_client(Main, Mode, Ring, Payload, Index, Count) ->
     Keys = [key(Mode) || _ <- lists:seq(1, Count)],
     spawn_link(fun() ->
         Main ! {up, self()},
         receive start -> ok end,
-        {Taken, Owed} = requests(Mode, Ring, Payload, Place, Keys, 1, [], 0),
-        Main ! {done, self(), Taken},
-        settle(Owed),
+        {Latencies, Pending} = requests(Mode, Ring, Payload, Index, Keys, 1, [], 0),
+        Main ! {done, self(), Latencies},
+        settle(Pending),
         Main ! {settled, self()}
     end).
 
@@ -104,46 +104,47 @@ key("kvs") ->
         _ -> key("kvs")
     end.
 
-%% Owed: answers to this and former requests that are still to come.
-requests(_, _, _, _, [], _, Taken, Owed) -> {Taken, Owed};
-requests(Mode, Ring, Payload, Place, [Key | Keys], Request, Taken, Owed) ->
+%% Pending counts the outstanding responses to this and earlier requests.
+requests(_, _, _, _, [], _, Latencies, Pending) -> {Latencies, Pending};
+requests(Mode, Ring, Payload, Index, [Key | Keys], Request, Latencies, Pending) ->
     Holders = holders(Key, Ring),
-    Sent = dist_echo:now_ns(),
-    Left = request(Mode, Holders, Payload, Place, Key, Request, Owed),
+    SendTime = dist_echo:now_ns(),
+    StillPending = request(Mode, Holders, Payload, Index, Key, Request, Pending),
     Now = dist_echo:now_ns(),
-    requests(Mode, Ring, Payload, Place, Keys, Request + 1, [Now - Sent | Taken], Left).
+    requests(Mode, Ring, Payload, Index, Keys, Request + 1, [Now - SendTime | Latencies],
+             StillPending).
 
-request("ring", [First | _], Payload, _, _, Request, Owed) ->
+request("ring", [First | _], Payload, _, _, Request, Pending) ->
     First ! {echo, self(), Request, Payload},
-    receive {echoed, Request, _} -> Owed end;
-request("kvs", Holders, Payload, Place, Key, Request, Owed)
-  when (Place + Request) rem ?REQUESTS_A_WRITE =:= 0 ->
+    receive {echoed, Request, _} -> Pending end;
+request("kvs", Holders, Payload, Index, Key, Request, Pending)
+  when (Index + Request) rem ?REQUESTS_PER_WRITE =:= 0 ->
     Stamp = erlang:system_time(microsecond),
     [Each ! {put, self(), Request, Key, Stamp, Payload} || Each <- Holders],
-    stored(Request, ?QUORUM, Owed + length(Holders));
-request("kvs", Holders, _, _, Key, Request, Owed) ->
+    stored(Request, ?QUORUM, Pending + length(Holders));
+request("kvs", Holders, _, _, Key, Request, Pending) ->
     [Each ! {get, self(), Request, Key} || Each <- Holders],
-    {_Newest, Left} = got(Request, ?QUORUM, {-1, none}, Owed + length(Holders)),
-    Left.
+    {_Newest, StillPending} = got(Request, ?QUORUM, {-1, none}, Pending + length(Holders)),
+    StillPending.
 
-stored(_, 0, Owed) -> Owed;
-stored(Request, Missing, Owed) ->
+stored(_, 0, Pending) -> Pending;
+stored(Request, Missing, Pending) ->
     receive
-        {stored, Request} -> stored(Request, Missing - 1, Owed - 1);
-        _Late -> stored(Request, Missing, Owed - 1)
+        {stored, Request} -> stored(Request, Missing - 1, Pending - 1);
+        _Late -> stored(Request, Missing, Pending - 1)
     end.
 
-got(_, 0, Newest, Owed) -> {Newest, Owed};
-got(Request, Missing, {Newest, _} = Best, Owed) ->
+got(_, 0, Newest, Pending) -> {Newest, Pending};
+got(Request, Missing, {Newest, _} = Best, Pending) ->
     receive
         {got, Request, Stamp, Value} when Stamp > Newest ->
-            got(Request, Missing - 1, {Stamp, Value}, Owed - 1);
+            got(Request, Missing - 1, {Stamp, Value}, Pending - 1);
         {got, Request, _, _} ->
-            got(Request, Missing - 1, Best, Owed - 1);
+            got(Request, Missing - 1, Best, Pending - 1);
         _Late ->
-            got(Request, Missing, Best, Owed - 1)
+            got(Request, Missing, Best, Pending - 1)
     end.
 
-%% No repetition has to carry what another left behind.
+%% Receives the late responses, so that none reaches the next repetition.
 settle(0) -> ok;
-settle(Owed) -> receive _Late -> settle(Owed - 1) end.
+settle(Pending) -> receive _Late -> settle(Pending - 1) end.

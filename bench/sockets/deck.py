@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from report import shown
+from report import format_number
 
 NOTES = {
     "otp": "Erlang cuts large messages into fragments since OTP 22: a stronger baseline.",
@@ -22,18 +22,19 @@ NOTES = {
 @dataclass(frozen=True)
 class Experiment:
     """`rows` names the matching workloads, best match first. `partisan` is the result of Partisan
-    5.0.3 against OTP 25 in plain echoes. `deck_gain` is `deck` as a number, if it is a ratio."""
+    5.0.3 against OTP 25 in plain echoes. `published_gain` is `published` as a number, if it is
+    a ratio."""
 
     title: str
-    deck: str
-    deck_gain: float | None
+    published: str
+    published_gain: float | None
     rows: tuple
     partisan: str
-    why: tuple  # keys of NOTES
+    notes: tuple  # keys of NOTES
 
-    def row_in(self, by_name):
+    def find_row(self, rows_by_name):
         """Returns the first matching row of the report."""
-        return next((by_name[name] for name in self.rows if name in by_name), None)
+        return next((rows_by_name[name] for name in self.rows if name in rows_by_name), None)
 
 
 EXPERIMENTS = (
@@ -144,21 +145,22 @@ EXPERIMENTS = (
 )
 
 
-# Rows whose metric is not messages per second. Three nodes and their link share two busy
-# processors, so only processor time is comparable between runs.
-JUDGED_BY = {"hol": "p99_us"}
+# The main metric of the modes that are not compared by messages per second.
+METRIC_BY_MODE = {"hol": "p99_us"}
 
 
 def gain(row):
     """Returns Partita's gain over Distributed Erlang in the row's main metric, or None if either
     was not measured."""
-    by_peer = {peer: row["cells"][label]["medians"] for peer, label in row["best"].items() if label}
-    if not {"partita", "disterl"} <= by_peer.keys():
+    medians_by_peer = {
+        peer: row["cells"][label]["medians"] for peer, label in row["best"].items() if label
+    }
+    if not {"partita", "disterl"} <= medians_by_peer.keys():
         return None
-    if row["mode"] in JUDGED_BY:
-        key = JUDGED_BY[row["mode"]]
-        return by_peer["disterl"][key] / by_peer["partita"][key]
-    return by_peer["partita"]["msgs_per_s"] / by_peer["disterl"]["msgs_per_s"]
+    if row["mode"] in METRIC_BY_MODE:
+        key = METRIC_BY_MODE[row["mode"]]
+        return medians_by_peer["disterl"][key] / medians_by_peer["partita"][key]
+    return medians_by_peer["partita"]["msgs_per_s"] / medians_by_peer["disterl"]["msgs_per_s"]
 
 
 def baseline(row):
@@ -169,28 +171,29 @@ def baseline(row):
     medians = row["cells"][label]["medians"]
     if row["mode"] == "hol":
         return f"{medians['p99_us'] / 1e3:.3g} ms"
-    if row["mode"] in JUDGED_BY:
+    if row["mode"] in METRIC_BY_MODE:
         return f"{medians['processor_us'] / 1e3:.3g} ms of processor a request"
-    return f"{shown(medians['msgs_per_s'])} requests/s"
+    return f"{format_number(medians['msgs_per_s'])} requests/s"
 
 
 def table(rows):
-    by_name = {row["name"]: row for row in rows}
+    rows_by_name = {row["name"]: row for row in rows}
     numbers = {key: str(number) for number, key in enumerate(NOTES, 1)}
     yield "| experiment | deck | row here | Partita | Erlang here | Partisan 5.0.3 | why |"
     yield "| --- | --- | --- | --- | --- | --- | --- |"
-    for each in EXPERIMENTS:
-        row = each.row_in(by_name)
-        if not each.rows:
-            today = ("none", "", "")
+    for experiment in EXPERIMENTS:
+        row = experiment.find_row(rows_by_name)
+        if not experiment.rows:
+            current = ("none", "", "")
         elif row is None:
-            today = (each.rows[0], "not measured", "not measured")
+            current = (experiment.rows[0], "not measured", "not measured")
         else:
-            times = gain(row)
-            said = "not measured" if times is None else f"{shown(times)}x"
-            today = (row["name"], said, baseline(row))
-        why = ", ".join(numbers[key] for key in each.why)
-        yield f"| {' | '.join((each.title, each.deck, *today, each.partisan, why))} |"
+            speedup = gain(row)
+            speedup_text = "not measured" if speedup is None else f"{format_number(speedup)}x"
+            current = (row["name"], speedup_text, baseline(row))
+        notes = ", ".join(numbers[key] for key in experiment.notes)
+        cells = (experiment.title, experiment.published, *current, experiment.partisan, notes)
+        yield f"| {' | '.join(cells)} |"
     yield ""
     for key, note in NOTES.items():
         yield f"{numbers[key]}. {note}"

@@ -1,11 +1,11 @@
-"""The lines that peers print, and their medians."""
+"""Parses the output of peers and computes medians."""
 
 from dataclasses import dataclass, field
 from statistics import median
 
 
 def parse(line):
-    """`key=value` pairs; values that are numbers become numbers."""
+    """Parses `key=value` pairs into a dict. Numeric values become floats."""
     pairs = (word.split("=", 1) for word in line.split() if "=" in word)
     return {key: number_or_text(value) for key, value in pairs}
 
@@ -17,7 +17,7 @@ def number_or_text(value):
         return value
 
 
-def repetitions_of(output, expected):
+def parse_repetitions(output, expected):
     """Parses a client's output. Skips the first repetition, which includes connection setup."""
     lines = [parse(line) for line in output.splitlines() if line.startswith("mode=")]
     if len(lines) != expected:

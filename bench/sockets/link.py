@@ -5,8 +5,8 @@ from contextlib import contextmanager
 
 from processes import Child, Failed
 
-UP_WITHIN_S = 10
-SIDES = ("client", "server", "second")  # the second server is only there for rings
+STARTUP_TIMEOUT_S = 10
+SIDES = ("client", "server", "second")  # only ring workloads use the second server
 
 
 class Site:
@@ -14,11 +14,11 @@ class Site:
 
     def __init__(self, addresses, *, link=None, namespaces=None, pin=False):
         self.addresses = addresses
-        self.link = link  # the process that carries packets; none on one machine
+        self.link = link  # the delay_link process; None on loopback
         self._namespaces = namespaces
         self._pin = pin
 
-    def machines_of(self, sides):
+    def one_side_per_machine(self, sides):
         """Returns one side for each distinct machine."""
         return sides if self._namespaces else sides[:1]
 
@@ -28,10 +28,10 @@ class Site:
     def cpu(self, side):
         return {"client": 0, "server": 1, "second": 1}.get(side) if self._pin else None
 
-    def start(self, side, arguments, **how):
+    def start(self, side, arguments, **child_options):
         if self._namespaces:
             arguments = ["nsenter", f"--net={self._namespaces[side]}", *arguments]
-        return Child(arguments, cpu=self.cpu(side), **how)
+        return Child(arguments, cpu=self.cpu(side), **child_options)
 
     def free_port(self):
         """Returns a port that was just free. In a private namespace, all ports are free."""
@@ -41,7 +41,7 @@ class Site:
 
 
 @contextmanager
-def site_with(rtt_ms, programs, pin):
+def open_site(rtt_ms, programs, pin):
     """Creates the site for this round-trip time. Leaving the context stops the process that owns
     the namespaces and their devices."""
     if rtt_ms == 0:
@@ -53,5 +53,5 @@ def site_with(rtt_ms, programs, pin):
         raise Failed("delay_link is not built")
     one_way_us = str(rtt_ms * 500)
     with Child([str(program), one_way_us, *addresses.values()]) as link:
-        namespaces = link.line("up ", UP_WITHIN_S).split()[1:]
+        namespaces = link.wait_for_line("up ", STARTUP_TIMEOUT_S).split()[1:]
         yield Site(addresses, link=link, namespaces=dict(zip(SIDES, namespaces)), pin=pin)

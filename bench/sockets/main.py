@@ -26,8 +26,8 @@ ROUNDS = 3
 def regex(text):
     try:
         return re.compile(text)
-    except re.error as wrong:
-        raise argparse.ArgumentTypeError(f"'{text}' is no regular expression: {wrong}") from None
+    except re.error as error:
+        raise argparse.ArgumentTypeError(f"'{text}' is no regular expression: {error}") from None
 
 
 def positive(text):
@@ -36,7 +36,7 @@ def positive(text):
     return int(text)
 
 
-def arguments_of(words):
+def parse_options(arguments):
     parser = argparse.ArgumentParser(prog="tools/bench sockets", description=__doc__)
     parser.add_argument("--programs", type=Path, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--quick", action="store_true", help="a smoke test: few rows, one round")
@@ -45,34 +45,34 @@ def arguments_of(words):
     parser.add_argument("--rounds", type=positive, help=f"default {ROUNDS}")
     parser.add_argument("--pin", action="store_true", help="client on processor 0, server on 1")
     parser.add_argument("--list", action="store_true", help="the names of the rows, and no more")
-    given = parser.parse_args(words)
-    if given.pin and not {0, 1} <= os.sched_getaffinity(0):
+    options = parser.parse_args(arguments)
+    if options.pin and not {0, 1} <= os.sched_getaffinity(0):
         parser.error("--pin needs processors 0 and 1")
-    given.rounds = given.rounds or (1 if given.quick else ROUNDS)
-    given.rows = quick_matrix() if given.quick else full_matrix()
-    if given.only:
-        given.rows = [row for row in given.rows if given.only.search(row.name)]
-    if not given.rows:
-        parser.error(f"no row is called like '{given.only.pattern}'; --list shows them")
-    return given
+    options.rounds = options.rounds or (1 if options.quick else ROUNDS)
+    options.rows = quick_matrix() if options.quick else full_matrix()
+    if options.only:
+        options.rows = [row for row in options.rows if options.only.search(row.name)]
+    if not options.rows:
+        parser.error(f"no row is called like '{options.only.pattern}'; --list shows them")
+    return options
 
 
-def end_by_signal(number, _):
+def exit_on_signal(number, _):
     raise SystemExit(128 + number)
 
 
-def main(words):
-    given = arguments_of(words)
-    if given.list:
-        print("\n".join(row.name for row in given.rows))
+def main(arguments):
+    options = parse_options(arguments)
+    if options.list:
+        print("\n".join(row.name for row in options.rows))
         return
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, end_by_signal)
-    meta = machine.describe(given.rounds, given.pin)
-    measurements = Measurements(given.rows, all_peers(given.programs))
-    for number in range(1, given.rounds + 1):
-        measurements.run_round(number, given.programs, given.pin)
-    if given.json:
+        signal.signal(number, exit_on_signal)
+    meta = machine.describe(options.rounds, options.pin)
+    measurements = Measurements(options.rows, all_peers(options.programs))
+    for number in range(1, options.rounds + 1):
+        measurements.run_round(number, options.programs, options.pin)
+    if options.json:
         print(json.dumps({"sockets": report.as_json(measurements, meta)}, indent=1))
     else:
         print(report.as_text(measurements, meta))

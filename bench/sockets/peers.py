@@ -8,19 +8,19 @@ import uuid
 from contextlib import ExitStack
 from dataclasses import dataclass
 
-from figures import repetitions_of
+from figures import parse_repetitions
 from processes import Failed
 from workloads import KB
 
-READY_WITHIN_S = 60  # an emulator takes seconds to start on a busy machine
+READY_TIMEOUT_S = 60  # an emulator takes seconds to start on a busy machine
 # Connections per channel, by round-trip time. The window size determines how many are useful.
 PARALLELISM = {0: ("1",), 1: ("1", "8", "16"), 20: ("8", "16")}
-RUN_WITHIN_S = 120
+RUN_TIMEOUT_S = 120
 
 
 @dataclass(frozen=True)
 class Column:
-    """A peer with the options of one variant; `label` tells variants of one peer apart."""
+    """A peer with the options of one variant; `label` identifies the variant."""
 
     peer: str
     label: str
@@ -37,8 +37,9 @@ def columns_of(row):
         return [Column("floor", "floor", floor), Column("partita", "partita", partita)]
     if row.on_ring:
         # More connections help if the window is the bottleneck, and add overhead otherwise.
-        by_window = row.rtt_ms == 20 and row.payload_bytes > KB
-        return [Column("disterl", "disterl"), *partita_with(("16",) if by_window else ("1",))]
+        window_limited = row.rtt_ms == 20 and row.payload_bytes > KB
+        parallelisms = ("16",) if window_limited else ("1",)
+        return [Column("disterl", "disterl"), *partita_columns(parallelisms)]
     columns = [Column("disterl", "disterl"), Column("caf", "caf")]
     if row.mode == "hol":
         columns.append(Column("floor", "floor:2", ("--connections", "2")))
@@ -46,35 +47,36 @@ def columns_of(row):
         columns.append(Column("floor", "floor"))
         if row.rtt_ms > 0:
             columns.append(Column("floor", "floor:16", ("--connections", "16")))
-    return [*columns, *partita_with(PARALLELISM[row.rtt_ms])]
+    return [*columns, *partita_columns(PARALLELISM[row.rtt_ms])]
 
 
-def partita_with(parallelisms):
+def partita_columns(parallelisms):
     for parallelism in parallelisms:
         label = "partita" if parallelism == "1" else f"partita:{parallelism}"
         yield Column("partita", label, ("--parallelism", parallelism))
 
 
-def load_of(row):
+def workload_arguments(row):
     """Returns the workload arguments, which are the same for every peer."""
-    words = (row.mode, row.actors, row.payload_bytes, row.count, row.repetitions)
-    return [str(word) for word in words]
+    arguments = (row.mode, row.actors, row.payload_bytes, row.count, row.repetitions)
+    return [str(argument) for argument in arguments]
 
 
-def output_of(client, servers, site):
+def collect_output(client, servers, site):
     """Returns the client's output. Adds to each line the processor time that all nodes and the link
     used since the previous line. A client failure may be caused by a server."""
-    working = [client, *servers, *([site.link] if site.link else [])]
+    processes = [client, *servers, *([site.link] if site.link else [])]
     lines = []
-    before_s = 0.0
+    previous_s = 0.0
     try:
-        for line in client.lines(RUN_WITHIN_S):
-            now_s = sum(each.processor_s() for each in working)
-            lines.append(f"{line} processor_s={now_s - before_s:.2f}")
-            before_s = now_s
+        for line in client.lines(RUN_TIMEOUT_S):
+            now_s = sum(process.processor_s() for process in processes)
+            lines.append(f"{line} processor_s={now_s - previous_s:.2f}")
+            previous_s = now_s
     except Failed as failure:
-        ended = next((reason for server in servers if (reason := server.ended())), None)
-        raise Failed(f"{failure}; the server: {ended}" if ended else str(failure)) from None
+        exit_reason = next((reason for server in servers if (reason := server.exit_reason())), None)
+        message = f"{failure}; the server: {exit_reason}" if exit_reason else str(failure)
+        raise Failed(message) from None
     return "\n".join(lines)
 
 
@@ -86,30 +88,30 @@ class Program:
         self._programs = programs
         self._peer = peer
 
-    def missing(self):
+    def missing_reason(self):
         path = self._programs / f"{self._peer}_echo"
         return None if path.exists() else f"{path.name} is not built"
 
     def measure(self, row, column, site):
         path = str(self._programs / f"{self._peer}_{'ring' if row.on_ring else 'echo'}")
         if row.mode == "pingpong":
-            words = ["local", "pingpong", str(row.count), str(row.repetitions)]
-            with site.start("local", [path, *words]) as local:
-                return local.output(RUN_WITHIN_S)
-        with ExitStack() as started:
+            arguments = ["local", "pingpong", str(row.count), str(row.repetitions)]
+            with site.start("local", [path, *arguments]) as local:
+                return local.output(RUN_TIMEOUT_S)
+        with ExitStack() as stack:
             servers = {}
             for side in row.servers:
-                at = f"{site.address(side)}:{site.free_port()}"
-                command = [path, "srv", at, *column.options]
-                servers[at] = started.enter_context(site.start(side, command))
-                servers[at].line("ready", READY_WITHIN_S)
-            words = ["cli", ",".join(servers), *load_of(row), *column.options]
-            client = started.enter_context(site.start("client", [path, *words]))
-            return output_of(client, [*servers.values()], site)
+                endpoint = f"{site.address(side)}:{site.free_port()}"
+                command = [path, "srv", endpoint, *column.options]
+                servers[endpoint] = stack.enter_context(site.start(side, command))
+                servers[endpoint].wait_for_line("ready", READY_TIMEOUT_S)
+            arguments = ["cli", ",".join(servers), *workload_arguments(row), *column.options]
+            client = stack.enter_context(site.start("client", [path, *arguments]))
+            return collect_output(client, [*servers.values()], site)
 
 
-def named(node):
-    """A node that listens on the address in its name, and on no other."""
+def name_flags(node):
+    """Returns the flags that name a node and make it listen only on the address in its name."""
     interface = node.partition("@")[2].replace(".", ",")
     return ["-name", node, "-kernel", "inet_dist_use_interface", f"{{{interface}}}"]
 
@@ -122,7 +124,7 @@ class DistributedErlang:
     def __init__(self, programs):
         self._programs = programs
 
-    def missing(self):
+    def missing_reason(self):
         for module in ("dist_echo", "dist_ring"):
             if not (self._programs / f"{module}.beam").exists():
                 return f"{module}.beam is not built"
@@ -130,52 +132,52 @@ class DistributedErlang:
         return f"{absent[0]} is not installed" if absent else None
 
     def measure(self, row, column, site):
-        with ExitStack() as started:
+        with ExitStack() as stack:
             port = site.free_port()
-            how = {
+            child_options = {
                 "environment": {
                     "HOME": "/nonexistent",
                     "ERL_EPMD_PORT": str(port),
                     "ERL_CRASH_DUMP_SECONDS": "0",
                 },
                 "stdin": subprocess.DEVNULL,
-                "end_with": signal.SIGKILL,
+                "stop_signal": signal.SIGKILL,
             }
             module = "dist_ring" if row.on_ring else "dist_echo"
             if row.mode == "pingpong":
-                words = ["local", "pingpong", str(row.count), str(row.repetitions)]
-                command = self._emulator(module, words)
-                local = started.enter_context(site.start("local", command, **how))
-                return local.output(RUN_WITHIN_S)
-            for side in site.machines_of(("client", *row.servers)):
-                self._start_epmd(started, site, side, port, how)
+                arguments = ["local", "pingpong", str(row.count), str(row.repetitions)]
+                command = self._emulator(module, arguments)
+                local = stack.enter_context(site.start("local", command, **child_options))
+                return local.output(RUN_TIMEOUT_S)
+            for side in site.one_side_per_machine(("client", *row.servers)):
+                self._start_epmd(stack, site, side, port, child_options)
             flags = ["-start_epmd", "false", "-setcookie", uuid.uuid4().hex]
             servers = {}
             for side in row.servers:
                 node = f"{side}@{site.address(side)}"
-                command = self._emulator(module, ["srv"], [*flags, *named(node)])
-                servers[node] = started.enter_context(site.start(side, command, **how))
-                servers[node].line("ready", READY_WITHIN_S)
-            words = ["cli", ",".join(servers), *load_of(row)]
+                command = self._emulator(module, ["srv"], [*flags, *name_flags(node)])
+                servers[node] = stack.enter_context(site.start(side, command, **child_options))
+                servers[node].wait_for_line("ready", READY_TIMEOUT_S)
+            arguments = ["cli", ",".join(servers), *workload_arguments(row)]
             name = f"client@{site.address('client')}"
-            command = self._emulator(module, words, [*flags, *named(name)])
-            client = started.enter_context(site.start("client", command, **how))
-            return output_of(client, [*servers.values()], site)
+            command = self._emulator(module, arguments, [*flags, *name_flags(name)])
+            client = stack.enter_context(site.start("client", command, **child_options))
+            return collect_output(client, [*servers.values()], site)
 
-    def _emulator(self, module, words, flags=()):
-        code = ["-pa", str(self._programs), "-run", module, "main", *words]
+    def _emulator(self, module, arguments, flags=()):
+        code = ["-pa", str(self._programs), "-run", module, "main", *arguments]
         return ["erl", "-noinput", *flags, *code]
 
     @staticmethod
-    def _start_epmd(started, site, side, port, how):
+    def _start_epmd(stack, site, side, port, child_options):
         """Waits until epmd responds."""
         command = ["epmd", "-port", str(port), "-address", site.address(side)]
-        daemon = started.enter_context(site.start(side, command, **how))
-        deadline = time.monotonic() + READY_WITHIN_S
+        daemon = stack.enter_context(site.start(side, command, **child_options))
+        deadline = time.monotonic() + READY_TIMEOUT_S
         while time.monotonic() < deadline and daemon.running():
-            with site.start(side, [*command, "-names"], **how) as question:
+            with site.start(side, [*command, "-names"], **child_options) as query:
                 try:
-                    question.output(READY_WITHIN_S)
+                    query.output(READY_TIMEOUT_S)
                     return
                 except Failed:
                     time.sleep(0.02)
@@ -192,8 +194,8 @@ def all_peers(programs):
 
 
 def measure(peer, row, column, site):
-    """The repetitions of one run, without the first. Raises Failed."""
+    """Returns the repetitions of one run, except the first. Raises Failed."""
     try:
-        return repetitions_of(peer.measure(row, column, site), row.repetitions)
-    except ValueError as wrong:
-        raise Failed(str(wrong)) from None
+        return parse_repetitions(peer.measure(row, column, site), row.repetitions)
+    except ValueError as error:
+        raise Failed(str(error)) from None

@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 
 import deck
-from workloads import KB, size_of
+from workloads import KB, format_size
 
 PEERS = {
     "partita": ("Partita", "#009E73"),
@@ -22,26 +22,26 @@ PEERS = {
 }
 MISSING = "?"
 LOGARITHMIC = "set logscale y"
-TWO_LINES = f"{LOGARITHMIC}; set bmargin 4"  # below a cluster
+TWO_LINE_LABELS = f"{LOGARITHMIC}; set bmargin 4"  # leaves space for two lines below a cluster
 
 
-def figure(row, peer, key):
+def best_median(row, peer, key):
     """Returns the median of the peer's best variant, or None if it was not measured."""
     label = row["best"][peer]
     return None if label is None else row["cells"][label]["medians"].get(key)
 
 
-def peers_in(rows, key):
-    return [peer for peer in PEERS if any(figure(row, peer, key) is not None for row in rows)]
+def measured_peers(rows, key):
+    return [peer for peer in PEERS if any(best_median(row, peer, key) is not None for row in rows)]
 
 
-def block(name, rows, first, peers, key, scale=1.0):
-    """Returns a table for gnuplot: `first` applied to the row, then one column per peer."""
+def data_block(name, rows, row_label, peers, key, scale=1.0):
+    """Returns a table for gnuplot: `row_label(row)`, then one column per peer."""
     yield f"${name} << END"
     for row in rows:
-        values = [figure(row, peer, key) for peer in peers]
-        shown = (MISSING if value is None else f"{value * scale:.6g}" for value in values)
-        yield f"{first(row)} {' '.join(shown)}"
+        values = [best_median(row, peer, key) for peer in peers]
+        formatted = (MISSING if value is None else f"{value * scale:.6g}" for value in values)
+        yield f"{row_label(row)} {' '.join(formatted)}"
     yield "END"
 
 
@@ -69,27 +69,30 @@ def lines_over_actors(rows):
     yield 'set xlabel "actors"'
     yield "unset key"
     for number, payload_bytes in enumerate(panels):
-        of_panel = sorted(
+        panel_rows = sorted(
             (row for row in rows if row["payload_bytes"] == payload_bytes),
             key=lambda row: row["actors"],
         )
         key, unit = ("msgs_per_s", "echoes/s") if payload_bytes <= KB else ("mb_per_s", "MB/s")
-        peers = peers_in(of_panel, key)
+        peers = measured_peers(panel_rows, key)
         if not peers:
             continue
-        yield from block(f"p{number}", of_panel, lambda row: row["actors"], peers, key)
-        yield f'set title "{size_of(payload_bytes)}"'
+        yield from data_block(f"p{number}", panel_rows, lambda row: row["actors"], peers, key)
+        yield f'set title "{format_size(payload_bytes)}"'
         yield f'set ylabel "{unit}"'
-        series = [f"$p{number} using 1:{at} {line_style(peer)}" for at, peer in enumerate(peers, 2)]
+        series = [
+            f"$p{number} using 1:{column} {line_style(peer)}"
+            for column, peer in enumerate(peers, 2)
+        ]
         yield "plot " + ", ".join(series)
-    yield from legend(peers_in(rows, "msgs_per_s"))
+    yield from legend(measured_peers(rows, "msgs_per_s"))
     yield "unset multiplot"
 
 
-def clustered_bars(rows, first, key, unit, scale=1.0, axis="set yrange [0:*]"):
+def clustered_bars(rows, row_label, key, unit, scale=1.0, axis="set yrange [0:*]"):
     """Draws one cluster per row and one bar per peer."""
-    peers = peers_in(rows, key)
-    yield from block("bars", rows, first, peers, key, scale)
+    peers = measured_peers(rows, key)
+    yield from data_block("bars", rows, row_label, peers, key, scale)
     yield "set style data histogram"
     yield "set style histogram clustered gap 1"
     yield "set style fill solid noborder"
@@ -97,13 +100,13 @@ def clustered_bars(rows, first, key, unit, scale=1.0, axis="set yrange [0:*]"):
     yield f'set ylabel "{unit}"'
     yield "set key outside top horizontal"
     series = [
-        f'$bars using {at}:xtic(1) lc rgb "{PEERS[peer][1]}" title "{PEERS[peer][0]}"'
-        for at, peer in enumerate(peers, 2)
+        f'$bars using {column}:xtic(1) lc rgb "{PEERS[peer][1]}" title "{PEERS[peer][0]}"'
+        for column, peer in enumerate(peers, 2)
     ]
     yield "plot " + ", ".join(series)
 
 
-def echoes(rows, rtt_ms):
+def echo_rows(rows, rtt_ms):
     return [
         row
         for row in rows
@@ -111,29 +114,29 @@ def echoes(rows, rtt_ms):
     ]
 
 
-def over_ring(rows, rtt_ms):
+def ring_rows(rows, rtt_ms):
     return [row for row in rows if row["mode"] in ("ring", "kvs") and row["rtt_ms"] == rtt_ms]
 
 
-def service_of(row):
-    return f"\"{'KVS' if row['mode'] == 'kvs' else 'echo'}\\n{shape_of(row)[1:]}"
+def service_label(row):
+    return f"\"{'KVS' if row['mode'] == 'kvs' else 'echo'}\\n{shape_label(row)[1:]}"
 
 
-def shape_of(row):
-    return f"\"{row['actors']} x {size_of(row['payload_bytes'])}\""
+def shape_label(row):
+    return f"\"{row['actors']} x {format_size(row['payload_bytes'])}\""
 
 
-def beside_the_talk(rows):
+def published_comparison(rows):
     """Draws one cluster per experiment for which the talk gives a ratio."""
-    by_name = {row["name"]: row for row in rows}
+    rows_by_name = {row["name"]: row for row in rows}
     yield "$talk << END"
-    for each in deck.EXPERIMENTS:
-        row = each.row_in(by_name)
-        if each.deck_gain is not None and row is not None:
-            title = each.title.partition(" (")[0].replace(", 128 actors", "")
-            times = deck.gain(row)
-            shown = MISSING if times is None else f"{times:.3g}"
-            yield f'"{title}" {each.deck_gain} {shown}'
+    for experiment in deck.EXPERIMENTS:
+        row = experiment.find_row(rows_by_name)
+        if experiment.published_gain is not None and row is not None:
+            title = experiment.title.partition(" (")[0].replace(", 128 actors", "")
+            speedup = deck.gain(row)
+            formatted = MISSING if speedup is None else f"{speedup:.3g}"
+            yield f'"{title}" {experiment.published_gain} {formatted}'
     yield "END"
     yield "set style data histogram"
     yield "set style histogram clustered gap 1"
@@ -154,23 +157,25 @@ def beside_the_talk(rows):
 def plots_of(rows):
     """Yields the file name, the rows and the drawing function of each plot."""
     hol = sorted((row for row in rows if row["mode"] == "hol"), key=lambda row: row["rtt_ms"])
-    yield "throughput-rtt0.svg", echoes(rows, 0), lines_over_actors
+    yield "throughput-rtt0.svg", echo_rows(rows, 0), lines_over_actors
     yield (
         "throughput-rtt20.svg",
-        echoes(rows, 20),
-        lambda of: clustered_bars(of, shape_of, "mb_per_s", "MB/s"),
+        echo_rows(rows, 20),
+        lambda plot_rows: clustered_bars(plot_rows, shape_label, "mb_per_s", "MB/s"),
     )
     for rtt_ms in (1, 20):
         yield (
             f"ring-rtt{rtt_ms}.svg",
-            over_ring(rows, rtt_ms),
-            lambda of: clustered_bars(of, service_of, "processor_us", "ms", 1e-3, TWO_LINES),
+            ring_rows(rows, rtt_ms),
+            lambda plot_rows: clustered_bars(
+                plot_rows, service_label, "processor_us", "ms", 1e-3, TWO_LINE_LABELS
+            ),
         )
     yield (
         "ping-p99.svg",
         hol,
-        lambda of: clustered_bars(
-            of,
+        lambda plot_rows: clustered_bars(
+            plot_rows,
             lambda row: f"\"round trip {row['rtt_ms']} ms\"",
             "p99_us",
             "ms",
@@ -180,8 +185,12 @@ def plots_of(rows):
     )
     yield (
         "beside-the-talk.svg",
-        [row for row in rows if any(row["name"] in each.rows for each in deck.EXPERIMENTS)],
-        beside_the_talk,
+        [
+            row
+            for row in rows
+            if any(row["name"] in experiment.rows for experiment in deck.EXPERIMENTS)
+        ],
+        published_comparison,
     )
 
 
@@ -192,17 +201,19 @@ def draw(path, commands):
     subprocess.run(["gnuplot"], input=script, text=True, check=True)
 
 
-def main(words):
-    if len(words) < 2:
+def main(arguments):
+    if len(arguments) < 2:
         print(__doc__.split("\n\n")[1].strip())
         return 2
-    reports = [json.loads(Path(word).read_text(encoding="utf-8"))["sockets"] for word in words[:-1]]
+    reports = [
+        json.loads(Path(path).read_text(encoding="utf-8"))["sockets"] for path in arguments[:-1]
+    ]
     rows = list({row["name"]: row for report in reports for row in report["rows"]}.values())
-    directory = Path(words[-1])
+    directory = Path(arguments[-1])
     directory.mkdir(parents=True, exist_ok=True)
-    for name, of_plot, commands in plots_of(rows):
-        if any(label for row in of_plot for label in row["best"].values()):
-            draw(directory / name, commands(of_plot))
+    for name, plot_rows, commands in plots_of(rows):
+        if any(label for row in plot_rows for label in row["best"].values()):
+            draw(directory / name, commands(plot_rows))
     print("\n".join(deck.table(rows)))
     return 0
 

@@ -30,8 +30,8 @@ def dies_with_parent(cpu):
 
 
 class Child:
-    """One process in a session of its own, so that Ctrl-C reaches only the harness. A context
-    manager: the process, and what it started in that session, are ended on exit."""
+    """A process in its own session, so that Ctrl-C reaches only the harness. As a context
+    manager, it stops the process and its process group on exit."""
 
     def __init__(
         self,
@@ -40,9 +40,9 @@ class Child:
         environment=None,
         cpu=None,
         stdin=subprocess.PIPE,
-        end_with=signal.SIGTERM,
+        stop_signal=signal.SIGTERM,
     ):
-        self._end_with = end_with
+        self._stop_signal = stop_signal
         self._errors = tempfile.TemporaryFile()
         try:
             self._process = subprocess.Popen(
@@ -54,9 +54,9 @@ class Child:
                 start_new_session=True,
                 preexec_fn=dies_with_parent(cpu),
             )
-        except (OSError, subprocess.SubprocessError) as refused:
+        except (OSError, subprocess.SubprocessError) as error:
             self._errors.close()
-            raise Failed(f"cannot be started: {refused}") from None
+            raise Failed(f"cannot be started: {error}") from None
 
     def __enter__(self):
         return self
@@ -64,21 +64,21 @@ class Child:
     def __exit__(self, *_):
         self.stop()
 
-    def line(self, starts_with, timeout_s):
+    def wait_for_line(self, prefix, timeout_s):
         """Waits for the first line of output and checks its prefix."""
         deadline = time.monotonic() + timeout_s
-        seen = b""
-        while b"\n" not in seen:
-            left_s = max(0.0, deadline - time.monotonic())
-            if not select.select([self._process.stdout], [], [], left_s)[0]:
+        received = b""
+        while b"\n" not in received:
+            remaining_s = max(0.0, deadline - time.monotonic())
+            if not select.select([self._process.stdout], [], [], remaining_s)[0]:
                 raise Failed(f"not ready within {timeout_s:g} s")
-            more = os.read(self._process.stdout.fileno(), 4096)
-            if not more:
-                raise Failed(self._why())
-            seen += more
-        line = seen.decode().splitlines()[0]
-        if not line.startswith(starts_with):
-            raise Failed(f"said '{line}', expected '{starts_with}'")
+            chunk = os.read(self._process.stdout.fileno(), 4096)
+            if not chunk:
+                raise Failed(self._failure_message())
+            received += chunk
+        line = received.decode().splitlines()[0]
+        if not line.startswith(prefix):
+            raise Failed(f"said '{line}', expected '{prefix}'")
         return line
 
     def lines(self, timeout_s):
@@ -86,20 +86,20 @@ class Child:
         if self._process.stdin is not None:
             self._process.stdin.close()
         deadline = time.monotonic() + timeout_s
-        rest = b""
+        partial_line = b""
         while True:
-            left_s = max(0.0, deadline - time.monotonic())
-            if not select.select([self._process.stdout], [], [], left_s)[0]:
-                said = self._complaints()
-                why = f", said '{said[-1]}'" if said else ""
-                raise Failed(f"no result within {timeout_s:g} s{why}")
-            more = os.read(self._process.stdout.fileno(), 4096)
-            if not more:
+            remaining_s = max(0.0, deadline - time.monotonic())
+            if not select.select([self._process.stdout], [], [], remaining_s)[0]:
+                errors = self._error_lines()
+                detail = f", said '{errors[-1]}'" if errors else ""
+                raise Failed(f"no result within {timeout_s:g} s{detail}")
+            chunk = os.read(self._process.stdout.fileno(), 4096)
+            if not chunk:
                 break
-            *whole, rest = (rest + more).split(b"\n")
-            yield from (line.decode() for line in whole)
+            *complete_lines, partial_line = (partial_line + chunk).split(b"\n")
+            yield from (line.decode() for line in complete_lines)
         if self._process.wait() != 0:
-            raise Failed(self._why())
+            raise Failed(self._failure_message())
 
     def output(self, timeout_s):
         """Returns all lines of output."""
@@ -115,13 +115,13 @@ class Child:
     def running(self):
         return self._process.poll() is None
 
-    def ended(self):
+    def exit_reason(self):
         """Returns why the process exited, or None if it is running."""
-        return None if self.running() else self._why()
+        return None if self.running() else self._failure_message()
 
     def stop(self):
         if self.running():
-            self._process.send_signal(self._end_with)
+            self._process.send_signal(self._stop_signal)
             try:
                 self._process.wait(GRACE_S)
             except subprocess.TimeoutExpired:
@@ -135,12 +135,12 @@ class Child:
             if stream is not None and not stream.closed:
                 stream.close()
 
-    def _why(self):
+    def _failure_message(self):
         """Returns the last error message, or else the exit status."""
         status = self._process.wait()
-        said = self._complaints()
-        return said[-1] if said else f"ended with status {status}"
+        errors = self._error_lines()
+        return errors[-1] if errors else f"ended with status {status}"
 
-    def _complaints(self):
+    def _error_lines(self):
         self._errors.seek(0)
         return self._errors.read().decode(errors="replace").strip().splitlines()

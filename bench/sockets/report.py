@@ -3,29 +3,29 @@
 from dataclasses import dataclass
 
 from peers import columns_of
-from workloads import size_of
+from workloads import format_size
 
 PEERS = ("disterl", "caf", "floor")
-HOW_BOTH_WAIT = {"": "", "spin": ", both sides spinning", "sleep": ", both sides sleeping"}
+WAIT_MODE_SUFFIX = {"": "", "spin": ", both sides spinning", "sleep": ", both sides sleeping"}
 
 
 @dataclass(frozen=True)
-class Judged:
+class TargetResult:
     """A target and its measured value, which is None if a peer is missing."""
 
-    bar: object
+    target: object
     measured: float | None
 
     @property
-    def word(self):
+    def verdict(self):
         if self.measured is None:
             return "not measured"
-        return "met" if self.bar.met(self.measured) else "missed"
+        return "met" if self.target.met(self.measured) else "missed"
 
     def text(self):
-        required = f"{self.bar.relation} {self.bar.required:g}"
-        against = f" {self.bar.against}" if self.bar.against else ""
-        return f"{required}{against}: {self.word}"
+        required = f"{self.target.relation} {self.target.required:g}"
+        peer_suffix = f" {self.target.peer}" if self.target.peer else ""
+        return f"{required}{peer_suffix}: {self.verdict}"
 
 
 class Comparison:
@@ -50,29 +50,29 @@ class Comparison:
 
     def best(self, peer):
         """Returns the label of the peer's best variant."""
-        first = self.row.metrics[0]
+        main_metric = self.row.metrics[0]
         ranked = [
-            (value if first.higher_is_better else -value, label)
-            for label, (whose, _) in self._cells.items()
-            if whose == peer and (value := self.figure(label, first)) is not None
+            (value if main_metric.higher_is_better else -value, label)
+            for label, (column_peer, _) in self._cells.items()
+            if column_peer == peer and (value := self.figure(label, main_metric)) is not None
         ]
         return max(ranked)[1] if ranked else None
 
-    def quotient(self, metric, against):
-        """Partita's figure divided by that of the peer."""
-        ours = self.figure(self.best("partita"), metric)
-        theirs = self.figure(self.best(against), metric)
-        return ours / theirs if ours is not None and theirs else None
+    def ratio(self, metric, peer):
+        """Returns Partita's figure divided by that of the peer, or None if either is missing."""
+        partita_value = self.figure(self.best("partita"), metric)
+        peer_value = self.figure(self.best(peer), metric)
+        return partita_value / peer_value if partita_value is not None and peer_value else None
 
-    def judged(self):
-        for bar in self.row.bars:
-            if bar.against:
-                yield Judged(bar, self.quotient(bar.metric, bar.against))
+    def target_results(self):
+        for target in self.row.targets:
+            if target.peer:
+                yield TargetResult(target, self.ratio(target.metric, target.peer))
             else:
-                yield Judged(bar, self.figure(self.best("partita"), bar.metric))
+                yield TargetResult(target, self.figure(self.best("partita"), target.metric))
 
 
-def shown(value):
+def format_number(value):
     """Formats a number with fewer decimals the larger it is."""
     if value is None:
         return "-"
@@ -90,13 +90,13 @@ def title_of(row):
         return f"Echoes over a hash ring of three nodes, round trip {row.rtt_ms} ms"
     if row.mode == "kvs":
         return f"Key-value store on three nodes, quorums of two, round trip {row.rtt_ms} ms"
-    return f"Echoes, round trip {row.rtt_ms} ms" + HOW_BOTH_WAIT[row.waiting]
+    return f"Echoes, round trip {row.rtt_ms} ms" + WAIT_MODE_SUFFIX[row.waiting]
 
 
 def label_of(row):
     if row.mode == "pingpong":
         return "pingpong"
-    shape = f"{row.actors} x {size_of(row.payload_bytes)}"
+    shape = f"{row.actors} x {format_size(row.payload_bytes)}"
     return f"{shape}, {row.rtt_ms} ms" if row.mode == "hol" else shape
 
 
@@ -105,27 +105,27 @@ def aligned(lines):
     widths = [max(len(cell) for cell in column) for column in zip(*lines)]
     for line in lines:
         cells = [
-            cell.ljust(width) if at < 2 or at == len(line) - 1 else cell.rjust(width)
-            for at, (cell, width) in enumerate(zip(line, widths))
+            cell.ljust(width) if index < 2 or index == len(line) - 1 else cell.rjust(width)
+            for index, (cell, width) in enumerate(zip(line, widths))
         ]
         yield "  ".join(cells).rstrip()
 
 
 def section(title, comparisons):
-    labels = list(dict.fromkeys(label for each in comparisons for label in each.cells))
+    labels = list(dict.fromkeys(label for comparison in comparisons for label in comparison.cells))
     lines = [["", "", *labels, *(f"/{peer}" for peer in PEERS), "bars"]]
-    for each in comparisons:
-        judged = list(each.judged())
-        for metric in each.row.metrics:
-            of_metric = [one.text() for one in judged if one.bar.metric == metric]
-            first = metric == each.row.metrics[0]
+    for comparison in comparisons:
+        results = list(comparison.target_results())
+        for metric in comparison.row.metrics:
+            target_texts = [result.text() for result in results if result.target.metric == metric]
+            is_main_metric = metric == comparison.row.metrics[0]
             lines.append(
                 [
-                    label_of(each.row) if first else "",
+                    label_of(comparison.row) if is_main_metric else "",
                     metric.unit,
-                    *(shown(each.figure(label, metric)) for label in labels),
-                    *(shown(each.quotient(metric, peer)) for peer in PEERS),
-                    "; ".join(of_metric),
+                    *(format_number(comparison.figure(label, metric)) for label in labels),
+                    *(format_number(comparison.ratio(metric, peer)) for peer in PEERS),
+                    "; ".join(target_texts),
                 ]
             )
     return [title, *aligned(lines), ""]
@@ -183,12 +183,12 @@ def row_as_json(comparison):
         "best": {peer: comparison.best(peer) for peer in (*PEERS, "partita")},
         "bars": [
             {
-                "metric": judged.bar.metric.unit,
-                "against": judged.bar.against,
-                "required": f"{judged.bar.relation} {judged.bar.required:g}",
-                "measured": judged.measured,
-                "verdict": judged.word,
+                "metric": result.target.metric.unit,
+                "against": result.target.peer,
+                "required": f"{result.target.relation} {result.target.required:g}",
+                "measured": result.measured,
+                "verdict": result.verdict,
             }
-            for judged in comparison.judged()
+            for result in comparison.target_results()
         ],
     }

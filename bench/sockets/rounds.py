@@ -6,19 +6,21 @@ import time
 from itertools import groupby
 
 from figures import Cell
-from link import site_with
+from link import open_site
 from peers import columns_of, measure
 from processes import Failed
 
 
 class Measurements:
-    """Cells by row and column label. A peer that fails in a row leaves a reason there, and is not
-    tried again in that row."""
+    """Cells by row and column label. If a peer fails in a row, its cell records the reason, and
+    later rounds skip that cell."""
 
     def __init__(self, rows, peers):
         self.rows = rows
         self._peers = peers
-        self._absent = {name: reason for name, peer in peers.items() if (reason := peer.missing())}
+        self._absent = {
+            name: reason for name, peer in peers.items() if (reason := peer.missing_reason())
+        }
         self._cells = {
             (row, column.label): Cell() for row in rows for column in columns_of(row)
         }
@@ -35,11 +37,11 @@ class Measurements:
                 yield f"{row.name} {label}: {reason}"
 
     def run_round(self, number, programs, pin):
-        by_rtt = sorted(self.rows, key=lambda row: row.rtt_ms)
-        for rtt_ms, rows in groupby(by_rtt, key=lambda row: row.rtt_ms):
+        sorted_rows = sorted(self.rows, key=lambda row: row.rtt_ms)
+        for rtt_ms, rows in groupby(sorted_rows, key=lambda row: row.rtt_ms):
             rows = list(rows)
             try:
-                with site_with(rtt_ms, programs, pin) as site:
+                with open_site(rtt_ms, programs, pin) as site:
                     for row in rows:
                         self._run_row(number, row, site)
             except Failed as failure:
@@ -53,11 +55,11 @@ class Measurements:
             start = time.monotonic()
             try:
                 cell.samples += measure(self._peers[column.peer], row, column, site)
-                said = f"{time.monotonic() - start:.1f} s"
+                status = f"{time.monotonic() - start:.1f} s"
             except Failed as failure:
                 cell.failures.append(str(failure))
-                said = str(failure)
-            print(f"round {number} {row.name} {column.label}: {said}", file=sys.stderr)
+                status = str(failure)
+            print(f"round {number} {row.name} {column.label}: {status}", file=sys.stderr)
 
     def _fail_all(self, rows, reason):
         print(reason, file=sys.stderr)

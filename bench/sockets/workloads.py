@@ -4,17 +4,17 @@ from dataclasses import dataclass, replace
 
 KB, MB = 1024, 1024 * 1024
 
-# Echoes of one repetition: enough for a stable rate, few enough for the slowest peer.
+# Echoes per repetition: enough for a stable rate, few enough for the slowest peer.
 SMALL_MESSAGES = 32_000
-LONE_MESSAGES = 2_000
+SINGLE_ACTOR_MESSAGES = 2_000
 BULK_BYTES = 256 * MB
 # 64 and 128 actors with 8 MB each would need 0.5 and 1 GB on each side at RTT 0; left out.
-WHOLE_MOST = 256 * MB
+TOTAL_PAYLOAD_BYTES_MAX = 256 * MB
 
 
 @dataclass(frozen=True)
 class Metric:
-    key: str  # in a line that a peer prints
+    key: str  # its key in the output of a peer
     unit: str
     scale: float = 1.0
     higher_is_better: bool = True
@@ -33,12 +33,12 @@ MESSAGE_COST = Metric("ns_per_message", "ns/msg", higher_is_better=False)
 
 
 @dataclass(frozen=True)
-class Bar:
-    """A target: compares Partita's `metric` with `required` using `relation`. If `against` names a
+class Target:
+    """A target: compares Partita's `metric` with `required` using `relation`. If `peer` names a
     peer, the metric is first divided by that peer's."""
 
     metric: Metric
-    against: str | None
+    peer: str | None
     relation: str  # ">", ">=" or "<="
     required: float
 
@@ -59,13 +59,14 @@ class Workload:
     payload_bytes: int
     count: int
     repetitions: int = 3
-    waiting: str = ""  # "spin" or "sleep": how both sides wait; "": as they do by default
+    waiting: str = ""  # "spin" or "sleep": how both sides wait; "" for their default
 
     @property
     def name(self):
         if self.mode == "pingpong":
             return "local/pingpong"
-        shape = f"{self.actors}x{size_of(self.payload_bytes)}{self.waiting and '/' + self.waiting}"
+        suffix = self.waiting and "/" + self.waiting
+        shape = f"{self.actors}x{format_size(self.payload_bytes)}{suffix}"
         return f"rtt{self.rtt_ms}/{self.mode}/{shape}"
 
     @property
@@ -93,77 +94,77 @@ class Workload:
         return [RATE, ECHO_P50] if self.actors == 1 else [RATE]
 
     @property
-    def bars(self):
-        return [*special_bars(self), *caf_bars(self)]
+    def targets(self):
+        return [*specific_targets(self), *caf_targets(self)]
 
 
-def size_of(payload_bytes):
+def format_size(payload_bytes):
     if payload_bytes >= MB:
         return f"{payload_bytes // MB}MB"
     return f"{payload_bytes // KB}KB" if payload_bytes >= KB else f"{payload_bytes}B"
 
 
-def special_bars(row):
+def specific_targets(row):
     """Returns the targets that apply only to specific rows."""
     if row.mode == "pingpong":
-        return [Bar(MESSAGE_COST, None, "<=", 100)]
+        return [Target(MESSAGE_COST, None, "<=", 100)]
     shape = (row.actors, row.payload_bytes)
     if row.mode == "kvs":
-        return [Bar(REQUESTS, "disterl", ">=", 2)]
+        return [Target(REQUESTS, "disterl", ">=", 2)]
     if row.mode == "hol" and row.rtt_ms == 0:
-        return [Bar(PING_P99, "disterl", "<=", 0.1), Bar(BULK, "disterl", ">=", 1)]
+        return [Target(PING_P99, "disterl", "<=", 0.1), Target(BULK, "disterl", ">=", 1)]
     if row.mode == "hol" and row.rtt_ms == 20:
-        return [Bar(PING_P99, None, "<=", 1.1 * row.rtt_ms)]
+        return [Target(PING_P99, None, "<=", 1.1 * row.rtt_ms)]
     if row.mode == "echo" and row.rtt_ms == 20 and shape in ((128, 512 * KB), (16, 8 * MB)):
-        return [Bar(THROUGHPUT, "disterl", ">=", 5)]
+        return [Target(THROUGHPUT, "disterl", ">=", 5)]
     if row.mode != "echo" or row.rtt_ms != 0:
         return []
     if row.waiting:
-        return [Bar(ECHO_P50, "floor", "<=", 1.5 if row.waiting == "spin" else 1.3)]
+        return [Target(ECHO_P50, "floor", "<=", 1.5 if row.waiting == "spin" else 1.3)]
     if shape == (1, 64):
-        return [Bar(RATE, "disterl", ">", 1)]
+        return [Target(RATE, "disterl", ">", 1)]
     if row.actors >= 16 and row.payload_bytes <= KB:
-        return [Bar(RATE, "disterl", ">=", 2.5)]
+        return [Target(RATE, "disterl", ">=", 2.5)]
     bulk = {(16, 512 * KB): 2.2, (16, 8 * MB): 2.7}
-    return [Bar(THROUGHPUT, "disterl", ">=", bulk[shape])] if shape in bulk else []
+    return [Target(THROUGHPUT, "disterl", ">=", bulk[shape])] if shape in bulk else []
 
 
-def caf_bars(row):
-    """The target for all rows: twice as good as CAF in the main metric."""
+def caf_targets(row):
+    """Returns the general target: twice as good as CAF in the main metric."""
     if row.waiting or row.on_ring:
         return []
     metric = row.metrics[0]
     if metric.higher_is_better:
-        return [Bar(metric, "caf", ">=", 2)]
-    return [Bar(metric, "caf", "<=", 0.5)]
+        return [Target(metric, "caf", ">=", 2)]
+    return [Target(metric, "caf", "<=", 0.5)]
 
 
 def echo_count(actors, payload_bytes):
     if payload_bytes <= KB:
-        return LONE_MESSAGES if actors == 1 else SMALL_MESSAGES // actors
+        return SINGLE_ACTOR_MESSAGES if actors == 1 else SMALL_MESSAGES // actors
     return max(1, BULK_BYTES // (actors * payload_bytes))
 
 
-def at_loopback():
+def loopback_rows():
     for payload_bytes in (64, KB, 512 * KB, MB, 8 * MB):
         for actors in (1, 16, 32, 64, 128):
-            if actors * payload_bytes <= WHOLE_MOST:
+            if actors * payload_bytes <= TOTAL_PAYLOAD_BYTES_MAX:
                 count = echo_count(actors, payload_bytes)
                 yield Workload("echo", 0, actors, payload_bytes, count)
-    yield Workload("echo", 0, 1, 64, 10 * LONE_MESSAGES, waiting="spin")
-    yield Workload("echo", 0, 1, 64, LONE_MESSAGES, waiting="sleep")
+    yield Workload("echo", 0, 1, 64, 10 * SINGLE_ACTOR_MESSAGES, waiting="spin")
+    yield Workload("echo", 0, 1, 64, SINGLE_ACTOR_MESSAGES, waiting="sleep")
 
 
-def delayed(rtt_ms):
+def delayed_rows(rtt_ms):
     yield Workload("echo", rtt_ms, 128, 64, 50)
     yield Workload("echo", rtt_ms, 16, MB, 4)
     yield Workload("echo", rtt_ms, 128, 512 * KB, 2)
     yield Workload("echo", rtt_ms, 16, 8 * MB, 1)
 
 
-def on_ring(rtt_ms):
-    """The talk's services, with its payloads. With 128 actors the round trip of 20 ms is the bound;
-    with 2,048 it is not."""
+def ring_rows(rtt_ms):
+    """Yields the services and payloads of the Partisan talk. A round trip of 20 ms limits the rate
+    of 128 actors, but not that of 2,048."""
     for mode in ("ring", "kvs"):
         yield Workload(mode, rtt_ms, 128, KB, 100)
         if rtt_ms == 20:
@@ -173,18 +174,18 @@ def on_ring(rtt_ms):
 
 
 def full_matrix():
-    rows = [Workload("pingpong", 0, 2, 0, 1_000_000), *at_loopback()]
+    rows = [Workload("pingpong", 0, 2, 0, 1_000_000), *loopback_rows()]
     rows.append(Workload("hol", 0, 4, 8 * MB, 1_000))
-    rows.extend(delayed(1))
+    rows.extend(delayed_rows(1))
     rows.append(Workload("hol", 1, 4, 8 * MB, 1_000))
-    rows.extend(delayed(20))
+    rows.extend(delayed_rows(20))
     rows.append(Workload("hol", 20, 4, 8 * MB, 4_000, repetitions=2))
     for rtt_ms in (0, 1, 20):
-        rows.extend(on_ring(rtt_ms))
+        rows.extend(ring_rows(rtt_ms))
     return rows
 
 
-QUICK = {
+QUICK_COUNTS = {
     "local/pingpong": 100_000,
     "rtt0/echo/1x64B": 500,
     "rtt0/echo/1x64B/spin": 2_000,
@@ -201,7 +202,7 @@ QUICK = {
 
 def quick_matrix():
     return [
-        replace(row, count=QUICK[row.name], repetitions=2)
+        replace(row, count=QUICK_COUNTS[row.name], repetitions=2)
         for row in full_matrix()
-        if row.name in QUICK
+        if row.name in QUICK_COUNTS
     ]
