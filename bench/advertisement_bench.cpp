@@ -52,7 +52,7 @@ void count_to_a_thousand(benchmark::State& state, const char* overlay) {
         const outcome trial =
             run(counter, workload,
                 {.detail = trace_detail::notes, .record_sites = false, .listener = &traffic});
-        if (trial.verdict != verdict::holds) state.SkipWithError("not all agree in the end");
+        if (trial.verdict != verdict::holds) state.SkipWithError("the counters did not converge");
         constexpr double million = 1e6;
         state.counters["MB_sent"] = traffic.total() / million;
         state.counters["MB_sent_by_the_busiest"] = traffic.maximum() / million;

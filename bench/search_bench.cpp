@@ -136,15 +136,15 @@ std::vector<performance_target> make_targets(measurements& results) {
         return rate ? std::optional(*rate / 1'000) : std::nullopt;
     };
     return {
-        {"2PC dynamic: schedules a second and core", thousands("two_phase_dynamic"), 50, false,
+        {"2PC dynamic: schedules per second per core", thousands("two_phase_dynamic"), 50, false,
          "k/s"},
-        {"2PC static: schedules a second and core", thousands("two_phase_static"), 50, false,
+        {"2PC static: schedules per second per core", thousands("two_phase_static"), 50, false,
          "k/s"},
-        {"3PC dynamic: schedules a second and core", thousands("three_phase_dynamic"), 50, false,
+        {"3PC dynamic: schedules per second per core", thousands("three_phase_dynamic"), 50, false,
          "k/s"},
-        {"2PC, orders and losses: executions a second and core",
+        {"2PC, orders and losses: executions per second per core",
          thousands("two_phase_orders_and_losses/participants:4"), 25, false, "k/s"},
-        {"2PC, orders: executions a second / traces of SimGrid's model checker",
+        {"2PC, orders: executions per second / traces of SimGrid's model checker",
          results.ratio("two_phase_orders/participants:4",
                        "checker_two_phase_orders/participants:4"),
          30, false, "x"},

@@ -111,7 +111,8 @@ void checker_two_phase_orders(benchmark::State& state) {
     std::int64_t traces = 0;
     for (auto iteration : state) {
         const exploration result = explore(static_cast<int>(state.range(0)));
-        if (result.traces == 0) return state.SkipWithError("no simgrid-mc that works in PATH");
+        if (result.traces == 0)
+            return state.SkipWithError("simgrid-mc is not in PATH, or it failed");
         state.SetIterationTime(result.seconds);
         traces += result.traces;
     }

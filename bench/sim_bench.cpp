@@ -88,7 +88,7 @@ template <typename Measure>
 void report_measured_memory(benchmark::State& state, const Measure& measure) {
     for (auto iteration : state) {
         const auto usage = measure_in_child(measure);
-        if (!usage) return state.SkipWithError("the measuring process did not survive");
+        if (!usage) return state.SkipWithError("the measuring process died");
         state.counters["bytes_per_actor"] = usage->bytes_per_actor;
         state.counters["peak_mib"] = usage->peak_mib;
         state.counters["start_s"] = usage->start_s;
@@ -137,9 +137,9 @@ std::optional<double> millions(std::optional<double> rate) {
 std::vector<performance_target> make_targets(measurements& results) {
     add_peer_results(results, {"sim_peer_simgrid", "constant", "messages"});
     std::vector<performance_target> targets{
-        {"handler actors, 64 pairs: messages a second",
+        {"handler actors, 64 pairs: messages per second",
          millions(results.median("handlers/pairs:64")), 5, false, "M/s"},
-        {"fiber actors, 64 pairs: messages a second", millions(results.median("fibers/pairs:64")),
+        {"fiber actors, 64 pairs: messages per second", millions(results.median("fibers/pairs:64")),
          3, false, "M/s"},
         {"handler actors: rate of 64 pairs / of 1",
          results.ratio("handlers/pairs:64", "handlers/pairs:1"), 0.4, false, "x"},
@@ -165,7 +165,7 @@ std::vector<performance_target> make_targets(measurements& results) {
                            "x"});
         const auto bytes = results.median("memory_walks/actors:" + actors, "bytes_per_actor");
         const auto peer_bytes = results.median(peer_name, "bytes_per_actor");
-        targets.push_back({"the same: bytes an actor",
+        targets.push_back({"the same: bytes per actor",
                            bytes && peer_bytes ? std::optional(*bytes / *peer_bytes) : std::nullopt,
                            0.2, true, "x"});
     }
@@ -187,7 +187,7 @@ std::vector<performance_target> make_targets(measurements& results) {
 
 /// Prints the time per message of Partita and of the floor, and their ratio.
 void print_floor(const measurements& results) {
-    std::printf("\n%-28s %10s %10s %8s\n", "ns a message", "Partita", "floor", "ratio");
+    std::printf("\n%-28s %10s %10s %8s\n", "ns per message", "Partita", "floor", "ratio");
     for (const std::string actor_kind : {"handlers", "fibers"}) {
         for (const std::string pairs : {"/pairs:1", "/pairs:64", "/pairs:5000"}) {
             const auto partita_rate = results.median(actor_kind + pairs);

@@ -59,7 +59,7 @@ int main(int argc, char** argv) {
     study.run(*cycles);
     const std::size_t reached_count = study.flood().delivered;
     if (reached_count != *nodes)
-        return report_error("a flood reached " + std::to_string(reached_count) + " only");
+        return report_error("a flood reached only " + std::to_string(reached_count) + " nodes");
     std::printf(
         "{\"nodes\": %llu, \"join_seconds\": %.3f, \"seconds\": %.3f, \"mebibytes\": %.1f}\n",
         static_cast<unsigned long long>(*nodes), join_seconds, processor_seconds(),

@@ -127,7 +127,7 @@ class command_reader {
         }
         if (command_.servers.size() != expected) {
             throw bad_command("'" + argument + "': expected " + std::to_string(expected) +
-                              " times ADDRESS:PORT, with commas between");
+                              " ADDRESS:PORT values, separated by commas");
         }
         command_.address = command_.servers.front().address;
         command_.port = command_.servers.front().port;

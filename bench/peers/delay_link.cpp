@@ -200,7 +200,7 @@ class delayed_link {
         epoll_event event{};
         event.events = EPOLLIN;
         event.data.fd = descriptor;
-        checked(epoll_ctl(poll_, EPOLL_CTL_ADD, descriptor, &event), "stdin is no pipe");
+        checked(epoll_ctl(poll_, EPOLL_CTL_ADD, descriptor, &event), "stdin is not a pipe");
     }
     void wait() {
         std::optional<link_clock::time_point> due;

@@ -81,7 +81,7 @@ void serve(const command& arguments) {
         char ignored[256];
         stdin_closed = read(STDIN_FILENO, ignored, sizeof ignored) <= 0;
     };
-    if (!loop.watch(STDIN_FILENO, read_stdin)) throw std::runtime_error("stdin is no pipe");
+    if (!loop.watch(STDIN_FILENO, read_stdin)) throw std::runtime_error("stdin is not a pipe");
     std::puts("ready");
     std::fflush(stdout);
     while (!stdin_closed) loop.turn();
@@ -177,7 +177,7 @@ class client {
     }
     void turn(std::optional<nanoseconds> wait_max = std::nullopt) {
         if (wait_max) wait_max = std::max(*wait_max, nanoseconds(0));
-        if (loop_.turn(wait_max) > 0) throw std::runtime_error("the server is gone");
+        if (loop_.turn(wait_max) > 0) throw std::runtime_error("the server closed the connection");
     }
 
     const command& arguments_;

@@ -5,17 +5,16 @@ from dataclasses import dataclass
 from report import format_number
 
 NOTES = {
-    "otp": "Erlang cuts large messages into fragments since OTP 22: a stronger baseline.",
-    "window": "One connection is bound by its window, about 140 MB/s at 20 ms here, and many by "
-    "the two processors, which the link shares: that is where the gain ends on this machine.",
-    "processors": "At 1 ms processors are the bound, not windows, and the link takes most of one.",
-    "riak": "There: Riak Core on 3 nodes. Rows called ring or kvs have the nodes and the hash "
-    "ring; others are bare echoes.",
-    "store": "There the store sleeps for 10 ms at each access, which no network makes up for; here "
-    "it does not sleep.",
-    "queues": "Not repeated: a cost, not a gain. Parallelism is 8 or 16 here.",
-    "five": "Those 5 are 42 MB/s; Erlang does more than that here.",
-    "channels": "Named channels take the pinger off the connection of the bulk.",
+    "otp": "Since OTP 22, Erlang fragments large messages, which makes it a stronger baseline.",
+    "window": "The TCP window limits one connection to about 140 MB/s at 20 ms. With many "
+    "connections, the limit is the two processors, which also run the link.",
+    "processors": "At 1 ms the processors are the limit, and the link uses most of one.",
+    "riak": "The published experiment uses Riak Core on three nodes. The `ring` and `kvs` "
+    "workloads reproduce the nodes and the hash ring.",
+    "store": "The published store sleeps for 10 ms per access. This one does not sleep.",
+    "queues": "Not repeated, because it measures an overhead. Parallelism here is 8 or 16.",
+    "five": "Five echoes per second are 42 MB/s. Erlang is faster than that here.",
+    "channels": "Named channels put pings and bulk data on separate connections.",
 }
 
 
@@ -128,14 +127,14 @@ EXPERIMENTS = (
     ),
     Experiment(
         "KVS service, 8 MB, 20 ms",
-        "95 operations/s beside 1 in all",
+        "95 operations/s against 1 in total",
         None,
         ("rtt20/kvs/16x8MB",),
         "",
         ("riak", "store", "otp", "window"),
     ),
     Experiment(
-        "Head-of-line blocking, 20 ms: p99 of a ping beside bulk",
+        "Head-of-line blocking, 20 ms: p99 of a ping during bulk transfers",
         "no figure",
         None,
         ("rtt20/hol/4x8MB",),
@@ -179,7 +178,10 @@ def baseline(row):
 def table(rows):
     rows_by_name = {row["name"]: row for row in rows}
     numbers = {key: str(number) for number, key in enumerate(NOTES, 1)}
-    yield "| experiment | deck | row here | Partita | Erlang here | Partisan 5.0.3 | why |"
+    yield (
+        "| experiment | Partisan, published | workload | Partita | Erlang baseline "
+        "| Partisan 5.0.3 | notes |"
+    )
     yield "| --- | --- | --- | --- | --- | --- | --- |"
     for experiment in EXPERIMENTS:
         row = experiment.find_row(rows_by_name)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares Partita on sockets with Distributed Erlang, CAF and a bare epoll loop.
 
-tools/bench sockets builds what this runs, and calls it.
+tools/bench sockets builds the programs and runs this script.
 """
 
 import argparse
@@ -27,7 +27,7 @@ def regex(text):
     try:
         return re.compile(text)
     except re.error as error:
-        raise argparse.ArgumentTypeError(f"'{text}' is no regular expression: {error}") from None
+        raise argparse.ArgumentTypeError(f"'{text}' is an invalid regex: {error}") from None
 
 
 def positive(text):
@@ -44,7 +44,7 @@ def parse_options(arguments):
     parser.add_argument("--only", type=regex, metavar="REGEX", help="rows whose name contains it")
     parser.add_argument("--rounds", type=positive, help=f"default {ROUNDS}")
     parser.add_argument("--pin", action="store_true", help="client on processor 0, server on 1")
-    parser.add_argument("--list", action="store_true", help="the names of the rows, and no more")
+    parser.add_argument("--list", action="store_true", help="print the row names and exit")
     options = parser.parse_args(arguments)
     if options.pin and not {0, 1} <= os.sched_getaffinity(0):
         parser.error("--pin needs processors 0 and 1")
@@ -53,7 +53,7 @@ def parse_options(arguments):
     if options.only:
         options.rows = [row for row in options.rows if options.only.search(row.name)]
     if not options.rows:
-        parser.error(f"no row is called like '{options.only.pattern}'; --list shows them")
+        parser.error(f"no row matches '{options.only.pattern}'; --list shows them")
     return options
 
 

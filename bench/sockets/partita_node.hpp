@@ -62,7 +62,7 @@ inline std::string local_address(const command& arguments) {
     const bool found = connect(probe, reinterpret_cast<sockaddr*>(&server), sizeof server) == 0 &&
                        getsockname(probe, reinterpret_cast<sockaddr*>(&local), &size) == 0;
     close(probe);
-    if (!found) throw std::runtime_error("no way to " + arguments.address);
+    if (!found) throw std::runtime_error("no route to " + arguments.address);
     char text[INET_ADDRSTRLEN] = {};
     inet_ntop(AF_INET, &local.sin_addr, text, sizeof text);
     return text;

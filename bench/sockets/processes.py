@@ -78,7 +78,7 @@ class Child:
             received += chunk
         line = received.decode().splitlines()[0]
         if not line.startswith(prefix):
-            raise Failed(f"said '{line}', expected '{prefix}'")
+            raise Failed(f"printed '{line}', expected '{prefix}'")
         return line
 
     def lines(self, timeout_s):
@@ -91,7 +91,7 @@ class Child:
             remaining_s = max(0.0, deadline - time.monotonic())
             if not select.select([self._process.stdout], [], [], remaining_s)[0]:
                 errors = self._error_lines()
-                detail = f", said '{errors[-1]}'" if errors else ""
+                detail = f", last error '{errors[-1]}'" if errors else ""
                 raise Failed(f"no result within {timeout_s:g} s{detail}")
             chunk = os.read(self._process.stdout.fileno(), 4096)
             if not chunk:

@@ -133,9 +133,9 @@ def section(title, comparisons):
 
 NOTES = """\
 Medians over all rounds, the first repetition of each run dropped. MB/s: payload one way. /peer:
-Partita's figure divided by the peer's; of times, less than 1 is better. name:K has K connections;
+Partita's figure divided by the peer's; for times, below 1 is better. name:K has K connections;
 where a name has variants, the one that is best in the row's first figure is taken. A bar without a
-peer holds for the figure itself. cpu us/req: processor time of all nodes and the link, a request.
+peer holds for the figure itself. cpu us/req: processor time of all nodes and the link per request.
 64 and 128 actors with 8 MB at RTT 0 are left out: they need over 1 GB of payload in memory."""
 
 
