@@ -43,7 +43,7 @@ class burst_sender {
     using accepts = messages<come_in>;
     burst_sender(actor_id to, blob weight) : to_(to), weight_(std::move(weight)) {}
     void on_start(context& self) {
-        for (std::uint64_t at = 0; at < 100; ++at) self.send(to_, knock{at, weight_});
+        for (std::uint64_t index = 0; index < 100; ++index) self.send(to_, knock{index, weight_});
     }
     void on_message(context&, const come_in&) {}
 
@@ -67,10 +67,10 @@ class a_node_on_sockets : public ::testing::Test {
         std::promise<bool> answered;
         guest->post([&](node& here) {
             here.spawn_fiber("", [&](fiber_context& self) {
-                const auto at = actor_id::named(node_id("n1"), "door");
+                const auto door = actor_id::named(node_id("n1"), "door");
                 bool replied = false;
                 for (int time = 0; time < 100 && !replied; ++time) {
-                    replied = self.call<come_in>(at, knock{1, {}}, 200ms).has_value();
+                    replied = self.call<come_in>(door, knock{1, {}}, 200ms).has_value();
                 }
                 answered.set_value(replied);
             });

@@ -91,16 +91,16 @@ TEST(nodes_that_join_each_other_at_once, become_neighbours_although_already_conn
             options.listen = ports[own].address();
             options.overlay_with = [contact = contact_at(ports[1 - own].address("localhost"))](
                                        const peer_spec& self, std::uint64_t incarnation) {
-                overlay_options with = parse_overlay("hyparview").value();
-                with.contacts = {contact};
-                return make_overlay(with, self, incarnation);
+                overlay_options overlay_setup = parse_overlay("hyparview").value();
+                overlay_setup.contacts = {contact};
+                return make_overlay(overlay_setup, self, incarnation);
             };
             return opened(options);
         };
         const auto n1 = node_at(0);
         const auto n2 = node_at(1);
-        const auto has_neighbour = [](socket_node& of) {
-            return of.run([](node& here) { return !here.overlay().neighbours().empty(); });
+        const auto has_neighbour = [](socket_node& member) {
+            return member.run([](node& here) { return !here.overlay().neighbours().empty(); });
         };
         ASSERT_TRUE(eventually([&] { return has_neighbour(*n1) && has_neighbour(*n2); }))
             << log.text();

@@ -102,8 +102,9 @@ TEST(file_storage_damage, a_flipped_bit_is_an_error_or_costs_the_last_sync_only)
 RC_GTEST_PROP(file_storage_damage, overwritten_bytes_never_yield_a_state_that_was_not_synced, ()) {
     static const recorded_log log = small_log();
     std::string bytes = log.bytes;
-    for (const auto& [at, byte] : *rc::gen::arbitrary<std::vector<std::pair<unsigned, char>>>()) {
-        bytes[bytes.size() - 1 - at % 150] = byte;  // the last two records
+    for (const auto& [offset, byte] :
+         *rc::gen::arbitrary<std::vector<std::pair<unsigned, char>>>()) {
+        bytes[bytes.size() - 1 - offset % 150] = byte;  // the last two records
     }
     bytes.resize(bytes.size() - *rc::gen::inRange<std::size_t>(0, 40));
     const auto found = read_back(bytes + *rc::gen::arbitrary<std::string>());

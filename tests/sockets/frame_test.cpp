@@ -21,7 +21,8 @@ using view = std::span<const std::byte>;
 
 buffer filled(std::size_t bytes) {
     buffer result(bytes);
-    for (std::size_t at = 0; at < bytes; ++at) result[at] = static_cast<std::byte>(at * 131 + 7);
+    for (std::size_t offset = 0; offset < bytes; ++offset)
+        result[offset] = static_cast<std::byte>(offset * 131 + 7);
     return result;
 }
 
@@ -156,10 +157,10 @@ RC_GTEST_PROP(net_frame, a_body_in_any_pieces_has_one_checksum, ()) {
         *rc::gen::container<std::vector<std::size_t>>(rc::gen::inRange<std::size_t>(0, 400));
     const buffer body = filled(std::accumulate(sizes.begin(), sizes.end(), std::size_t{0}));
     std::vector<view> pieces;
-    std::size_t at = 0;
+    std::size_t offset = 0;
     for (const std::size_t size : sizes) {
-        pieces.push_back(view(body).subspan(at, size));
-        at += size;
+        pieces.push_back(view(body).subspan(offset, size));
+        offset += size;
     }
     const frame_header header = header_of(body);
     RC_ASSERT(frame_checksum(header, pieces) == header.checksum);

@@ -79,12 +79,12 @@ std::vector<std::byte> message_of(const detail::message_header& header,
     return body;
 }
 
-std::vector<std::byte> encoded_question(const question& what) {
+std::vector<std::byte> encoded_question(const question& request) {
     detail::message_header header;
     header.type = message_type_of<question>.hash;
-    header.correlation = what.number;
+    header.correlation = request.number;
     payload content;
-    encode(content, what);
+    encode(content, request);
     return message_of(header, std::as_const(content).bytes());
 }
 

@@ -91,8 +91,8 @@ transcript carry(const handshake_options& left, const handshake_options& right,
 }
 
 bool is_line(const std::string& text) {
-    return !text.empty() && std::none_of(text.begin(), text.end(), [](unsigned char letter) {
-        return letter < ' ' || letter == 0x7f;
+    return !text.empty() && std::none_of(text.begin(), text.end(), [](unsigned char character) {
+        return character < ' ' || character == 0x7f;
     });
 }
 
@@ -384,32 +384,34 @@ TEST(net_handshake, a_dialler_refuses_a_reflection_of_its_own_frames) {
 TEST(net_handshake, one_flipped_bit_anywhere_ends_it) {
     const transcript good = carry(side("n1", 1), side("n2", 2));
     ASSERT_EQ(good.sent_frames.size(), 4u);
-    for (std::size_t at = 0; at < good.sent_frames.size(); ++at) {
-        for (std::size_t bit = 0; bit < good.sent_frames[at].frame.body.size() * 8; ++bit) {
+    for (std::size_t frame_index = 0; frame_index < good.sent_frames.size(); ++frame_index) {
+        for (std::size_t bit = 0; bit < good.sent_frames[frame_index].frame.body.size() * 8;
+             ++bit) {
             handshake from = dialler();
             handshake to = acceptor();
             const transcript bad = carry(from, to, [&](std::size_t number, handshake_frame& frame) {
-                if (number == at) frame.body[bit / 8] ^= static_cast<std::byte>(1u << (bit % 8));
+                if (number == frame_index)
+                    frame.body[bit / 8] ^= static_cast<std::byte>(1u << (bit % 8));
             });
-            EXPECT_FALSE(bad.done()) << "frame " << at << " bit " << bit;
+            EXPECT_FALSE(bad.done()) << "frame " << frame_index << " bit " << bit;
             // Neither end is connected, except an acceptor whose last frame was altered.
             EXPECT_FALSE(bad.dialler.done);
-            EXPECT_EQ(bad.acceptor.done, at == 3 && !bad.acceptor.failed);
+            EXPECT_EQ(bad.acceptor.done, frame_index == 3 && !bad.acceptor.failed);
             EXPECT_TRUE(bad.dialler.failed || bad.acceptor.failed);
         }
     }
 }
 
 TEST(net_handshake, a_truncated_or_extended_frame_ends_it) {
-    for (std::size_t at = 0; at < 4; ++at) {
+    for (std::size_t frame_index = 0; frame_index < 4; ++frame_index) {
         for (const bool longer : {false, true}) {
             handshake from = dialler();
             handshake to = acceptor();
             const transcript bad = carry(from, to, [&](std::size_t number, handshake_frame& frame) {
-                if (number == at)
+                if (number == frame_index)
                     frame.body.resize(longer ? frame.body.size() + 1 : frame.body.size() - 1);
             });
-            EXPECT_FALSE(bad.done()) << at << longer;
+            EXPECT_FALSE(bad.done()) << frame_index << longer;
             EXPECT_TRUE(bad.dialler.failed || bad.acceptor.failed);
         }
     }

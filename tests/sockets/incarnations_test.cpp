@@ -171,8 +171,8 @@ class nodes_that_come_back : public ::testing::Test {
     static void send(socket_node& from, node_id to, std::uint64_t first, std::uint64_t count) {
         from.post([=](node& here) {
             here.spawn_fiber("", [=](fiber_context& self) {
-                for (std::uint64_t at = first; at < first + count; ++at)
-                    self.send(actor_id::named(to, "counter"), number{at}, {.reliable = true});
+                for (std::uint64_t index = first; index < first + count; ++index)
+                    self.send(actor_id::named(to, "counter"), number{index}, {.reliable = true});
                 self.sleep(1h);
             });
         });
@@ -258,7 +258,7 @@ class large_sender {
     large_sender(actor_id to, std::atomic<int>& rejected) : to_(to), rejected_(rejected) {}
     void on_start(context& self) {
         const blob weight(std::string(100'000, 'w'));
-        for (int at = 0; at < 50; ++at) self.send(to_, heavy{weight}, {.reliable = true});
+        for (int index = 0; index < 50; ++index) self.send(to_, heavy{weight}, {.reliable = true});
     }
     void on_message(context&, const undelivered& it) {
         if (it.tries == 0) ++rejected_;
@@ -276,8 +276,8 @@ class burst_sender {
     burst_sender(actor_id to, int count, std::atomic<int>& rejected)
         : to_(to), count_(count), rejected_(rejected) {}
     void on_start(context& self) {
-        for (int at = 0; at < count_; ++at)
-            self.send(to_, number{static_cast<std::uint64_t>(at)}, {.reliable = true});
+        for (int index = 0; index < count_; ++index)
+            self.send(to_, number{static_cast<std::uint64_t>(index)}, {.reliable = true});
     }
     void on_message(context&, const undelivered&) { ++rejected_; }
 

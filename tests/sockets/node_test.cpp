@@ -77,8 +77,8 @@ class one_shot_sender {
 
 std::string content_of(std::size_t bytes) {
     std::string content(bytes, ' ');
-    for (std::size_t at = 0; at < bytes; ++at)
-        content[at] = static_cast<char>(mix_bits(at / 8) >> 8);
+    for (std::size_t offset = 0; offset < bytes; ++offset)
+        content[offset] = static_cast<char>(mix_bits(offset / 8) >> 8);
     return content;
 }
 
@@ -283,8 +283,8 @@ TEST_P(hooks_of_socket_nodes, keep_later_messages_behind_a_held_one) {
 
 INSTANTIATE_TEST_SUITE_P(when, hooks_of_socket_nodes,
                          ::testing::Values(direction::send, direction::receive),
-                         [](const auto& of) {
-                             return of.param == direction::send ? "sending" : "receiving";
+                         [](const auto& param_info) {
+                             return param_info.param == direction::send ? "sending" : "receiving";
                          });
 
 TEST_F(socket_nodes, queue_messages_until_there_is_a_connection) {
@@ -392,26 +392,27 @@ TEST_F(socket_nodes, report_which_option_is_invalid) {
         return text.find(part) != std::string::npos;
     };
     const std::string taken = n1->self().address;
-    EXPECT_PRED2(has, error_of([&](auto& of) { of.listen = taken; }), "in use");
-    EXPECT_PRED2(has, error_of([](auto& of) { of.listen = "nonsense"; }), "host:port");
-    EXPECT_PRED2(has, error_of([](auto& of) { of.listen = "127.0.0.1:99999"; }), "65535");
-    EXPECT_PRED2(has, error_of([](auto& of) { of.name = ""; }), "name");
+    EXPECT_PRED2(has, error_of([&](auto& setup) { setup.listen = taken; }), "in use");
+    EXPECT_PRED2(has, error_of([](auto& setup) { setup.listen = "nonsense"; }), "host:port");
+    EXPECT_PRED2(has, error_of([](auto& setup) { setup.listen = "127.0.0.1:99999"; }), "65535");
+    EXPECT_PRED2(has, error_of([](auto& setup) { setup.name = ""; }), "name");
     const std::string endless(256, 'x');
-    EXPECT_PRED2(has, error_of([&](auto& of) { of.name = endless; }), "node name");
-    EXPECT_PRED2(has, error_of([&](auto& of) { of.cluster = endless; }), "cluster name");
-    EXPECT_PRED2(has, error_of([&](auto& of) { of.channels = {{.name = endless}}; }),
+    EXPECT_PRED2(has, error_of([&](auto& setup) { setup.name = endless; }), "node name");
+    EXPECT_PRED2(has, error_of([&](auto& setup) { setup.cluster = endless; }), "cluster name");
+    EXPECT_PRED2(has, error_of([&](auto& setup) { setup.channels = {{.name = endless}}; }),
                  "channel name");
-    EXPECT_PRED2(has, error_of([](auto& of) { of.threads = 0; }), "threads");
-    EXPECT_PRED2(has, error_of([](auto& of) {
-                     of.threads = 2;
-                     of.clock = [] { return time_point{}; };
+    EXPECT_PRED2(has, error_of([](auto& setup) { setup.threads = 0; }), "threads");
+    EXPECT_PRED2(has, error_of([](auto& setup) {
+                     setup.threads = 2;
+                     setup.clock = [] { return time_point{}; };
                  }),
                  "one thread");
-    EXPECT_PRED2(has, error_of([](auto& of) { of.security.secret = "short"; }), "secret");
-    EXPECT_PRED2(has, error_of([](auto& of) { of.channels = {{.name = "x", .parallelism = 0}}; }),
+    EXPECT_PRED2(has, error_of([](auto& setup) { setup.security.secret = "short"; }), "secret");
+    EXPECT_PRED2(has,
+                 error_of([](auto& setup) { setup.channels = {{.name = "x", .parallelism = 0}}; }),
                  "parallelism");
-    EXPECT_PRED2(has, error_of([](auto& of) {
-                     of.security.tls = tls_options{"/none/a", "/none/b", "/none/c"};
+    EXPECT_PRED2(has, error_of([](auto& setup) {
+                     setup.security.tls = tls_options{"/none/a", "/none/b", "/none/c"};
                  }),
                  "/none/");
 }

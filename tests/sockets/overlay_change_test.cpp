@@ -81,17 +81,18 @@ TEST(overlay_change, on_sockets_loses_no_message_and_reports_no_node_down) {
         for (std::uint32_t each = 0; each < nodes; ++each)
             running[each]->run([&](node& here) { action(here, each); });
     };
-    on_each([&](node& here, std::uint32_t at) {
+    on_each([&](node& here, std::uint32_t node_index) {
         here.spawn_behaviour("postbox",
                              std::make_unique<detail::handler_behaviour<arrival_counter>>(
-                                 arrival_counter{&all[at]}));
+                                 arrival_counter{&all[node_index]}));
     });
     on_each([&](node& here, std::uint32_t) {
         here.spawn_behaviour(
             "", std::make_unique<detail::handler_behaviour<down_counter>>(down_counter{&downs}));
     });
-    on_each([](node& here, std::uint32_t at) {
-        here.spawn_fiber("writer", [at](fiber_context& self) { send_messages(self, at); });
+    on_each([](node& here, std::uint32_t node_index) {
+        here.spawn_fiber("writer",
+                         [node_index](fiber_context& self) { send_messages(self, node_index); });
     });
     running[2]->run([](node& here) {
         const auto switched = switch_overlay(here, "hyparview:active=2,passive=4");
@@ -107,10 +108,10 @@ TEST(overlay_change, on_sockets_loses_no_message_and_reports_no_node_down) {
             60s));
     }
     const auto all_arrived_once = [&] {
-        for (std::uint32_t at = 0; at < nodes; ++at) {
+        for (std::uint32_t node_index = 0; node_index < nodes; ++node_index) {
             for (std::uint32_t from = 0; from < nodes; ++from) {
-                for (const auto& each : all[at][from])
-                    if (at != from && each != 1) return false;
+                for (const auto& each : all[node_index][from])
+                    if (node_index != from && each != 1) return false;
             }
         }
         return true;

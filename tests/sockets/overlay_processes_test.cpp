@@ -69,17 +69,17 @@ class flooder {
     char request[64];
     while (std::fgets(request, sizeof request, in) != nullptr) {
         std::istringstream words(request);
-        std::string what;
+        std::string verb;
         std::uint64_t number = 0;
-        words >> what >> number;
+        words >> verb >> number;
         std::string answer;
         (void)(*here)->run([&](node& where) {
-            if (what == "address") answer = (*here)->self().address;
-            if (what == "heard") answer = received.contains(number) ? "yes" : "no";
-            if (what == "neighbours") {
+            if (verb == "address") answer = (*here)->self().address;
+            if (verb == "heard") answer = received.contains(number) ? "yes" : "no";
+            if (verb == "neighbours") {
                 for (const node_id each : where.overlay().neighbours()) answer += each.name() + " ";
             }
-            if (what == "tell") {
+            if (verb == "tell") {
                 where.spawn_fiber("", [number](fiber_context& self) {
                     self.send(self.local("teller"), word{number});
                 });
@@ -116,8 +116,8 @@ class process {
         ::waitpid(id_, nullptr, 0);
         id_ = 0;
     }
-    [[nodiscard]] std::string ask(const std::string& what) {
-        const std::string sent = what + "\n";
+    [[nodiscard]] std::string ask(const std::string& request) {
+        const std::string sent = request + "\n";
         if (::send(::fileno(line_), sent.data(), sent.size(), MSG_NOSIGNAL) < 0) return {};
         char answer[512];
         if (std::fgets(answer, sizeof answer, line_) == nullptr) return {};
@@ -151,9 +151,9 @@ bool is_healthy(cluster& all) {
     std::set<std::string> reached{views.begin()->first};
     std::vector<std::string> next(reached.begin(), reached.end());
     while (!next.empty()) {
-        const std::string at = next.back();
+        const std::string current = next.back();
         next.pop_back();
-        for (const std::string& other : views[at]) {
+        for (const std::string& other : views[current]) {
             if (reached.insert(other).second) next.push_back(other);
         }
     }

@@ -20,19 +20,19 @@
 namespace partita::testing {
 
 template <auto Free>
-struct releasing {
+struct deleter {
     template <typename T>
     void operator()(T* object) const {
         Free(object);
     }
 };
-using key_handle = std::unique_ptr<EVP_PKEY, releasing<EVP_PKEY_free>>;
-using certificate_handle = std::unique_ptr<X509, releasing<X509_free>>;
+using key_handle = std::unique_ptr<EVP_PKEY, deleter<EVP_PKEY_free>>;
+using certificate_handle = std::unique_ptr<X509, deleter<X509_free>>;
 
 constexpr long day_s = 24L * 60 * 60;
 
 /// The parameters of a certificate.
-struct wish {
+struct certificate_options {
     std::string common_name;
     std::string alternatives;  ///< as openssl.cnf writes them: "DNS:n1"
     long ends_s = day_s;       ///< from now
@@ -40,7 +40,7 @@ struct wish {
 };
 
 /// A certificate and its key.
-struct pair_of {
+struct credentials {
     key_handle key;
     certificate_handle certificate;
 };
@@ -52,28 +52,30 @@ inline void add_extension(X509* to, int kind, const std::string& value) {
     X509_EXTENSION_free(result);
 }
 
-/// Signed by `by`, or by itself.
-inline pair_of make(const wish& wanted, const pair_of* by = nullptr) {
+/// Signed by `signer`, or self-signed if that is null.
+inline credentials make_credentials(const certificate_options& options,
+                                    const credentials* signer = nullptr) {
     static long serial = 0;
-    pair_of result{key_handle(EVP_EC_gen("P-256")), certificate_handle(X509_new())};
+    credentials result{key_handle(EVP_EC_gen("P-256")), certificate_handle(X509_new())};
     X509* certificate = result.certificate.get();
     X509_set_version(certificate, X509_VERSION_3);
     ASN1_INTEGER_set(X509_get_serialNumber(certificate), ++serial);
     X509_gmtime_adj(X509_getm_notBefore(certificate), -2 * day_s);
-    X509_gmtime_adj(X509_getm_notAfter(certificate), wanted.ends_s);
+    X509_gmtime_adj(X509_getm_notAfter(certificate), options.ends_s);
     X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
-                               reinterpret_cast<const unsigned char*>(wanted.common_name.c_str()),
+                               reinterpret_cast<const unsigned char*>(options.common_name.c_str()),
                                -1, -1, 0);
-    const X509* issuer = by != nullptr ? by->certificate.get() : certificate;
+    const X509* issuer = signer != nullptr ? signer->certificate.get() : certificate;
     X509_set_issuer_name(certificate, X509_get_subject_name(issuer));
     X509_set_pubkey(certificate, result.key.get());
     add_extension(certificate, NID_basic_constraints,
-                  wanted.is_authority ? "critical,CA:TRUE" : "critical,CA:FALSE");
-    if (!wanted.alternatives.empty()) {
-        add_extension(certificate, NID_subject_alt_name, wanted.alternatives);
+                  options.is_authority ? "critical,CA:TRUE" : "critical,CA:FALSE");
+    if (!options.alternatives.empty()) {
+        add_extension(certificate, NID_subject_alt_name, options.alternatives);
     }
-    EXPECT_GT(
-        X509_sign(certificate, by != nullptr ? by->key.get() : result.key.get(), EVP_sha256()), 0);
+    EXPECT_GT(X509_sign(certificate, signer != nullptr ? signer->key.get() : result.key.get(),
+                        EVP_sha256()),
+              0);
     return result;
 }
 
@@ -93,8 +95,8 @@ class pem_files {
         });
     }
     /// The three files of one node.
-    [[nodiscard]] tls_options node(const std::string& name, const pair_of& own,
-                                   const pair_of& authority) const {
+    [[nodiscard]] tls_options node(const std::string& name, const credentials& own,
+                                   const credentials& authority) const {
         return {write(name + ".pem", own.certificate.get()), write(name + ".key", own.key.get()),
                 write(name + "_authority.pem", authority.certificate.get())};
     }

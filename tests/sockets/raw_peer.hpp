@@ -47,11 +47,11 @@ class raw_socket {
         }
     }
     /// Returns false if the peer closed before enough bytes arrived.
-    [[nodiscard]] bool read(std::span<std::byte> into) const {
-        while (!into.empty()) {
-            const ssize_t got = ::recv(descriptor_, into.data(), into.size(), 0);
-            if (got <= 0) return false;
-            into = into.subspan(static_cast<std::size_t>(got));
+    [[nodiscard]] bool read(std::span<std::byte> buffer) const {
+        while (!buffer.empty()) {
+            const ssize_t received = ::recv(descriptor_, buffer.data(), buffer.size(), 0);
+            if (received <= 0) return false;
+            buffer = buffer.subspan(static_cast<std::size_t>(received));
         }
         return true;
     }

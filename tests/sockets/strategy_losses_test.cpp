@@ -23,7 +23,7 @@ struct numbered {
 };
 PARTITA_MESSAGE(numbered, number)
 
-enum class asks_by : std::uint8_t { connection, warmth, word };
+enum class request_method : std::uint8_t { connection, warmth, word };
 
 /// The counters that the test reads. The strategy runs on the thread of its node.
 struct event_counts {
@@ -33,8 +33,8 @@ struct event_counts {
 /// Requests one node, and repeats the request after each loss, up to the given count.
 class retrying_strategy final : public strategy_of<retrying_strategy, numbered> {
    public:
-    retrying_strategy(event_counts& counts, peer_address wanted, asks_by how, int most)
-        : counts_(&counts), wanted_(std::move(wanted)), how_(how), most_(most) {}
+    retrying_strategy(event_counts& counts, peer_address wanted, request_method method, int most)
+        : counts_(&counts), wanted_(std::move(wanted)), method_(method), most_(most) {}
     void start() override { ask(); }
     void join(const peer_address&) override {}
     void found(const peer_address&) override { ++counts_->found; }
@@ -52,14 +52,14 @@ class retrying_strategy final : public strategy_of<retrying_strategy, numbered> 
     void ask() {
         if (counts_->requests == most_) return;
         const int number = ++counts_->requests;
-        if (how_ == asks_by::connection) connect(wanted_);
-        if (how_ == asks_by::warmth) keep_warm(wanted_);
-        if (how_ == asks_by::word) say(wanted_, numbered{number});
+        if (method_ == request_method::connection) connect(wanted_);
+        if (method_ == request_method::warmth) keep_warm(wanted_);
+        if (method_ == request_method::word) say(wanted_, numbered{number});
     }
 
     event_counts* counts_;
     peer_address wanted_;
-    asks_by how_;
+    request_method method_;
     int most_;
 };
 
@@ -89,16 +89,16 @@ class releasing_strategy final : public strategy_of<releasing_strategy, no_word>
 class strategy_losses : public ::testing::Test {
    protected:
     std::unique_ptr<socket_node> node_with(const std::string& name, event_counts& counts,
-                                           const peer_address& wanted, asks_by how, int most,
-                                           const std::string& listen = "127.0.0.1:0") {
+                                           const peer_address& wanted, request_method method,
+                                           int most, const std::string& listen = "127.0.0.1:0") {
         socket_node_options options = node_called(name, log);
         options.listen = listen;
         options.timing.reconnect_least = pause;
         options.timing.reconnect_most = pause;
         options.overlay_with = [=, &counts](const peer_spec& self, std::uint64_t incarnation) {
             return make_strategy_overlay(
-                std::make_unique<retrying_strategy>(counts, wanted, how, most), self, incarnation,
-                {});
+                std::make_unique<retrying_strategy>(counts, wanted, method, most), self,
+                incarnation, {});
         };
         return opened(options);
     }
@@ -125,14 +125,16 @@ class strategy_losses : public ::testing::Test {
 
 TEST_F(strategy_losses, are_reported_for_each_request_for_a_missing_node) {
     const reserved_port unused_port;
-    for (const asks_by how : {asks_by::connection, asks_by::warmth, asks_by::word}) {
+    for (const request_method method :
+         {request_method::connection, request_method::warmth, request_method::word}) {
         event_counts counts;
-        const auto n1 = node_with("n1", counts, {node_id("ghost"), unused_port.address()}, how, 5);
+        const auto n1 =
+            node_with("n1", counts, {node_id("ghost"), unused_port.address()}, method, 5);
         EXPECT_TRUE(eventually([&] { return counts.lost == 5; }))
-            << static_cast<int>(how) << ": " << counts.lost << "\n"
+            << static_cast<int>(method) << ": " << counts.lost << "\n"
             << log.text();
         wait_for_more();
-        EXPECT_EQ(counts.lost, 5) << static_cast<int>(how);
+        EXPECT_EQ(counts.lost, 5) << static_cast<int>(method);
         EXPECT_EQ(counts.found, 0);
     }
 }
@@ -141,16 +143,16 @@ TEST_F(strategy_losses, are_reported_promptly_despite_a_long_reconnect_interval)
     pause = 1h;
     const reserved_port unused_port;
     event_counts counts;
-    const auto n1 =
-        node_with("n1", counts, {node_id("ghost"), unused_port.address()}, asks_by::connection, 3);
+    const auto n1 = node_with("n1", counts, {node_id("ghost"), unused_port.address()},
+                              request_method::connection, 3);
     EXPECT_TRUE(eventually([&] { return counts.lost == 3; })) << counts.lost << "\n" << log.text();
 }
 
 TEST_F(strategy_losses, are_reported_for_a_node_without_a_known_address) {
-    for (const asks_by how : {asks_by::connection, asks_by::word}) {
+    for (const request_method method : {request_method::connection, request_method::word}) {
         event_counts counts;
-        const auto n1 = node_with("n1", counts, {node_id("ghost"), {}}, how, 3);
-        EXPECT_TRUE(eventually([&] { return counts.lost == 3; })) << static_cast<int>(how);
+        const auto n1 = node_with("n1", counts, {node_id("ghost"), {}}, method, 3);
+        EXPECT_TRUE(eventually([&] { return counts.lost == 3; })) << static_cast<int>(method);
     }
 }
 
@@ -158,10 +160,10 @@ TEST_F(strategy_losses, match_the_messages_that_are_never_delivered) {
     reserved_port later;
     event_counts counts;
     const peer_address n2_there{node_id("n2"), later.address()};
-    const auto n1 = node_with("n1", counts, n2_there, asks_by::word, 1'000'000);
+    const auto n1 = node_with("n1", counts, n2_there, request_method::word, 1'000'000);
     ASSERT_TRUE(eventually([&] { return counts.lost >= 3; })) << log.text();
     event_counts peer_counts;
-    const auto n2 = node_with("n2", peer_counts, {}, asks_by::word, 0, later.address());
+    const auto n2 = node_with("n2", peer_counts, {}, request_method::word, 0, later.address());
     ASSERT_TRUE(eventually([&] { return peer_counts.received != 0; })) << log.text();
     EXPECT_EQ(peer_counts.first_received, counts.lost + 1);
     EXPECT_EQ(peer_counts.received, 1);
@@ -169,10 +171,10 @@ TEST_F(strategy_losses, match_the_messages_that_are_never_delivered) {
 
 TEST_F(strategy_losses, are_reported_once_for_a_connection_that_ends) {
     event_counts peer_counts;
-    auto n2 = node_with("n2", peer_counts, {}, asks_by::word, 0);
+    auto n2 = node_with("n2", peer_counts, {}, request_method::word, 0);
     event_counts counts;
     const auto n1 =
-        node_with("n1", counts, {node_id("n2"), n2->self().address}, asks_by::connection, 1);
+        node_with("n1", counts, {node_id("n2"), n2->self().address}, request_method::connection, 1);
     ASSERT_TRUE(eventually([&] { return counts.found != 0; })) << log.text();
     n2.reset();
     ASSERT_TRUE(eventually([&] { return counts.lost != 0; })) << log.text();
@@ -187,7 +189,7 @@ TEST_F(strategy_losses, do_not_occur_while_the_other_side_wants_the_connection) 
     event_counts counts;
     const auto n1 = releasing_node("n1", counts, {node_id("n2"), address});
     const auto n2 = node_with("n2", peer_counts, {node_id("n1"), n1->self().address},
-                              asks_by::connection, 1, address);
+                              request_method::connection, 1, address);
     ASSERT_TRUE(eventually([&] { return peer_counts.found != 0 && counts.found != 0; }))
         << log.text();
     wait_for_more();

@@ -29,8 +29,8 @@ PARTITA_MESSAGE(letter, subject, body, pages, appendix)
 
 std::string filled(std::size_t bytes, std::uint64_t seed) {
     std::string content(bytes, ' ');
-    for (std::size_t at = 0; at < bytes; ++at) {
-        content[at] = static_cast<char>(mix_bits(seed + at / 16) >> (at % 7));
+    for (std::size_t offset = 0; offset < bytes; ++offset) {
+        content[offset] = static_cast<char>(mix_bits(seed + offset / 16) >> (offset % 7));
     }
     return content;
 }
@@ -65,13 +65,13 @@ void move_all(send_queue& from, frame_reader& to, random_source& sizes, const Ha
     while (!from.empty()) {
         const std::size_t wanted = 1 + sizes.below(sizes.chance(1, 2) ? 40 : 300'000);
         for (const iovec& piece : from.gather(wanted)) {
-            const auto* at = static_cast<const std::byte*>(piece.iov_base);
+            const auto* source = static_cast<const std::byte*>(piece.iov_base);
             std::size_t left = piece.iov_len;
             while (left != 0) {
                 const std::span<std::byte> buffer = to.free_space(left);
-                std::memcpy(buffer.data(), at, buffer.size());
+                std::memcpy(buffer.data(), source, buffer.size());
                 to.filled(buffer.size());
-                at += buffer.size();
+                source += buffer.size();
                 left -= buffer.size();
                 for (;;) {
                     const auto frame = to.next(content);
@@ -130,18 +130,18 @@ RC_GTEST_PROP(net_stream, carries_messages_in_any_pieces, ()) {
         sent.push_back(letter_of(size() % 300, size(), size()));
     frame_writer writer(*rc::gen::element(0, 0, 3), frame_limits{}.frame_bytes_max);
     send_queue queue;
-    for (std::size_t at = 0; at < sent.size(); ++at) {
-        envelope_ptr message = enveloped(pool, sent[at], at + 1);
-        if (at % 3 == 0) {
+    for (std::size_t index = 0; index < sent.size(); ++index) {
+        envelope_ptr message = enveloped(pool, sent[index], index + 1);
+        if (index % 3 == 0) {
             auto stamp = std::make_shared<delivery_stamp>();
-            stamp->sequence = at;
+            stamp->sequence = index;
             message->delivery = std::move(stamp);
         }
         RC_ASSERT(!writer.message(queue, std::move(message)));
     }
     frame_reader reader({});
     random_source sizes(*rc::gen::arbitrary<std::uint64_t>());
-    std::size_t got = 0;
+    std::size_t received = 0;
     std::size_t names = 0;
     move_all(queue, reader, sizes, [&](const incoming_frame& frame, const payload& content) {
         if (frame.kind == frame_kind::type_name) {
@@ -153,19 +153,19 @@ RC_GTEST_PROP(net_stream, carries_messages_in_any_pieces, ()) {
         }
         letter read;
         RC_ASSERT(decode(content, read));
-        RC_ASSERT(same(read, sent[got]));
-        RC_ASSERT(frame.header.ordinal == got + 1);
-        RC_ASSERT(frame.header.correlation == (got + 1) * 3);
-        RC_ASSERT(frame.header.is_reply == (got % 2 == 1));
+        RC_ASSERT(same(read, sent[received]));
+        RC_ASSERT(frame.header.ordinal == received + 1);
+        RC_ASSERT(frame.header.correlation == (received + 1) * 3);
+        RC_ASSERT(frame.header.is_reply == (received % 2 == 1));
         delivery_stamp stamp;
-        RC_ASSERT(frame.extension.empty() == (got % 3 != 0));
+        RC_ASSERT(frame.extension.empty() == (received % 3 != 0));
         if (!frame.extension.empty()) {
             RC_ASSERT(decode(frame.extension, stamp));
-            RC_ASSERT(stamp.sequence == got);
+            RC_ASSERT(stamp.sequence == received);
         }
-        ++got;
+        ++received;
     });
-    RC_ASSERT(got == sent.size());
+    RC_ASSERT(received == sent.size());
     RC_ASSERT(names == 1U);
     RC_ASSERT(pool.in_use() == 0U);
 }
@@ -196,10 +196,10 @@ TEST(net_stream, carries_the_stamps_of_a_hundred_nodes_in_causal_order) {
     }
     frame_reader reader({});
     random_source pieces(1);
-    std::size_t got = 0;
+    std::size_t received = 0;
     move_all(queue, reader, pieces, [&](const incoming_frame& frame, const payload& content) {
         if (frame.kind != frame_kind::message) return;
-        const std::uint64_t nodes = sizes.at(got++);
+        const std::uint64_t nodes = sizes.at(received++);
         delivery_stamp stamp;
         ASSERT_TRUE(decode(frame.extension, stamp)) << nodes;
         EXPECT_EQ(stamp.causal, past_of(nodes)) << nodes;
@@ -207,7 +207,7 @@ TEST(net_stream, carries_the_stamps_of_a_hundred_nodes_in_causal_order) {
         ASSERT_TRUE(decode(content, read)) << nodes;
         EXPECT_TRUE(same(read, letter_of(5, 20 * nodes, 0))) << nodes;
     });
-    EXPECT_EQ(got, sizes.size());
+    EXPECT_EQ(received, sizes.size());
 }
 
 TEST(net_stream, refuses_a_frame_that_decompresses_beyond_the_limit) {
@@ -222,10 +222,10 @@ TEST(net_stream, refuses_a_frame_that_decompresses_beyond_the_limit) {
     payload content;
     std::optional<frame_error> error;
     for (const iovec& piece : queue.gather(1'000'000)) {
-        const auto* at = static_cast<const std::byte*>(piece.iov_base);
+        const auto* source = static_cast<const std::byte*>(piece.iov_base);
         for (std::size_t done = 0; done < piece.iov_len && !error;) {
             const auto buffer = reader.free_space(piece.iov_len - done);
-            std::memcpy(buffer.data(), at + done, buffer.size());
+            std::memcpy(buffer.data(), source + done, buffer.size());
             reader.filled(buffer.size());
             done += buffer.size();
             for (;;) {

@@ -96,10 +96,10 @@ class watcher {
     std::atomic<int>& downs_;
 };
 
-template <typename Do>
-auto on_thread(socket_node& of, std::size_t thread, const Do& what) {
-    std::promise<decltype(what(std::declval<node&>()))> result;
-    of.post_to(thread, [&](node& here) { result.set_value(what(here)); });
+template <typename Action>
+auto on_thread(socket_node& target, std::size_t thread, const Action& action) {
+    std::promise<decltype(action(std::declval<node&>()))> result;
+    target.post_to(thread, [&](node& here) { result.set_value(action(here)); });
     return result.get_future().get();
 }
 
@@ -137,21 +137,21 @@ class socket_nodes_of_several_threads : public ::testing::Test {
     /// Three readers on each thread of n2.
     std::vector<actor_id> readers(record& to) {
         std::vector<actor_id> result;
-        for (std::size_t at = 0; at < 3 * threads; ++at) {
-            result.push_back(on_thread(*n2_, at % threads,
+        for (std::size_t index = 0; index < 3 * threads; ++index) {
+            result.push_back(on_thread(*n2_, index % threads,
                                        [&](node& here) { return here.spawn<reader>("", to); }));
         }
         return result;
     }
     /// Starts a fiber on every thread of n1 for each reader. Each fiber sends 0 to `last`.
-    void send_numbers(const std::vector<actor_id>& to, std::uint64_t last, const channel& by) {
+    void send_numbers(const std::vector<actor_id>& to, std::uint64_t last, const channel& lane) {
         for (std::size_t thread = 0; thread < threads; ++thread) {
-            for (std::size_t at = 0; at < to.size(); ++at) {
-                const std::uint64_t sender = thread * 100 + at;
-                n1_->post_to(thread, [=, reader = to[at]](node& here) {
+            for (std::size_t index = 0; index < to.size(); ++index) {
+                const std::uint64_t sender = thread * 100 + index;
+                n1_->post_to(thread, [=, reader = to[index]](node& here) {
                     here.spawn_fiber("", [=](fiber_context& self) {
                         for (std::uint64_t number = 0; number <= last; ++number) {
-                            self.send(reader, numbered{sender, number}, {.channel = by});
+                            self.send(reader, numbered{sender, number}, {.channel = lane});
                             if (number % 16 == 0) self.sleep(1ms);
                         }
                     });
@@ -171,8 +171,8 @@ TEST_F(socket_nodes_of_several_threads, pass_tokens_along_all_threads_of_both_no
     constexpr std::uint64_t members = 4 * threads;
     constexpr std::uint64_t tokens = 100;
     actor_id next;
-    for (std::uint64_t at = 0; at < members; ++at) {
-        next = on_thread(at % 2 == 0 ? *n1_ : *n2_, at / 2 % threads,
+    for (std::uint64_t index = 0; index < members; ++index) {
+        next = on_thread(index % 2 == 0 ? *n1_ : *n2_, index / 2 % threads,
                          [&](node& here) { return here.spawn<line_member>("", next, hops); });
     }
     n1_->post([next](node& here) {
@@ -205,7 +205,7 @@ TEST_P(lanes_of_several_threads, keep_the_order_of_each_sender_to_each_reader) {
 }
 
 INSTANTIATE_TEST_SUITE_P(of, lanes_of_several_threads, ::testing::Values(wide, reliable_channel),
-                         [](const auto& of) { return std::string(of.param.name); });
+                         [](const auto& param_info) { return std::string(param_info.param.name); });
 
 TEST_F(socket_nodes_of_several_threads, hold_messages_back_and_send_them_by_their_own_lane) {
     record received;

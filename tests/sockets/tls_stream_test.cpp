@@ -106,10 +106,10 @@ io_result write_text(byte_stream& to, std::string text) {
 
 std::string read_text(byte_stream& from) {
     std::array<std::byte, 1000> buffer;
-    const io_result got = from.read(buffer);
-    return got.status == io_status::moved
-               ? std::string(reinterpret_cast<const char*>(buffer.data()), got.bytes)
-               : "nothing: " + got.failure;
+    const io_result read_result = from.read(buffer);
+    return read_result.status == io_status::moved
+               ? std::string(reinterpret_cast<const char*>(buffer.data()), read_result.bytes)
+               : "nothing: " + read_result.failure;
 }
 
 /// One direction of a long transfer: `all`, offered in pieces of uneven sizes, and what arrived.
@@ -127,12 +127,12 @@ struct transfer {
         if (written == all.size()) return;
         moving.assign(all.begin() + static_cast<std::ptrdiff_t>(written), all.end());
         std::vector<iovec> pieces;
-        for (std::size_t at = 0; at < moving.size() && pieces.size() < 300;) {
-            const std::size_t most = pieces.size() % 7 == 6 ? 60'000 : 1 + (at + step) % 900;
-            const std::size_t bytes = std::min(most, moving.size() - at);
-            pieces.push_back({moving.data() + at, bytes});
+        for (std::size_t offset = 0; offset < moving.size() && pieces.size() < 300;) {
+            const std::size_t most = pieces.size() % 7 == 6 ? 60'000 : 1 + (offset + step) % 900;
+            const std::size_t bytes = std::min(most, moving.size() - offset);
+            pieces.push_back({moving.data() + offset, bytes});
             if (pieces.size() % 5 == 0) pieces.push_back({nullptr, 0});
-            at += bytes;
+            offset += bytes;
         }
         const io_result result = from.write(pieces);
         ASSERT_NE(result.status, io_status::failed) << result.failure;
@@ -179,13 +179,13 @@ void expect_both_ways(byte_stream& left, byte_stream& right) {
 
 class net_tls : public testing::Test {
    protected:
-    [[nodiscard]] tls_options files_of(const wish& wanted) {
-        const pair_of own = make(wanted, &authority_);
+    [[nodiscard]] tls_options files_of(const certificate_options& wanted) {
+        const credentials own = make_credentials(wanted, &authority_);
         return files_.node(wanted.common_name, own, authority_);
     }
     pem_files files_;
-    pair_of authority_ =
-        make({.common_name = "authority", .alternatives = "", .is_authority = true});
+    credentials authority_ =
+        make_credentials({.common_name = "authority", .alternatives = "", .is_authority = true});
     tls_options n1_ = files_of({"n1", "DNS:n1"});
     tls_options n2_ = files_of({"n2", "DNS:n2"});
 };
@@ -228,7 +228,7 @@ TEST_F(net_tls, both_ends_of_a_session_have_one_binding_and_each_session_its_own
 
 TEST_F(net_tls, a_dialler_without_a_certificate_is_rejected) {
     const session pair(n1_, n2_);
-    std::unique_ptr<SSL_CTX, releasing<SSL_CTX_free>> bare(SSL_CTX_new(TLS_client_method()));
+    std::unique_ptr<SSL_CTX, deleter<SSL_CTX_free>> bare(SSL_CTX_new(TLS_client_method()));
     ssl_handle ssl(SSL_new(bare.get()), SSL_free);
     SSL_set_fd(ssl.get(), pair.sockets[0]);
     SSL_set_connect_state(ssl.get());
@@ -255,9 +255,10 @@ TEST_F(net_tls, a_member_of_another_authority_is_rejected_on_either_side) {
     // It makes no difference whether the other authority has the same name.
     for (const auto& [name, why] : {std::pair("authority", "certificate signature failure"),
                                     std::pair("another", "unable to get local issuer")}) {
-        const pair_of other = make({.common_name = name, .alternatives = "", .is_authority = true});
+        const credentials other =
+            make_credentials({.common_name = name, .alternatives = "", .is_authority = true});
         const tls_options stranger =
-            files_.node("stranger", make({"n2", "DNS:n2"}, &other), authority_);
+            files_.node("stranger", make_credentials({"n2", "DNS:n2"}, &other), authority_);
         const session dialled(n1_, stranger);
         EXPECT_THAT(dialled.shake().first.failure, HasSubstr(why));
         const session accepted(stranger, n1_);
@@ -275,8 +276,8 @@ TEST_F(net_tls, an_expired_certificate_is_rejected_on_either_side) {
 
 TEST_F(net_tls, a_certificate_signed_by_a_member_is_rejected) {
     // A member's certificate is not an authority, so no member can issue certificates.
-    const pair_of member = make({"n3", "DNS:n3"}, &authority_);
-    const pair_of result = make({"n4", "DNS:n4"}, &member);
+    const credentials member = make_credentials({"n3", "DNS:n3"}, &authority_);
+    const credentials result = make_credentials({"n4", "DNS:n4"}, &member);
     tls_options own = files_.node("n4", result, authority_);
     std::ofstream chain(own.certificate_file, std::ios::app);
     chain << std::ifstream(files_.write("n3.pem", member.certificate.get())).rdbuf();
@@ -298,14 +299,14 @@ static std::string refusal_of(SSL_CTX* wanted, const session& pair) {
 }
 
 TEST_F(net_tls, an_older_tls_version_is_rejected) {
-    std::unique_ptr<SSL_CTX, releasing<SSL_CTX_free>> older(SSL_CTX_new(TLS_client_method()));
+    std::unique_ptr<SSL_CTX, deleter<SSL_CTX_free>> older(SSL_CTX_new(TLS_client_method()));
     SSL_CTX_set_max_proto_version(older.get(), TLS1_2_VERSION);
     EXPECT_THAT(refusal_of(older.get(), session(n1_, n2_)), HasSubstr("unsupported protocol"));
 }
 
 /// A flood of such handshakes would block all other peers.
 TEST_F(net_tls, an_expensive_key_exchange_is_rejected) {
-    std::unique_ptr<SSL_CTX, releasing<SSL_CTX_free>> costly(SSL_CTX_new(TLS_client_method()));
+    std::unique_ptr<SSL_CTX, deleter<SSL_CTX_free>> costly(SSL_CTX_new(TLS_client_method()));
     SSL_CTX_set1_groups_list(costly.get(), "P-521:P-384");
     EXPECT_THAT(refusal_of(costly.get(), session(n1_, n2_)), HasSubstr("no suitable key share"));
 }
@@ -391,8 +392,8 @@ TEST_F(net_tls, a_blocked_write_may_be_retried_with_more_data) {
         sent += waiting.substr(0, result.bytes);
         waiting.erase(0, result.bytes);
         std::array<std::byte, 3000> buffer;
-        const io_result got = pair.acceptor->read(buffer);
-        arrived.append(reinterpret_cast<const char*>(buffer.data()), got.bytes);
+        const io_result read_result = pair.acceptor->read(buffer);
+        arrived.append(reinterpret_cast<const char*>(buffer.data()), read_result.bytes);
     }
     EXPECT_TRUE(waiting.empty());
     EXPECT_TRUE(arrived == sent);
@@ -450,9 +451,9 @@ TEST_F(net_tls, one_flipped_bit_in_transit_ends_the_session) {
     bytes[9] = static_cast<char>(bytes[9] ^ 4);
     ASSERT_EQ(::send(pair.sockets[0], bytes.data(), static_cast<std::size_t>(count), 0), count);
     std::array<std::byte, 10> buffer;
-    const io_result got = pair.acceptor->read(buffer);
-    EXPECT_EQ(got.status, io_status::failed);
-    EXPECT_THAT(got.failure, HasSubstr("bad record mac"));
+    const io_result read_result = pair.acceptor->read(buffer);
+    EXPECT_EQ(read_result.status, io_status::failed);
+    EXPECT_THAT(read_result.failure, HasSubstr("bad record mac"));
 }
 
 TEST_F(net_tls, files_that_cannot_be_used_are_named_with_the_reason) {
@@ -476,7 +477,7 @@ TEST_F(net_tls, files_that_cannot_be_used_are_named_with_the_reason) {
     std::ofstream(noise.certificate_file) << "not a certificate";
     EXPECT_THAT(error_of(noise), HasSubstr("noise.pem: no start line"));
     tls_options locked = n1_;
-    const pair_of own = make({"n3", "DNS:n3"}, &authority_);
+    const credentials own = make_credentials({"n3", "DNS:n3"}, &authority_);
     locked.key_file = files_.write("locked.key", own.key.get(), EVP_aes_128_cbc());
     EXPECT_EQ(error_of(locked), "the key file " + locked.key_file + " is encrypted");
 }

@@ -27,16 +27,17 @@ void start_echo_server(node& here) { here.spawn<echo_server>("mirror"); }
 
 std::string content_of(std::size_t bytes) {
     std::string content(bytes, ' ');
-    for (std::size_t at = 0; at < bytes; ++at) content[at] = static_cast<char>(mix_bits(at) >> 8);
+    for (std::size_t offset = 0; offset < bytes; ++offset)
+        content[offset] = static_cast<char>(mix_bits(offset) >> 8);
     return content;
 }
 
 class socket_nodes_with_tls : public ::testing::Test {
    protected:
     [[nodiscard]] tls_options files_of(const std::string& name, const std::string& certified,
-                                       const pair_of& authority) const {
-        const pair_of own =
-            make({.common_name = certified, .alternatives = "DNS:" + certified}, &authority);
+                                       const credentials& authority) const {
+        const credentials own = make_credentials(
+            {.common_name = certified, .alternatives = "DNS:" + certified}, &authority);
         return files_.node(name, own, authority);
     }
     std::unique_ptr<socket_node> node_with(const std::string& name,
@@ -57,12 +58,12 @@ class socket_nodes_with_tls : public ::testing::Test {
     }
     /// Returns true if the echo server on n1 returns the content unchanged.
     static bool is_echoed(socket_node& from, const std::string& content,
-                          const send_options& how = {}) {
+                          const send_options& sending = {}) {
         std::promise<bool> same;
         from.post([&](node& here) {
             here.spawn_fiber("", [&](fiber_context& self) {
                 const auto to = actor_id::named(node_id("n1"), "mirror");
-                const auto answer = self.call<letter>(to, letter{blob(content)}, 20s, how);
+                const auto answer = self.call<letter>(to, letter{blob(content)}, 20s, sending);
                 same.set_value(answer && answer->content == blob(content));
             });
         });
@@ -78,8 +79,8 @@ class socket_nodes_with_tls : public ::testing::Test {
     }
 
     pem_files files_;
-    pair_of authority_ =
-        make({.common_name = "authority", .alternatives = "", .is_authority = true});
+    credentials authority_ =
+        make_credentials({.common_name = "authority", .alternatives = "", .is_authority = true});
     log_lines log_;
 };
 
@@ -106,16 +107,16 @@ TEST_F(socket_nodes_with_tls, and_a_secret_need_both) {
 }
 
 TEST_F(socket_nodes_with_tls, of_another_authority_are_refused) {
-    const pair_of stranger =
-        make({.common_name = "stranger", .alternatives = "", .is_authority = true});
+    const credentials stranger =
+        make_credentials({.common_name = "stranger", .alternatives = "", .is_authority = true});
     const auto n1 = node_with("n1", files_of("n1", "n1", authority_));
     const auto n2 = node_with("n2", files_of("n2", "n2", stranger), n1.get());
     expect_refused(*n1, *n2, "certificate");
 }
 
 TEST_F(socket_nodes_with_tls, that_are_refused_log_the_reason) {
-    const pair_of stranger =
-        make({.common_name = "stranger", .alternatives = "", .is_authority = true});
+    const credentials stranger =
+        make_credentials({.common_name = "stranger", .alternatives = "", .is_authority = true});
     // It trusts the authority of n1, and has its own certificate from another.
     tls_options files = files_of("n2", "n2", stranger);
     files.authority_file = files_of("n1", "n1", authority_).authority_file;

@@ -90,28 +90,29 @@ TEST(unauthenticated_set, evicts_the_excess_when_it_shrinks) {
     EXPECT_EQ(pending.size(), 4U);
 }
 
-time_point at(duration since) { return time_point(since + 1h); }
+time_point time_at(duration since) { return time_point(since + 1h); }
 
 TEST(log_gate, counts_suppressed_lines) {
     log_gate gate;
     std::size_t passed = 0;
     for (int number = 0; number < 10'000; ++number)
-        passed +=
-            gate.pass("a connection ended: nonsense " + std::to_string(number), at(0s)) ? 1 : 0;
+        passed += gate.pass("a connection ended: nonsense " + std::to_string(number), time_at(0s))
+                      ? 1
+                      : 0;
     EXPECT_EQ(passed, log_gate::burst_lines);
-    EXPECT_EQ(gate.pass("n2 is lost: why", at(0s)), "n2 is lost: why") << "another matter";
-    EXPECT_EQ(gate.pass("a connection ended: again", at(1s)),
+    EXPECT_EQ(gate.pass("n2 is lost: why", time_at(0s)), "n2 is lost: why") << "another matter";
+    EXPECT_EQ(gate.pass("a connection ended: again", time_at(1s)),
               "a connection ended: again (and 9900 more lines like this)");
-    EXPECT_FALSE(gate.pass("a connection ended: again", at(1500ms)));
-    EXPECT_TRUE(gate.pass("a connection ended: again", at(100s)));
-    EXPECT_TRUE(gate.pass("a connection ended: again", at(100s))) << "all was quiet";
+    EXPECT_FALSE(gate.pass("a connection ended: again", time_at(1500ms)));
+    EXPECT_TRUE(gate.pass("a connection ended: again", time_at(100s)));
+    EXPECT_TRUE(gate.pass("a connection ended: again", time_at(100s))) << "all was quiet";
 }
 
 TEST(log_gate, escapes_untrusted_text_into_one_line) {
     log_gate gate;
     EXPECT_EQ(gate.pass("said: \x1b[2J\n\xc2\x9b"
                         "1m\xe2\x80\xae!",
-                        at(0s)),
+                        time_at(0s)),
               "said: \\x1b[2J\\n\\xc2\\x9b1m\\xe2\\x80\\xae!");
 }
 
@@ -123,9 +124,9 @@ TEST(strangers, that_flood_a_node_do_not_keep_a_new_one_out) {
     std::atomic<bool> over{false};
     std::thread flood([&] {
         std::vector<std::optional<raw_socket>> held(300);
-        for (std::size_t at = 0; !over; at = (at + 1) % held.size()) {
-            held[at].emplace(n1->self().address);
-            if (at % 3 == 0) held[at]->write(std::array<std::byte, 5>{});
+        for (std::size_t index = 0; !over; index = (index + 1) % held.size()) {
+            held[index].emplace(n1->self().address);
+            if (index % 3 == 0) held[index]->write(std::array<std::byte, 5>{});
         }
     });
     ASSERT_TRUE(eventually([&] { return n1->count().refused > 500; }));

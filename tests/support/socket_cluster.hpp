@@ -70,9 +70,9 @@ inline socket_node_options node_called(std::string name, log_lines& log,
 
 inline std::unique_ptr<socket_node> opened(const socket_node_options& options,
                                            socket_node::start_function start = {}) {
-    auto made = socket_node::open(options, std::move(start));
-    if (!made) throw std::runtime_error(made.error());
-    return std::move(*made);
+    auto result = socket_node::open(options, std::move(start));
+    if (!result) throw std::runtime_error(result.error());
+    return std::move(*result);
 }
 
 /// Whether `from` has a connection to `to`.
