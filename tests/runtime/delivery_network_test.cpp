@@ -59,15 +59,15 @@ struct packet {
 
 class network {
    public:
-    explicit network(const conditions& with) : with_(with), random_(with.seed) {
-        for (std::uint64_t at = 0; at < with.nodes; ++at) {
-            machines_.emplace_back().id = node_id("n" + std::to_string(at));
+    explicit network(const conditions& setup) : setup_(setup), random_(setup.seed) {
+        for (std::uint64_t index = 0; index < setup.nodes; ++index) {
+            machines_.emplace_back().id = node_id("n" + std::to_string(index));
             start(machines_.back());
         }
     }
 
     void run() {
-        for (std::uint64_t step = 0; step < with_.steps; ++step) disturbed_step();
+        for (std::uint64_t step = 0; step < setup_.steps; ++step) disturbed_step();
         settle();
     }
 
@@ -76,8 +76,8 @@ class network {
         return static_cast<std::size_t>(std::count_if(
             messages_.begin(), messages_.end(), [](const sent& each) { return each.given_up; }));
     }
-    [[nodiscard]] bool alive(const sent& of) const {
-        return machines_[of.from].incarnation == of.incarnation;
+    [[nodiscard]] bool alive(const sent& message) const {
+        return machines_[message.from].incarnation == message.incarnation;
     }
     [[nodiscard]] std::size_t gaps() const {
         std::size_t sum = 0;
@@ -109,15 +109,15 @@ class network {
         which.id = id;
         which.incarnation = incarnation;
         which.core =
-            std::make_unique<delivery_core>(delivery_end{id, 0}, incarnation, with_.options);
+            std::make_unique<delivery_core>(delivery_end{id, 0}, incarnation, setup_.options);
     }
 
     void disturbed_step() {
-        if (random_.chance(with_.restarts, 1'000)) restart(random_.below(machines_.size()));
-        const std::uint64_t what = random_.below(10);
-        if (what < 3) send();
-        if (what >= 3 && what < 8) carry();
-        if (what >= 8) advance(duration(random_.below(700'000'000)));
+        if (random_.chance(setup_.restarts, 1'000)) restart(random_.below(machines_.size()));
+        const std::uint64_t choice = random_.below(10);
+        if (choice < 3) send();
+        if (choice >= 3 && choice < 8) carry();
+        if (choice >= 8) advance(duration(random_.below(700'000'000)));
     }
 
     void restart(std::size_t which) {
@@ -141,11 +141,11 @@ class network {
         fresh.to = to;
         fresh.incarnation = here.incarnation;
         fresh.lane = random_.below(2);
-        fresh.causal = random_.chance(with_.causal, 100);
+        fresh.causal = random_.chance(setup_.causal, 100);
         fresh.past = here.past;
         const auto sequence =
             here.core->send(machines_[to].id, {0, fresh.lane, 0}, fresh.causal, now_);
-        if (here.core->outstanding() > with_.options.outstanding_max * machines_.size())
+        if (here.core->outstanding() > setup_.options.outstanding_max * machines_.size())
             violations.push_back("too many outstanding");
         if (!sequence) {
             ++refused_sends_;
@@ -158,12 +158,12 @@ class network {
         transmit(from, {machines_[to].id, *sequence});
     }
 
-    [[nodiscard]] bool judged(const sent& which) const { return which.causal || with_.judge_all; }
+    [[nodiscard]] bool judged(const sent& which) const { return which.causal || setup_.judge_all; }
 
     [[nodiscard]] std::size_t index_of(node_id id) const {
-        std::size_t at = 0;
-        while (machines_[at].id != id) ++at;
-        return at;
+        std::size_t index = 0;
+        while (machines_[index].id != id) ++index;
+        return index;
     }
 
     void transmit(std::size_t from, const sent_id& id) {
@@ -181,33 +181,33 @@ class network {
     void carry() {
         if (in_flight_.empty()) return;
         const std::size_t place = random_.below(in_flight_.size());
-        const packet what = in_flight_[place];
-        if (random_.chance(with_.repetition, 100)) return arrive(what);
+        const packet incoming = in_flight_[place];
+        if (random_.chance(setup_.repetition, 100)) return arrive(incoming);
         in_flight_.erase(in_flight_.begin() + static_cast<std::ptrdiff_t>(place));
-        if (!random_.chance(with_.loss, 100)) arrive(what);
+        if (!random_.chance(setup_.loss, 100)) arrive(incoming);
     }
 
-    void arrive(const packet& what) {
-        machine& here = machines_[what.to];
-        const node_id from = machines_[what.from].id;
-        if (what.new_incarnation != 0) {
-            here.core->reconnected(from, what.new_incarnation, now_);
-        } else if (what.answer) {
-            here.core->acknowledged(from, *what.answer, now_);
+    void arrive(const packet& incoming) {
+        machine& here = machines_[incoming.to];
+        const node_id from = machines_[incoming.from].id;
+        if (incoming.new_incarnation != 0) {
+            here.core->reconnected(from, incoming.new_incarnation, now_);
+        } else if (incoming.answer) {
+            here.core->acknowledged(from, *incoming.answer, now_);
         } else {
-            arrive_stamped(what);
+            arrive_stamped(incoming);
         }
-        do_effects(what.to);
+        do_effects(incoming.to);
     }
 
-    void arrive_stamped(const packet& what) {
-        machine& here = machines_[what.to];
-        const delivery_end from{machines_[what.from].id, 0};
-        acknowledgement answer{here.incarnation, what.stamp->incarnation, {}, {}, {}};
-        const std::uint64_t sequence = what.stamp->sequence;
-        const arrival result = here.core->arrive(from, what.stamp, now_);
+    void arrive_stamped(const packet& incoming) {
+        machine& here = machines_[incoming.to];
+        const delivery_end from{machines_[incoming.from].id, 0};
+        acknowledgement answer{here.incarnation, incoming.stamp->incarnation, {}, {}, {}};
+        const std::uint64_t sequence = incoming.stamp->sequence;
+        const arrival result = here.core->arrive(from, incoming.stamp, now_);
         if (result == arrival::hold)
-            here.held[{from, what.stamp->incarnation, sequence}] = what.message;
+            here.held[{from, incoming.stamp->incarnation, sequence}] = incoming.message;
         if (result == arrival::hold || result == arrival::held_already) {
             answer.held.push_back(sequence);
         }
@@ -215,48 +215,48 @@ class network {
         if (result == arrival::repetition) answer.reached.push_back(sequence);
         if (result == arrival::deliver) {
             answer.reached.push_back(sequence);
-            deliver(what.to, what.message);
+            deliver(incoming.to, incoming.message);
         }
         if (result == arrival::malformed) violations.push_back("malformed");
         const bool silent = result == arrival::full || result == arrival::source_restarted;
-        answer_later(what.to, what.from, answer, silent);
-        if (here.core->held() > with_.options.held_max) violations.push_back("too many held");
+        answer_later(incoming.to, incoming.from, answer, silent);
+        if (here.core->held() > setup_.options.held_max) violations.push_back("too many held");
     }
 
     /// Sends the answer, and acknowledges each released message to its own sender.
-    void answer_later(std::size_t at, std::size_t first, const acknowledgement& answer,
+    void answer_later(std::size_t node_index, std::size_t first, const acknowledgement& answer,
                       bool silent) {
-        machine& here = machines_[at];
-        if (!silent) put_answer(at, first, answer);
+        machine& here = machines_[node_index];
+        if (!silent) put_answer(node_index, first, answer);
         while (const auto ready = here.core->next_ready()) {
             const auto held = here.held.extract(*ready);
             if (held.empty()) {
                 violations.push_back("released what it did not hold");
                 continue;
             }
-            deliver(at, held.mapped());
+            deliver(node_index, held.mapped());
             const sent& message = messages_[held.mapped()];
-            put_answer(at, message.from,
+            put_answer(node_index, message.from,
                        {here.incarnation, message.incarnation, {ready->sequence}, {}, {}});
         }
     }
 
-    void put_answer(std::size_t from, std::size_t to, const acknowledgement& what) {
+    void put_answer(std::size_t from, std::size_t to, const acknowledgement& answer) {
         packet outgoing;
         outgoing.from = from;
         outgoing.to = to;
-        outgoing.answer = what;
+        outgoing.answer = answer;
         in_flight_.push_back(outgoing);
     }
 
     /// The oracle.
-    void deliver(std::size_t at, std::size_t which) {
-        machine& here = machines_[at];
+    void deliver(std::size_t node_index, std::size_t which) {
+        machine& here = machines_[node_index];
         sent& message = messages_[which];
         ++message.deliveries;
         const std::string name = "message " + std::to_string(which);
         const bool again = !here.delivered.insert(which).second;
-        if (again && (with_.options.deduplicate || message.causal)) {
+        if (again && (setup_.options.deduplicate || message.causal)) {
             violations.push_back(name + " twice");
         }
         if (again) return;
@@ -273,9 +273,9 @@ class network {
         here.past.insert(which);
     }
 
-    void do_effects(std::size_t at) {
-        machine& here = machines_[at];
-        answer_later(at, at, {}, true);  // deliver the released messages
+    void do_effects(std::size_t node_index) {
+        machine& here = machines_[node_index];
+        answer_later(node_index, node_index, {}, true);  // deliver the released messages
         const auto due = here.core->take_effects();
         for (const sent_id& each : due.reached) here.unacknowledged.erase(each);
         for (const auto& each : due.lost) {
@@ -283,20 +283,20 @@ class network {
             here.unacknowledged.erase(each.id);
         }
         for (const auto& each : due.abandoned) here.held.erase(each.id);
-        for (const sent_id& each : due.again) transmit(at, each);
+        for (const sent_id& each : due.again) transmit(node_index, each);
     }
 
-    void advance(duration by) {
-        now_ += by;
-        for (std::size_t at = 0; at < machines_.size(); ++at) {
-            machines_[at].core->tick(now_);
-            do_effects(at);
+    void advance(duration time) {
+        now_ += time;
+        for (std::size_t index = 0; index < machines_.size(); ++index) {
+            machines_[index].core->tick(now_);
+            do_effects(index);
         }
     }
 
     /// Stops all losses and runs until the network is quiescent.
     void settle() {
-        with_.loss = with_.repetition = 0;
+        setup_.loss = setup_.repetition = 0;
         for (std::size_t left = 200'000; left > 0; --left) {
             if (!in_flight_.empty()) {
                 carry();
@@ -325,7 +325,7 @@ class network {
         }
     }
 
-    conditions with_;
+    conditions setup_;
     random_source random_;
     time_point now_{};
     std::vector<machine> machines_;
@@ -340,21 +340,21 @@ void judge(const network& ran) {
 }
 
 conditions any_conditions() {
-    conditions with;
-    with.seed = *rc::gen::arbitrary<std::uint64_t>();
-    with.nodes = *rc::gen::inRange<std::uint64_t>(2, 5);
-    with.steps = *rc::gen::inRange<std::uint64_t>(20, 600);
-    with.loss = *rc::gen::inRange<std::uint64_t>(0, 50);
-    with.repetition = *rc::gen::inRange<std::uint64_t>(0, 40);
-    with.causal = *rc::gen::element<std::uint64_t>(0, 50, 100);
-    with.options.incarnation_assumed = *rc::gen::inRange<std::uint64_t>(0, 2);
-    return with;
+    conditions setup;
+    setup.seed = *rc::gen::arbitrary<std::uint64_t>();
+    setup.nodes = *rc::gen::inRange<std::uint64_t>(2, 5);
+    setup.steps = *rc::gen::inRange<std::uint64_t>(20, 600);
+    setup.loss = *rc::gen::inRange<std::uint64_t>(0, 50);
+    setup.repetition = *rc::gen::inRange<std::uint64_t>(0, 40);
+    setup.causal = *rc::gen::element<std::uint64_t>(0, 50, 100);
+    setup.options.incarnation_assumed = *rc::gen::inRange<std::uint64_t>(0, 2);
+    return setup;
 }
 
 RC_GTEST_PROP(delivery_network, without_restarts_each_message_arrives_once_and_in_order, ()) {
-    conditions with = any_conditions();
-    with.options.tries_max = 1'000;
-    network ran(with);
+    conditions setup = any_conditions();
+    setup.options.tries_max = 1'000;
+    network ran(setup);
     ran.run();
     judge(ran);
     RC_ASSERT(ran.given_up() == 0U);
@@ -363,39 +363,39 @@ RC_GTEST_PROP(delivery_network, without_restarts_each_message_arrives_once_and_i
 }
 
 RC_GTEST_PROP(delivery_network, without_deduplication_each_arrives_at_least_once, ()) {
-    conditions with = any_conditions();
-    with.options.tries_max = 1'000;
-    with.options.deduplicate = false;
-    network ran(with);
+    conditions setup = any_conditions();
+    setup.options.tries_max = 1'000;
+    setup.options.deduplicate = false;
+    network ran(setup);
     ran.run();
     judge(ran);
     for (const sent& each : ran.messages()) RC_ASSERT(each.deliveries >= 1);
 }
 
 RC_GTEST_PROP(delivery_network, orders_hold_over_restarts, ()) {
-    conditions with = any_conditions();
-    with.restarts = *rc::gen::inRange<std::uint64_t>(1, 60);
-    network ran(with);
+    conditions setup = any_conditions();
+    setup.restarts = *rc::gen::inRange<std::uint64_t>(1, 60);
+    network ran(setup);
     ran.run();
     judge(ran);
 }
 
 RC_GTEST_PROP(delivery_network, orders_hold_when_senders_give_up_and_receivers_stop_waiting, ()) {
-    conditions with = any_conditions();
-    with.restarts = *rc::gen::inRange<std::uint64_t>(0, 20);
-    with.options.tries_max = *rc::gen::inRange<std::uint32_t>(1, 4);
-    with.options.hold_max = *rc::gen::inRange<std::int64_t>(1, 10) * 1s;
-    network ran(with);
+    conditions setup = any_conditions();
+    setup.restarts = *rc::gen::inRange<std::uint64_t>(0, 20);
+    setup.options.tries_max = *rc::gen::inRange<std::uint32_t>(1, 4);
+    setup.options.hold_max = *rc::gen::inRange<std::int64_t>(1, 10) * 1s;
+    network ran(setup);
     ran.run();
     judge(ran);
 }
 
 RC_GTEST_PROP(delivery_network, small_buffers_cost_time_but_no_message, ()) {
-    conditions with = any_conditions();
-    with.options.tries_max = 1'000;
-    with.options.held_max = *rc::gen::inRange<std::size_t>(0, 4);
-    with.options.outstanding_max = *rc::gen::inRange<std::size_t>(1, 6);
-    network ran(with);
+    conditions setup = any_conditions();
+    setup.options.tries_max = 1'000;
+    setup.options.held_max = *rc::gen::inRange<std::size_t>(0, 4);
+    setup.options.outstanding_max = *rc::gen::inRange<std::size_t>(1, 6);
+    network ran(setup);
     ran.run();
     judge(ran);
     for (const sent& each : ran.messages()) RC_ASSERT(each.deliveries == 1);
@@ -404,18 +404,18 @@ RC_GTEST_PROP(delivery_network, small_buffers_cost_time_but_no_message, ()) {
 // RapidCheck's hundred trials miss some rare combinations of restarts, losses and duplicates.
 TEST(delivery_network, orders_hold_in_a_thousand_runs) {
     for (std::uint64_t seed = 0; seed < 1'000; ++seed) {
-        conditions with;
-        with.seed = seed;
-        with.nodes = 3 + seed % 2;
-        with.steps = 40 + seed % 300;
-        with.loss = seed % 3 * 10;
-        with.repetition = seed % 7 * 5;
-        with.restarts = 20;
-        with.causal = seed % 5 == 0 ? 60 : 100;
-        with.options.incarnation_assumed = seed / 2 % 2;
-        if (seed / 4 % 2 == 0) with.options.tries_max = 1;
-        if (seed / 4 % 2 == 0) with.options.hold_max = 2s;
-        network ran(with);
+        conditions setup;
+        setup.seed = seed;
+        setup.nodes = 3 + seed % 2;
+        setup.steps = 40 + seed % 300;
+        setup.loss = seed % 3 * 10;
+        setup.repetition = seed % 7 * 5;
+        setup.restarts = 20;
+        setup.causal = seed % 5 == 0 ? 60 : 100;
+        setup.options.incarnation_assumed = seed / 2 % 2;
+        if (seed / 4 % 2 == 0) setup.options.tries_max = 1;
+        if (seed / 4 % 2 == 0) setup.options.hold_max = 2s;
+        network ran(setup);
         ran.run();
         ASSERT_TRUE(ran.violations.empty()) << "seed " << seed << ": " << ran.violations.front();
         ASSERT_EQ(ran.end, "") << "seed " << seed;
@@ -425,11 +425,11 @@ TEST(delivery_network, orders_hold_in_a_thousand_runs) {
 TEST(delivery_network, the_oracle_detects_that_reliable_messages_are_not_causal) {
     std::size_t violated = 0;
     for (std::uint64_t seed = 0; seed < 20; ++seed) {
-        conditions with;
-        with.seed = seed;
-        with.causal = 0;
-        with.judge_all = true;
-        network ran(with);
+        conditions setup;
+        setup.seed = seed;
+        setup.causal = 0;
+        setup.judge_all = true;
+        network ran(setup);
         ran.run();
         violated += ran.violations.empty() ? 0 : 1;
         EXPECT_EQ(ran.end, "");
@@ -438,12 +438,12 @@ TEST(delivery_network, the_oracle_detects_that_reliable_messages_are_not_causal)
 }
 
 TEST(delivery_network, the_test_network_causes_refused_and_abandoned_sends) {
-    conditions with;
-    with.seed = 1;
-    with.steps = 2'000;
-    with.options.outstanding_max = 3;
-    with.options.tries_max = 1;
-    network ran(with);
+    conditions setup;
+    setup.seed = 1;
+    setup.steps = 2'000;
+    setup.options.outstanding_max = 3;
+    setup.options.tries_max = 1;
+    network ran(setup);
     ran.run();
     EXPECT_TRUE(ran.violations.empty());
     EXPECT_EQ(ran.end, "");

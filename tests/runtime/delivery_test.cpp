@@ -22,7 +22,7 @@ using namespace partita::detail;
 using namespace std::chrono_literals;
 using sequences = std::vector<std::uint64_t>;
 
-time_point at(duration since) { return time_point(since); }
+time_point time_at(duration since) { return time_point(since); }
 
 // ---- the window --------------------------------------------------------------------------------
 
@@ -31,13 +31,13 @@ RC_GTEST_PROP(sequence_window, contains_exactly_the_inserted_numbers,
     sequence_window window;
     std::set<std::uint64_t> model;
     const std::uint64_t raised_at = inserted.size() / 2;
-    for (std::size_t at = 0; at < inserted.size(); ++at) {
-        if (at == raised_at) {
+    for (std::size_t index = 0; index < inserted.size(); ++index) {
+        if (index == raised_at) {
             window.raise(floor);
             for (std::uint64_t below = 0; below < floor; ++below) model.insert(below);
         }
-        window.insert(inserted[at]);
-        model.insert(inserted[at]);
+        window.insert(inserted[index]);
+        model.insert(inserted[index]);
     }
     for (std::uint64_t sequence = 1; sequence < 260; ++sequence) {
         RC_ASSERT(window.contains(sequence) == model.contains(sequence));
@@ -63,7 +63,7 @@ delivery_options unknown_incarnations() {
 /// When each try happens, by the sender's own clock.
 std::vector<duration> tries_of(const delivery_options& options) {
     reliable_sender sender(options);
-    (void)sender.add(lane_a, false, at(0s));
+    (void)sender.add(lane_a, false, time_at(0s));
     std::vector<duration> when;
     while (const auto due = sender.next_due()) {
         const auto result = sender.tick(*due);
@@ -86,17 +86,18 @@ TEST(reliable_sender, backs_off_up_to_the_cap_and_then_gives_up) {
 TEST(reliable_sender, returns_the_previous_outstanding_message_of_the_lane) {
     reliable_sender sender({});
     for (int count = 0; count < 2; ++count) {
-        (void)sender.add(lane_a, false, at(0s));
-        (void)sender.add(lane_b, false, at(0s));
+        (void)sender.add(lane_a, false, time_at(0s));
+        (void)sender.add(lane_b, false, time_at(0s));
     }
     EXPECT_EQ(sender.before(3), 1U);
     EXPECT_EQ(sender.before(4), 2U);
-    EXPECT_EQ(sender.acknowledged(reached(1, {1, 1, 77}), at(1ms)).reached, (sequences{1}));
+    EXPECT_EQ(sender.acknowledged(reached(1, {1, 1, 77}), time_at(1ms)).reached, (sequences{1}));
     EXPECT_EQ(sender.before(3), 0U);
     EXPECT_EQ(sender.floor(), 2U);
-    (void)sender.acknowledged(reached(1, {3}), at(1ms));
-    EXPECT_EQ(sender.before(sender.add(lane_a, false, at(0s))), 0U) << "nothing is outstanding";
-    (void)sender.acknowledged(reached(1, {4, 2, 5}), at(2ms));
+    (void)sender.acknowledged(reached(1, {3}), time_at(1ms));
+    EXPECT_EQ(sender.before(sender.add(lane_a, false, time_at(0s))), 0U)
+        << "nothing is outstanding";
+    (void)sender.acknowledged(reached(1, {4, 2, 5}), time_at(2ms));
     EXPECT_EQ(sender.floor(), 6U);
     EXPECT_FALSE(sender.next_due().has_value());
 }
@@ -105,10 +106,10 @@ TEST(reliable_sender, gives_up_in_order_so_that_the_floor_is_exact) {
     delivery_options options;
     options.tries_max = 1;
     reliable_sender sender(options);
-    (void)sender.add(lane_a, false, at(0s));
-    (void)sender.add(lane_b, false, at(0s));
-    (void)sender.acknowledged({1, 1, {}, {1}, {}}, at(1ms));  // the receiver holds the first
-    EXPECT_EQ(sender.tick(at(1s)).again, (sequences{1, 2}));
+    (void)sender.add(lane_a, false, time_at(0s));
+    (void)sender.add(lane_b, false, time_at(0s));
+    (void)sender.acknowledged({1, 1, {}, {1}, {}}, time_at(1ms));  // the receiver holds the first
+    EXPECT_EQ(sender.tick(time_at(1s)).again, (sequences{1, 2}));
     EXPECT_EQ(sender.floor(), 1U);
     std::vector<std::uint64_t> given_up;
     while (const auto due = sender.next_due()) {
@@ -121,11 +122,11 @@ TEST(reliable_sender, resends_a_held_message_at_once_when_its_predecessor_is_giv
     delivery_options options;
     options.tries_max = 2;
     reliable_sender sender(options);
-    (void)sender.add(lane_a, false, at(0s));
-    (void)sender.add(lane_a, false, at(0s));
-    (void)sender.tick(at(1s));
-    (void)sender.acknowledged({1, 1, {}, {2}, {}}, at(1s + 1ms));
-    const auto result = sender.tick(at(3s));
+    (void)sender.add(lane_a, false, time_at(0s));
+    (void)sender.add(lane_a, false, time_at(0s));
+    (void)sender.tick(time_at(1s));
+    (void)sender.acknowledged({1, 1, {}, {2}, {}}, time_at(1s + 1ms));
+    const auto result = sender.tick(time_at(3s));
     ASSERT_EQ(result.given_up.size(), 1U);
     EXPECT_EQ(result.given_up[0].sequence, 1U);
     EXPECT_EQ(result.given_up[0].tries, 2U);
@@ -136,27 +137,27 @@ TEST(reliable_sender, resends_a_held_message_at_once_when_its_predecessor_is_giv
 
 TEST(reliable_sender, resends_to_a_new_incarnation_except_messages_bound_to_the_old_one) {
     reliable_sender sender(unknown_incarnations());
-    (void)sender.destination_started(3, at(0s));
-    (void)sender.add(lane_a, false, at(0s));
-    (void)sender.add(lane_a, true, at(0s));
+    (void)sender.destination_started(3, time_at(0s));
+    (void)sender.add(lane_a, false, time_at(0s));
+    (void)sender.add(lane_a, true, time_at(0s));
     EXPECT_EQ(sender.incarnation_of(2), 3U);
-    EXPECT_TRUE(sender.reconnected(2, at(1ms)).again.empty()) << "old news";
-    EXPECT_EQ(sender.reconnected(3, at(2ms)).again, (sequences{1, 2}));
-    const auto result = sender.acknowledged(reached(4, {}), at(5ms));
+    EXPECT_TRUE(sender.reconnected(2, time_at(1ms)).again.empty()) << "old news";
+    EXPECT_EQ(sender.reconnected(3, time_at(2ms)).again, (sequences{1, 2}));
+    const auto result = sender.acknowledged(reached(4, {}), time_at(5ms));
     EXPECT_EQ(result.again, (sequences{1}));
     ASSERT_EQ(result.given_up.size(), 1U);
     EXPECT_EQ(result.given_up[0].why, loss::destination_restarted);
     EXPECT_EQ(sender.incarnation(), 4U);
-    EXPECT_TRUE(sender.acknowledged(reached(3, {1}), at(6ms)).reached.empty())
+    EXPECT_TRUE(sender.acknowledged(reached(3, {1}), time_at(6ms)).reached.empty())
         << "the old life had it, but is gone";
-    EXPECT_EQ(sender.acknowledged(reached(4, {1}), at(7ms)).reached, (sequences{1}));
+    EXPECT_EQ(sender.acknowledged(reached(4, {1}), time_at(7ms)).reached, (sequences{1}));
 }
 
 TEST(reliable_sender, binds_a_message_to_the_first_known_incarnation) {
     reliable_sender sender(unknown_incarnations());
-    (void)sender.add(lane_a, true, at(0s));
+    (void)sender.add(lane_a, true, time_at(0s));
     EXPECT_EQ(sender.incarnation_of(1), 0U);
-    EXPECT_EQ(sender.acknowledged(reached(9, {}), at(1ms)).again, (sequences{1}));
+    EXPECT_EQ(sender.acknowledged(reached(9, {}), time_at(1ms)).again, (sequences{1}));
     EXPECT_EQ(sender.incarnation_of(1), 9U);
 }
 
@@ -193,9 +194,9 @@ sequences released(reliable_receiver& receiver) {
 struct receiver_of_c : testing::Test {
     delivery_options options;
     reliable_receiver c{node_id("c"), 1, options};
-    arrival arrive(const delivery_end& from, const std::shared_ptr<delivery_stamp>& with,
+    arrival arrive(const delivery_end& from, const std::shared_ptr<delivery_stamp>& message_stamp,
                    duration when = 0s) {
-        return c.arrive(from, with, at(when));
+        return c.arrive(from, message_stamp, time_at(when));
     }
 };
 using reliable_receiver_of_c = receiver_of_c;
@@ -242,23 +243,24 @@ TEST_F(reliable_receiver_of_c, forgets_earlier_incarnations_of_a_sender) {
 TEST_F(reliable_receiver_of_c, delivers_again_only_when_deduplication_is_off) {
     options.deduplicate = false;
     reliable_receiver again(node_id("c"), 1, options);
-    EXPECT_EQ(again.arrive(from_a, stamp(1), at(0s)), arrival::deliver);
-    EXPECT_EQ(again.arrive(from_a, stamp(1), at(0s)), arrival::deliver);
-    EXPECT_EQ(again.arrive(from_a, causal(2, {}), at(0s)), arrival::deliver);
-    EXPECT_EQ(again.arrive(from_a, causal(2, {}), at(0s)), arrival::repetition);
-    EXPECT_EQ(again.arrive(from_a, stamp(3, 0, 3), at(0s)), arrival::deliver);
-    EXPECT_EQ(again.arrive(from_a, stamp(1), at(0s)), arrival::repetition) << "below the floor";
+    EXPECT_EQ(again.arrive(from_a, stamp(1), time_at(0s)), arrival::deliver);
+    EXPECT_EQ(again.arrive(from_a, stamp(1), time_at(0s)), arrival::deliver);
+    EXPECT_EQ(again.arrive(from_a, causal(2, {}), time_at(0s)), arrival::deliver);
+    EXPECT_EQ(again.arrive(from_a, causal(2, {}), time_at(0s)), arrival::repetition);
+    EXPECT_EQ(again.arrive(from_a, stamp(3, 0, 3), time_at(0s)), arrival::deliver);
+    EXPECT_EQ(again.arrive(from_a, stamp(1), time_at(0s)), arrival::repetition)
+        << "below the floor";
 }
 
 TEST_F(reliable_receiver_of_c, limits_the_number_of_held_messages) {
     options.held_max = 2;
     reliable_receiver small(node_id("c"), 1, options);
-    EXPECT_EQ(small.arrive(from_a, stamp(2, 1), at(0s)), arrival::hold);
-    EXPECT_EQ(small.arrive(from_a, stamp(3, 2), at(0s)), arrival::hold);
-    EXPECT_EQ(small.arrive(from_a, stamp(4, 3), at(0s)), arrival::full);
-    EXPECT_EQ(small.arrive(from_a, stamp(1), at(0s)), arrival::deliver);
+    EXPECT_EQ(small.arrive(from_a, stamp(2, 1), time_at(0s)), arrival::hold);
+    EXPECT_EQ(small.arrive(from_a, stamp(3, 2), time_at(0s)), arrival::hold);
+    EXPECT_EQ(small.arrive(from_a, stamp(4, 3), time_at(0s)), arrival::full);
+    EXPECT_EQ(small.arrive(from_a, stamp(1), time_at(0s)), arrival::deliver);
     EXPECT_EQ(released(small), (sequences{2, 3}));
-    EXPECT_EQ(small.arrive(from_a, stamp(4, 3), at(0s)), arrival::deliver);
+    EXPECT_EQ(small.arrive(from_a, stamp(4, 3), time_at(0s)), arrival::deliver);
 }
 
 TEST_F(reliable_receiver_of_c, refuses_malformed_stamps) {
@@ -280,9 +282,9 @@ TEST_F(reliable_receiver_of_c, waits_for_causally_earlier_messages_of_another_no
 TEST_F(reliable_receiver_of_c, ignores_messages_for_another_incarnation) {
     reliable_receiver second(node_id("c"), 2, options);
     const std::vector<causal_row> row{{from_a.node, 1, 1, false, {{node_id("c"), 1, 2}}}};
-    EXPECT_EQ(second.arrive(from_b, causal(1, row, 2), at(0s)), arrival::deliver);
-    EXPECT_EQ(second.arrive(from_a, causal(2, {}, 1), at(0s)), arrival::destination_restarted);
-    EXPECT_EQ(second.arrive(from_a, causal(3, {}, 0), at(0s)), arrival::incarnation_unknown);
+    EXPECT_EQ(second.arrive(from_b, causal(1, row, 2), time_at(0s)), arrival::deliver);
+    EXPECT_EQ(second.arrive(from_a, causal(2, {}, 1), time_at(0s)), arrival::destination_restarted);
+    EXPECT_EQ(second.arrive(from_a, causal(3, {}, 0), time_at(0s)), arrival::incarnation_unknown);
 }
 
 TEST_F(reliable_receiver_of_c, stops_waiting_when_the_awaited_sender_restarts) {
@@ -296,10 +298,10 @@ TEST_F(reliable_receiver_of_c, stops_waiting_when_the_awaited_sender_restarts) {
 TEST_F(reliable_receiver_of_c, stops_waiting_at_the_limit_and_then_refuses_overtaken_messages) {
     const std::vector<causal_row> after_a2{{from_a.node, 1, 1, false, {{node_id("c"), 1, 2}}}};
     EXPECT_EQ(arrive(from_b, causal(1, after_a2)), arrival::hold);
-    ASSERT_EQ(c.next_due(), at(240s));
-    c.tick(at(239s));
+    ASSERT_EQ(c.next_due(), time_at(240s));
+    c.tick(time_at(239s));
     EXPECT_TRUE(released(c).empty());
-    c.tick(at(240s));
+    c.tick(time_at(240s));
     EXPECT_EQ(released(c), (sequences{1}));
     EXPECT_EQ(arrive(from_a, causal(2, {}), 241s), arrival::refused);
     EXPECT_EQ(arrive(from_a, causal(1, {}), 241s), arrival::refused) << "it precedes the second";
@@ -312,18 +314,18 @@ TEST_F(reliable_receiver_of_c, never_overtakes_a_held_message) {
     const std::vector<causal_row> after_a1{{from_a.node, 1, 1, false, {{node_id("c"), 1, 1}}}};
     EXPECT_EQ(arrive({node_id("d"), 0}, causal(5, after_a1), 0s), arrival::hold);
     EXPECT_EQ(arrive(from_a, causal(1, after_b1), 100s), arrival::hold);
-    c.tick(at(240s));
+    c.tick(time_at(240s));
     EXPECT_TRUE(released(c).empty());
-    c.tick(at(339s));
+    c.tick(time_at(339s));
     EXPECT_TRUE(released(c).empty());
-    c.tick(at(340s));
+    c.tick(time_at(340s));
     EXPECT_EQ(released(c), (sequences{1, 5}));
     EXPECT_FALSE(c.next_due().has_value());
 }
 
 TEST_F(reliable_receiver_of_c, drops_a_message_that_waited_too_long_for_its_own_sender) {
     EXPECT_EQ(arrive(from_a, stamp(2, 1)), arrival::hold);
-    c.tick(at(240s));
+    c.tick(time_at(240s));
     EXPECT_TRUE(released(c).empty());
     ASSERT_EQ(c.take_abandoned().size(), 1U);
     EXPECT_EQ(arrive(from_a, stamp(2, 0, 2), 241s), arrival::deliver) << "it may come again";
@@ -378,22 +380,23 @@ TEST(delivery_core, resends_and_keeps_its_receive_state_after_raising_its_incarn
     const delivery_end b{node_id("b"), 0};
     delivery_core behind(a, 5, unknown_incarnations());
     delivery_core other(b, 1, unknown_incarnations());
-    behind.reconnected(b.node, 1, at(0s));
-    other.reconnected(a.node, 9, at(0s));  // an earlier incarnation
-    const auto first = behind.send(b.node, lane_a, true, at(0s));
-    EXPECT_EQ(other.arrive(a, behind.stamp_of({b.node, *first}), at(0s)),
+    behind.reconnected(b.node, 1, time_at(0s));
+    other.reconnected(a.node, 9, time_at(0s));  // an earlier incarnation
+    const auto first = behind.send(b.node, lane_a, true, time_at(0s));
+    EXPECT_EQ(other.arrive(a, behind.stamp_of({b.node, *first}), time_at(0s)),
               arrival::source_restarted);
     EXPECT_EQ(other.incarnation_of(a.node), 9U) << "which is what it says in answer";
 
-    const auto got = other.send(a.node, lane_a, false, at(0s));
-    other.acknowledged(a.node, {12, 1, {}, {}, {}}, at(0s));
-    behind.live_on(12, at(1ms));
+    const auto second = other.send(a.node, lane_a, false, time_at(0s));
+    other.acknowledged(a.node, {12, 1, {}, {}, {}}, time_at(0s));
+    behind.live_on(12, time_at(1ms));
     EXPECT_EQ(behind.take_effects().again, (std::vector<sent_id>{{b.node, *first}}));
-    EXPECT_EQ(other.arrive(a, behind.stamp_of({b.node, *first}), at(1ms)), arrival::deliver);
-    EXPECT_EQ(behind.arrive(b, other.stamp_of({a.node, *got}), at(1ms)), arrival::deliver);
-    behind.live_on(15, at(2ms));
-    other.acknowledged(a.node, {15, 1, {}, {}, {}}, at(2ms));
-    EXPECT_EQ(behind.arrive(b, other.stamp_of({a.node, *got}), at(2ms)), arrival::repetition)
+    EXPECT_EQ(other.arrive(a, behind.stamp_of({b.node, *first}), time_at(1ms)), arrival::deliver);
+    EXPECT_EQ(behind.arrive(b, other.stamp_of({a.node, *second}), time_at(1ms)), arrival::deliver);
+    behind.live_on(15, time_at(2ms));
+    other.acknowledged(a.node, {15, 1, {}, {}, {}}, time_at(2ms));
+    EXPECT_EQ(behind.arrive(b, other.stamp_of({a.node, *second}), time_at(2ms)),
+              arrival::repetition)
         << "its actors are those of before";
 }
 

@@ -28,8 +28,8 @@ TEST(guest, knows_the_servers_and_is_known_to_all_others) {
     start_with_guests(it);
     for (const int number : {3, 4}) {
         EXPECT_EQ(it.members(number), number == 3 ? nodes({1, 2, 3}) : nodes({1, 2, 4}));
-        EXPECT_EQ(it.of(number).neighbours(), nodes({1, 2}));
-        EXPECT_FALSE(it.of(number).knows_all());
+        EXPECT_EQ(it.overlay_of(number).neighbours(), nodes({1, 2}));
+        EXPECT_FALSE(it.overlay_of(number).knows_all());
     }
     for (const int number : {1, 2, 5}) EXPECT_EQ(it.members(number), nodes({1, 2, 3, 4, 5}));
     EXPECT_FALSE(it.connected(3, 4) || it.connected(3, 5));
@@ -40,16 +40,16 @@ TEST(guest, is_reached_over_any_server_that_is_up) {
     cluster it;
     start_with_guests(it);
     for (const int from : {3, 5}) {
-        const auto hop = it.of(from).next_hop(n(4));
+        const auto hop = it.overlay_of(from).next_hop(n(4));
         ASSERT_TRUE(hop == n(1) || hop == n(2)) << from;
-        EXPECT_EQ(it.of(*hop == n(1) ? 1 : 2).next_hop(n(4)), n(4));
+        EXPECT_EQ(it.overlay_of(*hop == n(1) ? 1 : 2).next_hop(n(4)), n(4));
     }
-    (void)it.of(1).handle(peer_lost{n(4)});
-    EXPECT_EQ(it.of(1).next_hop(n(4)), n(2)) << "that one says that it has it";
+    (void)it.overlay_of(1).handle(peer_lost{n(4)});
+    EXPECT_EQ(it.overlay_of(1).next_hop(n(4)), n(2)) << "that one says that it has it";
     it.stop(1);
-    EXPECT_EQ(it.of(3).next_hop(n(4)), n(2));
+    EXPECT_EQ(it.overlay_of(3).next_hop(n(4)), n(2));
     it.stop(2);
-    EXPECT_EQ(it.of(3).next_hop(n(4)), std::nullopt);
+    EXPECT_EQ(it.overlay_of(3).next_hop(n(4)), std::nullopt);
 }
 
 TEST(guest, learns_of_new_servers_but_not_of_new_clients) {
@@ -72,16 +72,16 @@ TEST(guest, learns_of_new_servers_but_not_of_new_clients) {
 TEST(guest, leaves_is_removed_and_joins_again) {
     cluster it;
     start_with_guests(it);
-    for (const int by : {3, 2}) {
-        it.leave(by, 3);
+    for (const int requester : {3, 2}) {
+        it.leave(requester, 3);
         ASSERT_TRUE(it.settle());
-        EXPECT_EQ(it.members(3), nodes({3})) << by;
-        EXPECT_EQ(it.members(5), nodes({1, 2, 4, 5})) << by;
-        EXPECT_FALSE(it.connected(1, 3) || it.connected(2, 3)) << by;
+        EXPECT_EQ(it.members(3), nodes({3})) << requester;
+        EXPECT_EQ(it.members(5), nodes({1, 2, 4, 5})) << requester;
+        EXPECT_FALSE(it.connected(1, 3) || it.connected(2, 3)) << requester;
         it.join(3, 2);
         ASSERT_TRUE(it.settle());
-        EXPECT_EQ(it.members(3), nodes({1, 2, 3})) << by;
-        EXPECT_EQ(it.members(5), nodes({1, 2, 3, 4, 5})) << by;
+        EXPECT_EQ(it.members(3), nodes({1, 2, 3})) << requester;
+        EXPECT_EQ(it.members(5), nodes({1, 2, 3, 4, 5})) << requester;
     }
     it.leave(1, 1);
     ASSERT_TRUE(it.settle());

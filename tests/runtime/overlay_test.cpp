@@ -61,7 +61,7 @@ TEST(gossiped_mesh, nodes_that_join_one_member_form_a_full_mesh) {
     start_mesh(it, 5);
     for (int number = 1; number <= 5; ++number) {
         EXPECT_EQ(it.members(number), nodes({1, 2, 3, 4, 5}));
-        EXPECT_EQ(it.of(number).neighbours().size(), 4U);
+        EXPECT_EQ(it.overlay_of(number).neighbours().size(), 4U);
         for (int other = number + 1; other <= 5; ++other) EXPECT_TRUE(it.connected(number, other));
     }
     EXPECT_TRUE(it.at_rest()) << "nodes that agree have nothing to say";
@@ -90,7 +90,7 @@ TEST(gossiped_mesh, a_lost_connection_or_a_crash_removes_no_member) {
     EXPECT_EQ(it.members(1), nodes({1, 2, 3}));
     it.stop(3);
     EXPECT_EQ(it.members(1), nodes({1, 2, 3}));
-    EXPECT_EQ(it.of(1).next_hop(n(3)), n(3));
+    EXPECT_EQ(it.overlay_of(1).next_hop(n(3)), n(3));
     ASSERT_TRUE(it.settle());
     it.start(3);
     ASSERT_TRUE(it.settle());
@@ -106,7 +106,7 @@ TEST(gossiped_mesh, a_node_that_leaves_is_disconnected_and_forgotten) {
     for (const int number : {1, 3, 4}) {
         EXPECT_EQ(it.members(number), nodes({1, 3, 4}));
         EXPECT_FALSE(it.connected(number, 2));
-        EXPECT_EQ(it.of(number).next_hop(n(2)), std::nullopt);
+        EXPECT_EQ(it.overlay_of(number).next_hop(n(2)), std::nullopt);
     }
     EXPECT_TRUE(it.at_rest());
 }
@@ -342,8 +342,8 @@ RC_GTEST_PROP(gossiped_mesh, a_node_that_left_stays_out, (std::uint64_t seed)) {
                             : it.deliver(random.below(it.packets()));
     }
     RC_ASSERT(it.settle(&random));
-    const int by = random.chance(1, 2) ? 2 : 4;
-    it.leave(by, 4);
+    const int requester = random.chance(1, 2) ? 2 : 4;
+    it.leave(requester, 4);
     for (std::uint64_t steps = random.below(40); steps > 0; --steps) {
         if (it.packets() == 0) break;
         switch (random.below(4)) {
@@ -390,7 +390,7 @@ TEST(client_server, clients_connect_to_all_servers_and_not_to_each_other) {
     for (int number = 1; number <= 5; ++number) {
         EXPECT_EQ(it.members(number), nodes({1, 2, 3, 4, 5}));
         if (number <= 2) continue;
-        EXPECT_EQ(it.of(number).neighbours(), nodes({1, 2}));
+        EXPECT_EQ(it.overlay_of(number).neighbours(), nodes({1, 2}));
         EXPECT_TRUE(it.connected(1, number) && it.connected(2, number));
         EXPECT_FALSE(it.connected(3, number));
     }
@@ -419,16 +419,16 @@ TEST(client_server, any_role_may_join_a_server_and_only_servers_may_join_a_clien
 TEST(client_server, clients_reach_each_other_over_a_server_that_has_both) {
     cluster it;
     start_with_servers(it);
-    const auto hop = it.of(3).next_hop(n(4));
+    const auto hop = it.overlay_of(3).next_hop(n(4));
     ASSERT_TRUE(hop == n(1) || hop == n(2));
-    EXPECT_EQ(it.of(*hop == n(1) ? 1 : 2).next_hop(n(4)), n(4));
-    EXPECT_EQ(it.of(3).next_hop(n(9)), std::nullopt);
+    EXPECT_EQ(it.overlay_of(*hop == n(1) ? 1 : 2).next_hop(n(4)), n(4));
+    EXPECT_EQ(it.overlay_of(3).next_hop(n(9)), std::nullopt);
 }
 
 TEST(client_server, a_server_forwards_to_the_one_that_has_the_client) {
     cluster it;
     start_with_servers(it);
-    overlay& first = it.of(1);
+    overlay& first = it.overlay_of(1);
     (void)first.handle(peer_lost{n(4)});
     EXPECT_EQ(first.next_hop(n(4)), n(2));
     (void)first.handle(peer_lost{n(2)});
@@ -440,13 +440,13 @@ TEST(client_server, a_client_takes_another_server_when_one_is_down) {
     start_with_servers(it);
     it.stop(1);
     ASSERT_TRUE(it.settle());
-    EXPECT_EQ(it.of(3).next_hop(n(4)), n(2));
-    EXPECT_EQ(it.of(3).next_hop(n(1)), n(2)) << "it may yet reach that one";
+    EXPECT_EQ(it.overlay_of(3).next_hop(n(4)), n(2));
+    EXPECT_EQ(it.overlay_of(3).next_hop(n(1)), n(2)) << "it may yet reach that one";
     it.stop(2);
-    EXPECT_EQ(it.of(3).next_hop(n(4)), std::nullopt);
+    EXPECT_EQ(it.overlay_of(3).next_hop(n(4)), std::nullopt);
     it.start(1, server);
     ASSERT_TRUE(it.settle());
-    EXPECT_EQ(it.of(3).next_hop(n(4)), n(1));
+    EXPECT_EQ(it.overlay_of(3).next_hop(n(4)), n(1));
     EXPECT_EQ(it.members(1), nodes({1, 2, 3, 4, 5}));
 }
 
@@ -456,11 +456,11 @@ TEST(client_server, a_client_that_leaves_has_no_route_any_more) {
     it.leave(4, 4);
     ASSERT_TRUE(it.settle());
     EXPECT_EQ(it.members(3), nodes({1, 2, 3, 5}));
-    EXPECT_EQ(it.of(3).next_hop(n(4)), std::nullopt);
+    EXPECT_EQ(it.overlay_of(3).next_hop(n(4)), std::nullopt);
     EXPECT_FALSE(it.connected(1, 4));
     it.join(4, 2);
     ASSERT_TRUE(it.settle());
-    EXPECT_TRUE(it.of(3).next_hop(n(4)).has_value());
+    EXPECT_TRUE(it.overlay_of(3).next_hop(n(4)).has_value());
 }
 
 TEST(client_server, a_client_that_crashed_has_no_route_until_it_is_back) {
@@ -468,12 +468,12 @@ TEST(client_server, a_client_that_crashed_has_no_route_until_it_is_back) {
     start_with_servers(it);
     it.stop(4);
     ASSERT_TRUE(it.settle());
-    EXPECT_EQ(it.of(1).next_hop(n(4)), std::nullopt) << "no server may think that another has it";
-    EXPECT_EQ(it.of(2).next_hop(n(4)), std::nullopt);
+    EXPECT_EQ(it.overlay_of(1).next_hop(n(4)), std::nullopt) << "no server routes it via another";
+    EXPECT_EQ(it.overlay_of(2).next_hop(n(4)), std::nullopt);
     it.start(4, client);
     it.join(4, 2);
     ASSERT_TRUE(it.settle());
-    EXPECT_EQ(it.of(1).next_hop(n(4)), n(4));
+    EXPECT_EQ(it.overlay_of(1).next_hop(n(4)), n(4));
 }
 
 TEST(client_server, a_server_that_rejoins_before_it_is_removed_keeps_its_clients) {
@@ -484,7 +484,7 @@ TEST(client_server, a_server_that_rejoins_before_it_is_removed_keeps_its_clients
     it.join(1, 2);
     it.tick();
     ASSERT_TRUE(it.settle());
-    overlay& second = it.of(2);
+    overlay& second = it.overlay_of(2);
     (void)second.handle(peer_lost{n(3)});
     EXPECT_EQ(second.next_hop(n(3)), n(1));
 }
@@ -509,12 +509,12 @@ RC_GTEST_PROP(client_server, every_route_arrives, (std::uint64_t seed)) {
     const bool any_up = it.runs(1) || it.runs(2) || it.runs(3);
     for (int from = 4; from <= 8; ++from) {
         for (int to = 4; any_up && to <= 8; ++to) {
-            node_id at = n(from);
+            node_id current = n(from);
             int hops = 0;
-            for (; at != n(to) && hops < 4; ++hops) {
-                const auto next = it.of(at.name()[1] - '0').next_hop(n(to));
+            for (; current != n(to) && hops < 4; ++hops) {
+                const auto next = it.overlay_of(current.name()[1] - '0').next_hop(n(to));
                 RC_ASSERT(next.has_value());
-                at = *next;
+                current = *next;
             }
             RC_ASSERT(hops <= 3);
         }
@@ -532,18 +532,18 @@ TEST(static_overlay, joining_creates_a_link_and_does_not_share_other_members) {
     EXPECT_EQ(it.members(1), nodes({1, 2}));
     EXPECT_EQ(it.members(2), nodes({1, 2, 3}));
     EXPECT_EQ(it.members(3), nodes({2, 3}));
-    EXPECT_EQ(it.of(1).next_hop(n(3)), std::nullopt);
-    EXPECT_EQ(it.of(1).next_hop(n(2)), n(2));
+    EXPECT_EQ(it.overlay_of(1).next_hop(n(3)), std::nullopt);
+    EXPECT_EQ(it.overlay_of(1).next_hop(n(2)), n(2));
 }
 
 TEST(static_overlay, either_side_ends_a_link) {
-    for (const int by : {1, 2}) {
+    for (const int requester : {1, 2}) {
         cluster it;
         for (int number = 1; number <= 3; ++number) it.start(number, links);
         it.join(1, 2);
         it.join(3, 2);
         ASSERT_TRUE(it.settle());
-        it.leave(by, 3 - by);
+        it.leave(requester, 3 - requester);
         ASSERT_TRUE(it.settle());
         EXPECT_EQ(it.members(1), nodes({1}));
         EXPECT_EQ(it.members(2), nodes({2, 3}));

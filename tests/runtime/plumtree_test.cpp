@@ -18,7 +18,7 @@ class forest {
    public:
     forest(std::size_t nodes, const std::set<std::pair<std::size_t, std::size_t>>& links,
            const broadcast_options& options = {})
-        : got_(nodes) {
+        : deliveries_(nodes) {
         for (std::size_t each = 0; each < nodes; ++each) trees_.emplace_back(options, each);
         for (const auto& [one, other] : links) {
             trees_[one].found(name(other));
@@ -27,8 +27,8 @@ class forest {
     }
 
     void broadcast(std::size_t from) {
-        got_.assign(trees_.size(), 0);
-        got_[from] = 1;
+        deliveries_.assign(trees_.size(), 0);
+        deliveries_[from] = 1;
         counts_.clear();
         trees_[from].start({name(from), ++last_}, std::make_shared<broadcast_content>(), now_);
         collect(from);
@@ -65,7 +65,7 @@ class forest {
                 trees_[due].tick(now_);
                 collect(due);
             } else {
-                const flight first = in_flight_.extract(in_flight_.begin()).mapped();
+                const packet first = in_flight_.extract(in_flight_.begin()).mapped();
                 arrive(first);
             }
         }
@@ -76,9 +76,9 @@ class forest {
     std::function<bool(std::size_t from, std::size_t to, std::size_t kind)> loses =
         [](std::size_t, std::size_t, std::size_t) { return false; };
     enum kind : std::size_t { push, i_have, graft, prune, summary };
-    [[nodiscard]] std::size_t sent(kind what) { return counts_[what]; }
-    /// How often each node got the last broadcast.
-    [[nodiscard]] const std::vector<int>& got() const { return got_; }
+    [[nodiscard]] std::size_t sent(kind message_kind) { return counts_[message_kind]; }
+    /// How often each node received the last broadcast.
+    [[nodiscard]] const std::vector<int>& deliveries() const { return deliveries_; }
     [[nodiscard]] plumtree& operator[](std::size_t node) { return trees_[node]; }
     [[nodiscard]] static node_id name(std::size_t node) {
         return node_id("n" + std::to_string(node));
@@ -88,38 +88,38 @@ class forest {
     [[nodiscard]] static std::size_t number(node_id node) {
         return std::stoul(node.name().substr(1));
     }
-    struct flight {
+    struct packet {
         std::size_t from;
         std::size_t to;
-        plumtree::answer what;
+        plumtree::answer answer;
     };
     void collect(std::size_t from) {
         for (plumtree::answer& each : trees_[from].take_answers()) {
             const std::size_t to = number(each.to);
             ++counts_[each.what.index()];
             if (!loses(from, to, each.what.index()))
-                in_flight_.emplace(now_ + 1ms, flight{from, to, std::move(each)});
+                in_flight_.emplace(now_ + 1ms, packet{from, to, std::move(each)});
         }
     }
-    void arrive(const flight& each) {
+    void arrive(const packet& each) {
         plumtree& tree = trees_[each.to];
-        if (const auto* const pushed = std::get_if<plumtree::push>(&each.what.what)) {
-            got_[each.to] += tree.take(name(each.from), *pushed, now_) ? 1 : 0;
+        if (const auto* const pushed = std::get_if<plumtree::push>(&each.answer.what)) {
+            deliveries_[each.to] += tree.take(name(each.from), *pushed, now_) ? 1 : 0;
         } else {
             std::visit(
                 [&](const auto& message) {
                     if constexpr (!std::is_same_v<std::decay_t<decltype(message)>, plumtree::push>)
                         tree.hear(name(each.from), message, now_);
                 },
-                each.what.what);
+                each.answer.what);
         }
         collect(each.to);
     }
 
     std::vector<plumtree> trees_;
-    std::vector<int> got_;
+    std::vector<int> deliveries_;
     std::map<std::size_t, std::size_t> counts_;
-    std::multimap<time_point, flight> in_flight_;
+    std::multimap<time_point, packet> in_flight_;
     time_point now_;
     std::uint64_t last_ = 0;
 };
@@ -143,13 +143,13 @@ TEST(plumtree, floods_once_and_is_a_tree_from_the_second_broadcast_on) {
     forest all(nodes, links);
     all.broadcast(0);
     all.run(1s);
-    EXPECT_EQ(all.got(), std::vector<int>(nodes, 1));
+    EXPECT_EQ(all.deliveries(), std::vector<int>(nodes, 1));
     EXPECT_EQ(all.sent(forest::push), 2 * links.size() - (nodes - 1));
     EXPECT_EQ(all.sent(forest::prune), 2 * (links.size() - (nodes - 1)));
     for (int again = 0; again < 3; ++again) {
         all.broadcast(0);
         all.run(1s);
-        EXPECT_EQ(all.got(), std::vector<int>(nodes, 1));
+        EXPECT_EQ(all.deliveries(), std::vector<int>(nodes, 1));
         EXPECT_EQ(all.sent(forest::push), nodes - 1);
         EXPECT_EQ(all.sent(forest::i_have), 2 * (links.size() - (nodes - 1)));
         EXPECT_EQ(all.sent(forest::prune) + all.sent(forest::graft), 0U);
@@ -166,7 +166,7 @@ TEST(plumtree, requests_an_announced_message_and_tries_the_next_peer_on_timeout)
     };
     all.broadcast(0);
     all.run(1s);
-    EXPECT_EQ(all.got(), std::vector<int>(4, 1));
+    EXPECT_EQ(all.deliveries(), std::vector<int>(4, 1));
     EXPECT_EQ(all.sent(forest::graft), 2U);
 }
 
@@ -178,7 +178,7 @@ TEST(plumtree, asks_again_when_the_answer_is_lost) {
     };
     all.broadcast(0);
     all.run(15s);
-    EXPECT_EQ(all.got(), std::vector<int>(2, 1));
+    EXPECT_EQ(all.deliveries(), std::vector<int>(2, 1));
     EXPECT_EQ(all.sent(forest::graft), 4U);
 }
 
@@ -189,10 +189,10 @@ TEST(plumtree, recovers_messages_missed_during_a_partition) {
     };
     all.broadcast(0);
     all.run(5s);
-    EXPECT_EQ(all.got(), (std::vector<int>{1, 1, 1, 0, 0, 0}));
+    EXPECT_EQ(all.deliveries(), (std::vector<int>{1, 1, 1, 0, 0, 0}));
     all.loses = [](std::size_t, std::size_t, std::size_t) { return false; };
     all.run(50s);
-    EXPECT_EQ(all.got(), std::vector<int>(6, 1));
+    EXPECT_EQ(all.deliveries(), std::vector<int>(6, 1));
     all.run(1h);
     EXPECT_EQ(all[0].next_due(), std::nullopt) << "in the end there is nothing to compare";
 }
@@ -205,7 +205,7 @@ TEST(plumtree, compares_with_each_neighbour_while_it_keeps_a_message) {
     all.run(1s);
     all.loses = [](std::size_t, std::size_t, std::size_t) { return false; };
     all.run(45s);
-    EXPECT_EQ(all.got(), std::vector<int>(5, 1));
+    EXPECT_EQ(all.deliveries(), std::vector<int>(5, 1));
 }
 
 // As when a cluster is restarted node by node.
@@ -216,7 +216,7 @@ TEST(plumtree, restarting_nodes_do_not_keep_a_message_indefinitely) {
         all.run(25s);
         all.restart(1 + static_cast<std::size_t>(again % 2));
     }
-    EXPECT_EQ(all.got(), (std::vector<int>{1, 2, 2}))
+    EXPECT_EQ(all.deliveries(), (std::vector<int>{1, 2, 2}))
         << "who restarts within a minute has it again";
 }
 

@@ -37,7 +37,7 @@ PARTITA_MESSAGE(nothing)
 
 struct everything {
     bool flag = false;
-    char letter = 'a';
+    char character = 'a';
     std::int8_t i8 = 0;
     std::uint16_t u16 = 0;
     std::int32_t i32 = 0;
@@ -60,13 +60,13 @@ struct everything {
     partita::duration time{};
     bool operator==(const everything&) const = default;
 };
-PARTITA_MESSAGE(everything, flag, letter, i8, u16, i32, u64, f, d, c, text, list, bits, raw,
+PARTITA_MESSAGE(everything, flag, character, i8, u16, i32, u64, f, d, c, text, list, bits, raw,
                 pair_of, table, numbers, maybe, both, empties, node, actor, time)
 
 /// One field is not encoded.
 struct half {
     std::int32_t sent = 0;
-    std::int32_t kept = 7;
+    std::int32_t unlisted = 7;
 };
 PARTITA_PARTIAL_MESSAGE(half, sent)
 
@@ -106,7 +106,7 @@ void expect_canonical(std::span<const std::byte> bytes) {
 everything drawn() {
     everything result;
     result.flag = *rc::gen::arbitrary<bool>();
-    result.letter = *rc::gen::arbitrary<char>();
+    result.character = *rc::gen::arbitrary<char>();
     result.i8 = *rc::gen::arbitrary<std::int8_t>();
     result.u16 = *rc::gen::arbitrary<std::uint16_t>();
     result.i32 = *rc::gen::arbitrary<std::int32_t>();
@@ -204,8 +204,8 @@ TEST(wire, layout_is_little_endian_in_order_of_declaration) {
     const payload bytes = bytes_of(inner{0x01020304, "A"});
     const std::vector<std::uint8_t> wanted{4, 3, 2, 1, 1, 0, 0, 0, 'A'};
     ASSERT_EQ(bytes.size(), wanted.size());
-    for (std::size_t at = 0; at < wanted.size(); ++at) {
-        EXPECT_EQ(std::to_integer<std::uint8_t>(bytes.bytes()[at]), wanted[at]) << at;
+    for (std::size_t index = 0; index < wanted.size(); ++index) {
+        EXPECT_EQ(std::to_integer<std::uint8_t>(bytes.bytes()[index]), wanted[index]) << index;
     }
 }
 
@@ -219,7 +219,7 @@ TEST(message, prints_its_field_names) {
     value.time = partita::duration(5);
     EXPECT_EQ(
         to_text(value),
-        "everything{flag: false, letter: 97, i8: 0, u16: 0, i32: 0, u64: 0, f: 0, d: 0, c: 0, "
+        "everything{flag: false, character: 97, i8: 0, u16: 0, i32: 0, u64: 0, f: 0, d: 0, c: 0, "
         "text: \"\", list: [], bits: [], raw: [0, 0, 0], pair_of: [0, 0], "
         "table: {\"k\": [{x: 1, y: \"v\"}]}, numbers: {}, maybe: none, both: 0: \"\", "
         "empties: [], node: n1, actor: n2/7, time: 5ns}");
@@ -234,7 +234,7 @@ TEST(message, unlisted_fields_are_not_encoded_or_overwritten) {
     half back{3, 4};
     ASSERT_TRUE(decode(bytes_of(half{1, 2}).bytes(), back));
     EXPECT_EQ(back.sent, 1);
-    EXPECT_EQ(back.kept, 4) << "nobody touched it";
+    EXPECT_EQ(back.unlisted, 4) << "nobody touched it";
     EXPECT_EQ(to_text(half{1, 2}), "half{sent: 1}");
 }
 

@@ -45,7 +45,7 @@ class cluster {
     void start(int number, const overlay_options& options = {}) {
         const node_id id = n(number);
         lost_all(id);
-        overlays_[id] = make_overlay(options, spec(number), ++lives_[id]);
+        overlays_[id] = make_overlay(options, spec(number), ++incarnations_[id]);
         wanted_[id].clear();
         tell(id, overlay_started{});
     }
@@ -55,7 +55,7 @@ class cluster {
         lost_all(n(number));
     }
     void join(int number, int contact) { tell(n(number), join_asked{spec(contact)}); }
-    void leave(int number, int who) { tell(n(number), leave_asked{n(who)}); }
+    void leave(int number, int leaver) { tell(n(number), leave_asked{n(leaver)}); }
 
     void cut(const std::function<bool(const packet&)>& lost) { lost_ = lost; }
     void heal() { lost_ = {}; }
@@ -95,8 +95,8 @@ class cluster {
         packets_.erase(packets_.begin() + static_cast<std::ptrdiff_t>(which));
     }
 
-    [[nodiscard]] overlay& of(int number) { return *overlays_.at(n(number)); }
-    [[nodiscard]] ids members(int number) { return of(number).members(); }
+    [[nodiscard]] overlay& overlay_of(int number) { return *overlays_.at(n(number)); }
+    [[nodiscard]] ids members(int number) { return overlay_of(number).members(); }
     [[nodiscard]] bool connected(int one, int other) const {
         return up_.contains(std::minmax(n(one), n(other)));
     }
@@ -140,10 +140,12 @@ class cluster {
         }
         return false;
     }
-    [[nodiscard]] peer_found found(node_id id) { return {overlays_.at(id)->self(), lives_.at(id)}; }
+    [[nodiscard]] peer_found found(node_id id) {
+        return {overlays_.at(id)->self(), incarnations_.at(id)};
+    }
 
     std::map<node_id, std::unique_ptr<overlay>> overlays_;
-    std::map<node_id, std::uint64_t> lives_;
+    std::map<node_id, std::uint64_t> incarnations_;
     std::map<node_id, std::set<node_id>> wanted_;
     std::map<node_id, bool> ticks_;
     std::set<pair> up_;
