@@ -26,19 +26,19 @@ std::string refusal(const client_history& history) {
 bool weak_by_definition(const register_relations& relations) {
     return std::all_of(relations.real.begin(), relations.real.end(), [&](std::size_t read) {
         std::vector<std::size_t> past{read};
-        for (const std::size_t at : relations.real) {
-            if (relations.before[at][read]) past.push_back(at);
+        for (const std::size_t index : relations.real) {
+            if (relations.before[index][read]) past.push_back(index);
         }
         return relations.writes(read) ||
-               sequence_exists(relations, past, [&](std::size_t at) { return at == read; });
+               sequence_exists(relations, past, [&](std::size_t index) { return index == read; });
     });
 }
 bool memory_by_definition(const register_relations& relations) {
     for (std::int64_t process = 0; process < 4; ++process) {
         std::vector<std::size_t> visible;
-        for (const std::size_t at : relations.real) {
-            if (relations.writes(at) || relations.history[at].process == process)
-                visible.push_back(at);
+        for (const std::size_t index : relations.real) {
+            if (relations.writes(index) || relations.history[index].process == process)
+                visible.push_back(index);
         }
         if (!sequence_exists(relations, visible, [](std::size_t) { return true; })) return false;
     }
@@ -46,8 +46,8 @@ bool memory_by_definition(const register_relations& relations) {
 }
 bool convergence_by_definition(const register_relations& relations) {
     std::vector<std::size_t> order;
-    for (const std::size_t at : relations.real) {
-        if (relations.writes(at)) order.push_back(at);
+    for (const std::size_t index : relations.real) {
+        if (relations.writes(index)) order.push_back(index);
     }
     const auto explains = [&] {
         for (std::size_t first = 0; first < order.size(); ++first) {
@@ -269,26 +269,26 @@ client_history replicated(std::size_t seed, bool in_causal_order) {
     constexpr std::array<const char*, 3> keys{"x", "y", "z"};
     history_writer writer;
     for (std::int64_t step = 1; step <= 1'000; ++step) {
-        const std::size_t at = roll(replicas);
+        const std::size_t replica = roll(replicas);
         const std::size_t from = roll(replicas);
         const std::size_t key = roll(3);
         if (roll.chance(10)) {
-            log[at].push_back({key, step, applied[at]});
-            ++applied[at][at];
-            store[at][key] = step;
-            writer.write(static_cast<std::int64_t>(at), keys[key], step);
+            log[replica].push_back({key, step, applied[replica]});
+            ++applied[replica][replica];
+            store[replica][key] = step;
+            writer.write(static_cast<std::int64_t>(replica), keys[key], step);
         } else if (roll.chance(30)) {
-            writer.read(static_cast<std::int64_t>(at), keys[key],
-                        store[at][key] == 0 ? nothing : value(store[at][key]));
-        } else if (from != at && applied[at][from] < log[from].size()) {
-            const update& next = log[from][applied[at][from]];
+            writer.read(static_cast<std::int64_t>(replica), keys[key],
+                        store[replica][key] == 0 ? nothing : value(store[replica][key]));
+        } else if (from != replica && applied[replica][from] < log[from].size()) {
+            const update& next = log[from][applied[replica][from]];
             bool ready = true;
             for (std::size_t other = 0; other < replicas; ++other) {
-                ready = ready && next.after[other] <= applied[at][other];
+                ready = ready && next.after[other] <= applied[replica][other];
             }
             if (in_causal_order && !ready) continue;
-            store[at][next.key] = next.written;
-            ++applied[at][from];
+            store[replica][next.key] = next.written;
+            ++applied[replica][from];
         }
     }
     return writer.done();

@@ -137,19 +137,19 @@ client_history set_history(const std::vector<counting_step>& steps) {
     for (std::int64_t element = 0; element < 3; ++element) {
         if ((early >> element & 1) != 0) writer.add(99, element, response_kind::unknown);
     }
-    for (std::size_t at = 0; at < steps.size(); ++at) {
-        const counting_step& each = steps[at];
+    for (std::size_t index = 0; index < steps.size(); ++index) {
+        const counting_step& each = steps[index];
         if (each.kind % 2 == 0) {
-            writer.add(static_cast<std::int64_t>(at), each.amount % 3,
+            writer.add(static_cast<std::int64_t>(index), each.amount % 3,
                        each.kind % 8 == 0 ? response_kind::unknown : response_kind::ok);
         } else {
             std::vector<std::int64_t> list;
             for (std::int64_t element = 0; element < 3; ++element) {
                 if ((each.observed >> element & 1) != 0) list.push_back(element);
             }
-            writer.read(static_cast<std::int64_t>(at), numbers(list));
+            writer.read(static_cast<std::int64_t>(index), numbers(list));
         }
-        const std::uint64_t begin = 50 + 10 * at;
+        const std::uint64_t begin = 50 + 10 * index;
         const bool unknown = writer.done().back().outcome == response_kind::unknown;
         writer.during(begin, unknown ? client_operation::never : begin + 5 + 7 * (each.length % 8));
     }
@@ -328,8 +328,8 @@ TEST(counter_checker, leaves_out_failed_adds) {
 }
 TEST(counter_checker, bounds_the_choices_of_unknown_adds) {
     counting_writer history;
-    for (std::int64_t at = 0; at < 40; ++at) {
-        history.add(at, std::int64_t{1} << at, response_kind::unknown);
+    for (std::int64_t index = 0; index < 40; ++index) {
+        history.add(index, std::int64_t{1} << index, response_kind::unknown);
     }
     EXPECT_EQ(check_sum(history.read(99, value((std::int64_t{1} << 40) - 1))).verdict,
               verdict::holds);
@@ -342,16 +342,16 @@ TEST(counter_checker, is_inconclusive_without_a_final_read) {
 
 client_history counter_history(const std::vector<counting_step>& steps) {
     counting_writer writer;
-    for (std::size_t at = 0; at < steps.size(); ++at) {
-        const counting_step& each = steps[at];
-        const auto process = static_cast<std::int64_t>(at);
+    for (std::size_t index = 0; index < steps.size(); ++index) {
+        const counting_step& each = steps[index];
+        const auto process = static_cast<std::int64_t>(index);
         if (each.kind % 2 == 0) {
             writer.add(process, each.amount % 7 - 3,
                        each.kind % 8 == 0 ? response_kind::unknown : response_kind::ok);
         } else {
             writer.read(process, value(each.observed % 9 - 4));
         }
-        const std::uint64_t begin = 10 * at;
+        const std::uint64_t begin = 10 * index;
         const bool unknown = writer.done().back().outcome == response_kind::unknown;
         writer.during(begin, unknown ? client_operation::never : begin + 5 + 7 * (each.length % 8));
     }

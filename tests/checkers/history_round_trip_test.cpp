@@ -129,9 +129,9 @@ std::string escaped(const std::string& plain) {
     for (const char character : plain) {
         constexpr std::string_view special = "\n\t\r\b\f\"\\";
         constexpr std::string_view names = "ntrbf\"\\";
-        const auto at = special.find(character);
-        if (at != std::string_view::npos) {
-            current += {'\\', names[at]};
+        const auto position = special.find(character);
+        if (position != std::string_view::npos) {
+            current += {'\\', names[position]};
         } else if (character == '\x01' || (character == 'a' && any_chance(20))) {
             current += character == 'a' ? "\\u0061" : "\\u0001";
         } else {
@@ -144,8 +144,8 @@ std::string escaped(const std::string& plain) {
 std::string between(const history_values& values, const char* begin, const char* comma,
                     const char* end, const value_writer& write) {
     std::string output = begin;
-    for (std::size_t at = 0; at < values.size(); ++at)
-        output += (at == 0 ? "" : comma) + write(values[at]);
+    for (std::size_t index = 0; index < values.size(); ++index)
+        output += (index == 0 ? "" : comma) + write(values[index]);
     return output + end;
 }
 

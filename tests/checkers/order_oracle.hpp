@@ -68,10 +68,10 @@ inline history_value apply_to_stack(history_value& slot, const client_operation&
 inline history_value apply_to_set(history_value& slot, const client_operation& each) {
     history_values& all = list_in(slot);
     if (each.function == "read") return slot;
-    const auto at = std::lower_bound(all.begin(), all.end(), each.argument);
-    const bool there = at != all.end() && *at == each.argument;
-    if (each.function == "add" && !there) all.insert(at, each.argument);
-    if (each.function == "remove" && there) all.erase(at);
+    const auto position = std::lower_bound(all.begin(), all.end(), each.argument);
+    const bool there = position != all.end() && *position == each.argument;
+    if (each.function == "add" && !there) all.insert(position, each.argument);
+    if (each.function == "remove" && there) all.erase(position);
     return value(each.function == "add" ? !there : there);
 }
 

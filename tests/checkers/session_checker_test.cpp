@@ -34,52 +34,54 @@ demands demands_of(guarantee which) {
 /// The writes that each read knows of, and the writes that each write depends on.
 std::vector<std::set<std::size_t>> known_writes(const register_relations& relations,
                                                 const demands& required) {
-    std::vector<std::set<std::size_t>> known(relations.history.size());
+    std::vector<std::set<std::size_t>> dependencies(relations.history.size());
     const auto learn = [&](std::size_t reader, std::size_t write) {
-        const std::size_t before = known[reader].size();
-        known[reader].insert(known[write].begin(), known[write].end());
-        known[reader].insert(write);
-        return known[reader].size() > before;
+        const std::size_t before = dependencies[reader].size();
+        dependencies[reader].insert(dependencies[write].begin(), dependencies[write].end());
+        dependencies[reader].insert(write);
+        return dependencies[reader].size() > before;
     };
     const auto inherit = [&](std::size_t reader, std::size_t from) {
-        const std::size_t before = known[reader].size();
-        known[reader].insert(known[from].begin(), known[from].end());
-        return known[reader].size() > before;
+        const std::size_t before = dependencies[reader].size();
+        dependencies[reader].insert(dependencies[from].begin(), dependencies[from].end());
+        return dependencies[reader].size() > before;
     };
     for (bool changed = true; changed;) {
         changed = false;
-        for (const std::size_t at : relations.real) {
-            if (relations.source[at] < relations.history.size())
-                changed |= learn(at, relations.source[at]);
+        for (const std::size_t index : relations.real) {
+            if (relations.source[index] < relations.history.size())
+                changed |= learn(index, relations.source[index]);
             for (const std::size_t past : relations.real) {
-                if (!relations.in_session(past, at)) continue;
+                if (!relations.in_session(past, index)) continue;
                 const bool wrote = relations.writes(past);
-                if (relations.is_read(at) && wrote && required.own_writes)
-                    changed |= learn(at, past);
-                if (relations.is_read(at) && !wrote && required.reads) changed |= inherit(at, past);
-                if (relations.writes(at) && wrote && required.writes) changed |= learn(at, past);
-                if (relations.writes(at) && !wrote && required.writes_after_reads) {
-                    changed |= inherit(at, past);
+                if (relations.is_read(index) && wrote && required.own_writes)
+                    changed |= learn(index, past);
+                if (relations.is_read(index) && !wrote && required.reads)
+                    changed |= inherit(index, past);
+                if (relations.writes(index) && wrote && required.writes)
+                    changed |= learn(index, past);
+                if (relations.writes(index) && !wrote && required.writes_after_reads) {
+                    changed |= inherit(index, past);
                 }
             }
         }
     }
-    return known;
+    return dependencies;
 }
 
 bool by_definition(const client_history& history, guarantee which) {
     const register_relations relations(history);
     const demands required = demands_of(which);
-    const auto known = known_writes(relations, required);
+    const auto dependencies = known_writes(relations, required);
     std::vector<std::size_t> order;
-    for (const std::size_t at : relations.real) {
-        if (relations.writes(at)) order.push_back(at);
+    for (const std::size_t index : relations.real) {
+        if (relations.writes(index)) order.push_back(index);
     }
     const auto explains = [&] {
         std::vector<std::size_t> place(history.size());
-        for (std::size_t at = 0; at < order.size(); ++at) place[order[at]] = at;
+        for (std::size_t index = 0; index < order.size(); ++index) place[order[index]] = index;
         for (const std::size_t write : order) {
-            for (const std::size_t past : known[write]) {
+            for (const std::size_t past : dependencies[write]) {
                 if (place[past] >= place[write]) return false;
             }
         }
@@ -87,7 +89,8 @@ bool by_definition(const client_history& history, guarantee which) {
             if (relations.writes(read)) continue;
             std::size_t last = history.size();
             for (const std::size_t write : order) {
-                if (known[read].count(write) > 0 && relations.same_key(write, read)) last = write;
+                if (dependencies[read].count(write) > 0 && relations.same_key(write, read))
+                    last = write;
             }
             if (last != relations.source[read]) return false;
         }

@@ -3,7 +3,7 @@
 #include <array>
 
 #include <any_draws.hpp>
-#include <little_database.hpp>
+#include <model_database.hpp>
 #include <partita/checkers/transactions.hpp>
 
 namespace partita::transaction_test {
@@ -56,12 +56,12 @@ void expect_what_brute_force_finds(std::size_t transactions, std::size_t histori
     for (std::size_t round = 0; round < histories; ++round) {
         const auto records = chaotic_database(roll, {.transactions = transactions}).run();
         const client_history history = to_history(records);
-        for (std::size_t at = 0; at < oracles.size(); ++at) {
-            const bool expected = oracles[at].order_exists(records);
-            hold[at] += expected ? 1U : 0U;
-            const check_outcome found = check(history, oracles[at].which);
+        for (std::size_t index = 0; index < oracles.size(); ++index) {
+            const bool expected = oracles[index].order_exists(records);
+            hold[index] += expected ? 1U : 0U;
+            const check_outcome found = check(history, oracles[index].which);
             ASSERT_EQ(found.verdict == verdict::holds, expected)
-                << to_text(oracles[at].which) << ": " << found.explanation;
+                << to_text(oracles[index].which) << ": " << found.explanation;
         }
     }
     for (const std::size_t some : hold) {
@@ -130,65 +130,65 @@ client_history renamed(client_history history) {
 TEST(transaction_checker, does_not_depend_on_the_names_of_processes_keys_and_elements) {
     expect_always([] {
         const client_history history =
-            little_database(care::none, any_below(1'000'000'000)).run(30);
+            model_database(isolation_mode::none, any_below(1'000'000'000)).run(30);
         const auto expected = find_anomalies(history, level::strict_serializable);
         const auto found = find_anomalies(renamed(history), level::strict_serializable);
         RC_ASSERT(expected->found.size() == found->found.size());
-        for (std::size_t at = 0; at < found->found.size(); ++at) {
-            RC_ASSERT(expected->found[at].kind == found->found[at].kind);
-            RC_ASSERT(expected->found[at].evidence == found->found[at].evidence);
+        for (std::size_t index = 0; index < found->found.size(); ++index) {
+            RC_ASSERT(expected->found[index].kind == found->found[index].kind);
+            RC_ASSERT(expected->found[index].evidence == found->found[index].evidence);
         }
     });
 }
 
 // Databases, the levels that each provides, and a stronger level that it violates.
 
-struct promise {
-    care kept;
+struct database_case {
+    isolation_mode mode;
     std::vector<level> levels;
     level broken;
 };
-const std::vector<promise>& promises() {
-    static const std::vector<promise> all{
-        {care::stale_reads,
+const std::vector<database_case>& database_cases() {
+    static const std::vector<database_case> all{
+        {isolation_mode::stale_reads,
          {level::serializable, level::snapshot_isolation},
          level::strict_serializable},
-        {care::snapshot,
+        {isolation_mode::snapshot,
          {level::snapshot_isolation, level::strong_snapshot_isolation,
           level::strong_session_snapshot_isolation, level::read_committed},
          level::serializable},
-        {care::read_committed,
+        {isolation_mode::read_committed,
          {level::read_committed, level::read_uncommitted},
          level::snapshot_isolation},
-        {care::dirty_reads, {level::read_uncommitted}, level::read_committed},
-        {care::none, {}, level::read_uncommitted},
+        {isolation_mode::dirty_reads, {level::read_uncommitted}, level::read_committed},
+        {isolation_mode::none, {}, level::read_uncommitted},
     };
     return all;
 }
 
 TEST(transaction_checker, accepts_a_strict_database_at_every_level) {
     for (std::size_t seed = 0; seed < 10; ++seed) {
-        const client_history history = little_database(care::strict, seed).run(300);
+        const client_history history = model_database(isolation_mode::strict, seed).run(300);
         EXPECT_EQ(kinds(history), std::set<std::string>{}) << seed;
     }
 }
 TEST(transaction_checker, accepts_a_weaker_database_at_its_own_levels) {
-    for (const promise& each : promises()) {
+    for (const database_case& each : database_cases()) {
         for (std::size_t seed = 0; seed < 10; ++seed) {
-            const client_history history = little_database(each.kept, seed).run(300);
-            for (const level kept : each.levels) {
-                const check_outcome found = check(history, kept);
+            const client_history history = model_database(each.mode, seed).run(300);
+            for (const level provided_level : each.levels) {
+                const check_outcome found = check(history, provided_level);
                 EXPECT_EQ(found.verdict, verdict::holds)
-                    << to_text(kept) << " " << seed << ": " << found.explanation;
+                    << to_text(provided_level) << " " << seed << ": " << found.explanation;
             }
         }
     }
 }
 TEST(transaction_checker, rejects_a_weaker_database_at_a_stronger_level) {
-    for (const promise& each : promises()) {
+    for (const database_case& each : database_cases()) {
         std::size_t caught = 0;
         for (std::size_t seed = 0; seed < 10; ++seed) {
-            const client_history history = little_database(each.kept, seed).run(300);
+            const client_history history = model_database(each.mode, seed).run(300);
             caught += allowed(history, each.broken) ? 0U : 1U;
         }
         EXPECT_GE(caught, 9U) << to_text(each.broken);
@@ -372,7 +372,7 @@ TEST(transaction_checker, rejects_invalid_operations_with_their_line) {
 }
 
 TEST(transaction_checker, is_inconclusive_at_its_bounds) {
-    const client_history history = little_database(care::strict, 1).run(300);
+    const client_history history = model_database(isolation_mode::strict, 1).run(300);
     const auto few = check_isolation(history, level::strict_serializable, {.steps_max = 2'000});
     EXPECT_EQ(few->verdict, verdict::inconclusive);
     EXPECT_EQ(few->kind, "step bound");
@@ -384,7 +384,8 @@ TEST(transaction_checker, is_inconclusive_at_its_bounds) {
 TEST(transaction_checker, takes_steps_in_proportion_to_the_length) {
     const auto steps = [](std::size_t transactions) {
         const check_outcome found =
-            check(little_database(care::strict, 1).run(transactions), level::strict_serializable);
+            check(model_database(isolation_mode::strict, 1).run(transactions),
+                  level::strict_serializable);
         EXPECT_EQ(found.verdict, verdict::holds);
         return found.steps;
     };

@@ -32,16 +32,16 @@ class history_writer {
     history_writer& add(std::int64_t process, std::string function, history_value key,
                         history_value argument, history_value result,
                         response_kind outcome = response_kind::ok) {
-        const std::uint64_t at = 10 * (operations_.size() + 1);
+        const std::uint64_t time = 10 * (operations_.size() + 1);
         operations_.push_back({.process = process,
                                .function = std::move(function),
                                .key = std::move(key),
                                .argument = std::move(argument),
                                .result = std::move(result),
                                .outcome = outcome,
-                               .invoked = at,
+                               .invoked = time,
                                .line = operations_.size() + 1});
-        if (outcome != response_kind::unknown) operations_.back().responded = at + 5;
+        if (outcome != response_kind::unknown) operations_.back().responded = time + 5;
         return *this;
     }
     history_writer& write(std::int64_t process, const char* key, std::int64_t written,

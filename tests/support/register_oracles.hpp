@@ -23,30 +23,30 @@ struct register_step {
 /// usually an earlier one.
 inline client_history register_history(const std::vector<register_step>& steps,
                                        std::size_t processes) {
-    history_writer made;
+    history_writer writer;
     constexpr std::array<const char*, 2> keys{"x", "y"};
     const auto is_write = [](const register_step& step) { return step.kind % 5 < 2; };
-    for (std::size_t at = 0; at < steps.size(); ++at) {
-        const register_step& step = steps[at];
+    for (std::size_t index = 0; index < steps.size(); ++index) {
+        const register_step& step = steps[index];
         const auto process = static_cast<std::int64_t>(step.process % processes);
         const char* key = keys[step.key % 2];
         if (is_write(step)) {
             const bool unknown = step.kind % 25 == 0;
-            made.write(process, key, static_cast<std::int64_t>(at),
-                       unknown ? response_kind::unknown : response_kind::ok);
+            writer.write(process, key, static_cast<std::int64_t>(index),
+                         unknown ? response_kind::unknown : response_kind::ok);
             continue;
         }
         std::vector<std::int64_t> written;
         for (std::size_t other = 0; other < steps.size(); ++other) {
-            const bool may = other < at || step.pick % 16 == 0;
+            const bool may = other < index || step.pick % 16 == 0;
             if (may && is_write(steps[other]) && steps[other].key % 2 == step.key % 2) {
                 written.push_back(static_cast<std::int64_t>(other));
             }
         }
         const std::size_t pick = step.pick / 16 % (written.size() + 1);
-        made.read(process, key, pick == written.size() ? nothing : value(written[pick]));
+        writer.read(process, key, pick == written.size() ? nothing : value(written[pick]));
     }
-    return made.done();
+    return writer.done();
 }
 /// `below(n)` gives a number below n.
 inline std::vector<register_step> register_steps(
@@ -69,31 +69,33 @@ struct register_relations {
         const std::size_t size = operations.size();
         before.assign(size, std::vector<bool>(size, false));
         std::set<std::size_t> read;
-        for (std::size_t at = 0; at < size; ++at) {
-            source[at] = size;
+        for (std::size_t index = 0; index < size; ++index) {
+            source[index] = size;
             for (std::size_t other = 0; other < size; ++other) {
-                const bool wrote = is_read(at) && writes(other) &&
-                                   operations[other].key == operations[at].key &&
-                                   operations[other].argument == operations[at].result;
-                if (wrote) source[at] = other;
+                const bool wrote = is_read(index) && writes(other) &&
+                                   operations[other].key == operations[index].key &&
+                                   operations[other].argument == operations[index].result;
+                if (wrote) source[index] = other;
             }
-            if (is_read(at) && source[at] < size) read.insert(source[at]);
+            if (is_read(index) && source[index] < size) read.insert(source[index]);
         }
-        for (std::size_t at = 0; at < size; ++at) {
-            if (operations[at].outcome == response_kind::ok || read.count(at) > 0)
-                real.push_back(at);
+        for (std::size_t index = 0; index < size; ++index) {
+            if (operations[index].outcome == response_kind::ok || read.count(index) > 0)
+                real.push_back(index);
         }
-        for (const std::size_t at : real) {
-            if (source[at] < size) before[source[at]][at] = true;
+        for (const std::size_t index : real) {
+            if (source[index] < size) before[source[index]][index] = true;
             for (const std::size_t later : real) {
-                if (in_session(at, later)) before[at][later] = true;
+                if (in_session(index, later)) before[index][later] = true;
             }
         }
         close(before);
     }
 
-    [[nodiscard]] bool writes(std::size_t at) const { return history[at].function == "write"; }
-    [[nodiscard]] bool is_read(std::size_t at) const { return !writes(at); }
+    [[nodiscard]] bool writes(std::size_t index) const {
+        return history[index].function == "write";
+    }
+    [[nodiscard]] bool is_read(std::size_t index) const { return !writes(index); }
     [[nodiscard]] bool same_key(std::size_t a, std::size_t b) const {
         return history[a].key == history[b].key;
     }
@@ -104,7 +106,7 @@ struct register_relations {
     }
     [[nodiscard]] bool cyclic() const {
         return std::any_of(real.begin(), real.end(),
-                           [&](std::size_t at) { return before[at][at]; });
+                           [&](std::size_t index) { return before[index][index]; });
     }
     static void close(std::vector<std::vector<bool>>& relation) {
         const std::size_t size = relation.size();
@@ -132,12 +134,12 @@ inline bool sequence_exists(const register_relations& relations,
     const std::function<bool()> place = [&] {
         if (placed.size() == all.size()) return true;
         for (const std::size_t next : all) {
-            const auto is_placed = [&](std::size_t at) {
-                return std::find(placed.begin(), placed.end(), at) != placed.end();
+            const auto is_placed = [&](std::size_t index) {
+                return std::find(placed.begin(), placed.end(), index) != placed.end();
             };
             if (is_placed(next)) continue;
-            if (!std::all_of(all.begin(), all.end(), [&](std::size_t at) {
-                    return !relations.before[at][next] || is_placed(at);
+            if (!std::all_of(all.begin(), all.end(), [&](std::size_t index) {
+                    return !relations.before[index][next] || is_placed(index);
                 })) {
                 continue;
             }

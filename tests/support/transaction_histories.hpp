@@ -67,22 +67,22 @@ struct transaction_record {
 inline client_history to_history(std::vector<transaction_record> records) {
     std::sort(records.begin(), records.end(),
               [](const auto& a, const auto& b) { return a.invoked < b.invoked; });
-    transaction_writer made;
+    transaction_writer writer;
     for (const transaction_record& each : records) {
-        made.txn(each.process, each.micros, each.outcome).during(each.invoked, each.responded);
+        writer.txn(each.process, each.micros, each.outcome).during(each.invoked, each.responded);
         if (each.outcome == response_kind::unknown) {
-            made.during(each.invoked, client_operation::never);
+            writer.during(each.invoked, client_operation::never);
         }
     }
-    return made.done();
+    return writer.done();
 }
 
 using store = std::map<std::string, std::vector<std::int64_t>>;
 
 /// Plays a transaction on a store; false if a read of it returned something else.
-inline bool play(const transaction_record& record, store& on) {
+inline bool play(const transaction_record& record, store& data) {
     for (const micro& each : record.micros) {
-        std::vector<std::int64_t>& list = on[each.key];
+        std::vector<std::int64_t>& list = data[each.key];
         if (each.append) {
             list.push_back(each.element);
         } else if (record.outcome == response_kind::ok &&
@@ -111,9 +111,9 @@ inline std::vector<std::vector<transaction_record>> happened(
     for (const transaction_record& each : all) {
         if (each.outcome == response_kind::fail) continue;
         const std::size_t before = choices.size();
-        for (std::size_t at = 0; at < before; ++at) {
-            if (each.outcome == response_kind::unknown) choices.push_back(choices[at]);
-            choices[at].push_back(each);
+        for (std::size_t index = 0; index < before; ++index) {
+            if (each.outcome == response_kind::unknown) choices.push_back(choices[index]);
+            choices[index].push_back(each);
         }
     }
     return choices;
@@ -125,14 +125,16 @@ inline bool serial_order_exists(const std::vector<transaction_record>& all,
     const std::function<bool(std::vector<transaction_record>, const store&)> go =
         [&](std::vector<transaction_record> left, const store& now) {
             if (left.empty()) return true;
-            for (std::size_t at = 0; at < left.size(); ++at) {
-                const auto must_wait = [&](const auto& other) { return precedes(other, left[at]); };
+            for (std::size_t index = 0; index < left.size(); ++index) {
+                const auto must_wait = [&](const auto& other) {
+                    return precedes(other, left[index]);
+                };
                 store after = now;
-                if (std::any_of(left.begin(), left.end(), must_wait) || !play(left[at], after)) {
+                if (std::any_of(left.begin(), left.end(), must_wait) || !play(left[index], after)) {
                     continue;
                 }
                 std::vector<transaction_record> rest = left;
-                rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(at));
+                rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(index));
                 if (go(rest, after)) return true;
             }
             return false;
@@ -161,38 +163,39 @@ class snapshot_oracle {
 
     bool go(std::size_t commits) {
         if (commits == all_.size()) return true;
-        for (std::size_t at = 0; at < all_.size(); ++at) {
-            const progress before = state_[at];
-            if (before.committed || (before.started ? !may_commit(at) : !may_start(at))) continue;
+        for (std::size_t index = 0; index < all_.size(); ++index) {
+            const progress before = state_[index];
+            if (before.committed || (before.started ? !may_commit(index) : !may_start(index)))
+                continue;
             const store saved = now_;
             if (!before.started) {
-                state_[at].started = true;
-                state_[at].start = commits;
+                state_[index].started = true;
+                state_[index].start = commits;
             } else {
-                state_[at].committed = true;
-                state_[at].commit = commits;
-                for (const micro& each : all_[at].micros) {
+                state_[index].committed = true;
+                state_[index].commit = commits;
+                for (const micro& each : all_[index].micros) {
                     if (each.append) now_[each.key].push_back(each.element);
                 }
             }
             if (go(commits + (before.started ? 1 : 0))) return true;
-            state_[at] = before;
+            state_[index] = before;
             now_ = saved;
         }
         return false;
     }
-    bool may_start(std::size_t at) {
+    bool may_start(std::size_t index) {
         for (std::size_t other = 0; other < all_.size(); ++other) {
-            if (precedes_(all_[other], all_[at]) && !state_[other].committed) return false;
+            if (precedes_(all_[other], all_[index]) && !state_[other].committed) return false;
         }
         store snapshot = now_;
-        return play(all_[at], snapshot);
+        return play(all_[index], snapshot);
     }
-    bool may_commit(std::size_t at) {
+    bool may_commit(std::size_t index) {
         for (std::size_t other = 0; other < all_.size(); ++other) {
             const progress& its = state_[other];
-            const bool since = its.committed && its.commit >= state_[at].start;
-            if (since && share_append(all_[at], all_[other])) return false;
+            const bool since = its.committed && its.commit >= state_[index].start;
+            if (since && share_append(all_[index], all_[other])) return false;
         }
         return true;
     }
@@ -229,7 +232,7 @@ class chaotic_database {
     chaotic_database(dice& roll, const chaos& options) : roll_(roll), options_(options) {}
 
     std::vector<transaction_record> run() {
-        for (std::size_t at = 0; at < options_.transactions; ++at) plan();
+        for (std::size_t index = 0; index < options_.transactions; ++index) plan();
         for (auto& [key, order] : orders_) shuffle(order);
         for (transaction_record& each : records_) answer(each);
         if (options_.reads_all_at_the_end) read_all();
@@ -238,28 +241,28 @@ class chaotic_database {
 
    private:
     void plan() {
-        transaction_record made;
+        transaction_record record;
         const std::uint64_t begin = 100 * roll_(30) + records_.size();
-        made.invoked = begin + 10;
-        made.responded = made.invoked + 100 * (1 + roll_(12));
-        made.process = free_process(made);
-        if (roll_.chance(options_.unknown_percent)) made.outcome = response_kind::unknown;
+        record.invoked = begin + 10;
+        record.responded = record.invoked + 100 * (1 + roll_(12));
+        record.process = free_process(record);
+        if (roll_.chance(options_.unknown_percent)) record.outcome = response_kind::unknown;
         for (const char* key : {"x", "y"}) {
             const std::size_t shape = roll_(6);  // none, none, r, append, r append, append r
-            if (shape == 2 || shape == 4) made.micros.push_back(reads(key, {}));
+            if (shape == 2 || shape == 4) record.micros.push_back(reads(key, {}));
             if (shape >= 3) {
-                made.micros.push_back(append(key, ++elements_));
+                record.micros.push_back(append(key, ++elements_));
                 orders_[key].push_back(elements_);
             }
-            if (shape == 5) made.micros.push_back(reads(key, {}));
+            if (shape == 5) record.micros.push_back(reads(key, {}));
         }
-        records_.push_back(made);
+        records_.push_back(record);
     }
     /// One of two processes if it is idle at that time; otherwise a new process.
-    std::int64_t free_process(const transaction_record& made) {
+    std::int64_t free_process(const transaction_record& record) {
         const auto wanted = static_cast<std::int64_t>(roll_(2));
         for (const transaction_record& other : records_) {
-            const bool apart = other.responded < made.invoked || made.responded < other.invoked;
+            const bool apart = other.responded < record.invoked || record.responded < other.invoked;
             if (other.process == wanted && !apart) {
                 return 10 + static_cast<std::int64_t>(records_.size());
             }
@@ -267,8 +270,8 @@ class chaotic_database {
         return wanted;
     }
     void shuffle(std::vector<std::int64_t>& order) {
-        for (std::size_t at = order.size(); at > 1; --at) {
-            std::swap(order[at - 1], order[roll_(at)]);
+        for (std::size_t remaining = order.size(); remaining > 1; --remaining) {
+            std::swap(order[remaining - 1], order[roll_(remaining)]);
         }
     }
     void answer(transaction_record& record) {
