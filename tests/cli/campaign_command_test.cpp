@@ -155,9 +155,9 @@ TEST_F(campaign_command, gate_fails_for_new_counterexamples) {
         EXPECT_EQ(each["schedule"]["application"]["name"], "lampson-2pc");
     // Once they are known, nothing is new.
     (void)call("corpus merge small.db --corpus known.db");
-    const auto known = call("campaign gate small.db --baseline known.db");
-    EXPECT_EQ(known.code, 0) << known;
-    EXPECT_TRUE(contains(known.out, "nothing new found")) << known;
+    const auto with_baseline = call("campaign gate small.db --baseline known.db");
+    EXPECT_EQ(with_baseline.code, 0) << with_baseline;
+    EXPECT_TRUE(contains(with_baseline.out, "nothing new found")) << with_baseline;
     // A fixed counterexample that fails again counts as new.
     (void)call("corpus export --all --out baseline --corpus known.db");
     for (const auto& each : std::filesystem::directory_iterator(here / "baseline")) {

@@ -131,9 +131,9 @@ TEST(cluster_command, a_partition_begins_and_ends_on_all_nodes) {
     const auto simulated = here.call(words("run cut.schedule --json --trace"));
     EXPECT_EQ(real.code, simulated.code) << real << simulated;
     ASSERT_EQ(real.json()["history"].size(), 2u) << real;
-    for (const std::size_t at : {0u, 1u}) {
-        EXPECT_EQ(real.json()["history"][at]["response"],
-                  simulated.json()["history"][at]["response"]);
+    for (const std::size_t index : {0u, 1u}) {
+        EXPECT_EQ(real.json()["history"][index]["response"],
+                  simulated.json()["history"][index]["response"]);
     }
     EXPECT_EQ(count_of(real.json(), "drop"), count_of(simulated.json(), "drop"));
     EXPECT_EQ(notes_in(real.json()), notes_in(simulated.json()));

@@ -88,10 +88,10 @@ constexpr const char* paused_while_asleep =
 TEST(cluster_sites, a_timer_due_during_a_pause_sees_the_time_after_it_as_in_simulation) {
     const test_directory here;
     here.write("pause.schedule", paused_while_asleep);
-    for (const char* how : {"run", "cluster"}) {
-        const auto run = call(here, {how, "pause.schedule", "--json"});
+    for (const char* subcommand : {"run", "cluster"}) {
+        const auto run = call(here, {subcommand, "pause.schedule", "--json"});
         ASSERT_EQ(run.code, 0) << run;
-        EXPECT_EQ(run.json()["history"][0]["response"], "ok 3") << how << run;
+        EXPECT_EQ(run.json()["history"][0]["response"], "ok 3") << subcommand << run;
     }
 }
 
@@ -139,16 +139,16 @@ TEST(cluster_sites, nodes_crash_between_commands_and_at_the_end_as_in_simulation
                "n2 paid\n"
                "crash n2 at command #2\n"
                "crash n3 at end #1\n");
-    for (const char* how : {"run", "cluster"}) {
-        const auto run = call(here, {how, "between.schedule", "--json", "--trace"});
+    for (const char* subcommand : {"run", "cluster"}) {
+        const auto run = call(here, {subcommand, "between.schedule", "--json", "--trace"});
         ASSERT_EQ(run.code, 0) << run;
-        EXPECT_EQ(run.json()["history"][1]["response"], "unknown node down") << how << run;
+        EXPECT_EQ(run.json()["history"][1]["response"], "unknown node down") << subcommand << run;
         std::vector<std::string> crashed;
         const json trace = run.json()["trace"];
         for (const json& each : trace) {
             if (each["kind"] == "crash") crashed.push_back(each["node"]);
         }
-        EXPECT_EQ(crashed, (std::vector<std::string>{"n2", "n3"})) << how;
+        EXPECT_EQ(crashed, (std::vector<std::string>{"n2", "n3"})) << subcommand;
     }
 }
 

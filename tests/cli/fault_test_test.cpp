@@ -96,10 +96,10 @@ application pinging() {
 }
 
 PARTITA_FAULT_TEST(fault_test_macro, withstands_single_faults, pinging()) {
-    const response told = trial.take("n2 ping");
-    EXPECT_NE(told.kind, response_kind::fail) << "it never says so";
+    const response reply = trial.take("n2 ping");
+    EXPECT_NE(reply.kind, response_kind::fail) << "it never says so";
     if (!trial.is_disturbed()) {
-        EXPECT_EQ(told, response::ok());
+        EXPECT_EQ(reply, response::ok());
     }
 }
 

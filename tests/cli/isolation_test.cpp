@@ -50,7 +50,7 @@ class pinger {
         }
         self.reply(self.caller(), start_pinging{});
     }
-    void on_message(context& self, const ping& got) { wrong_(self, got); }
+    void on_message(context& self, const ping& message) { wrong_(self, message); }
 
    private:
     defect wrong_;
@@ -118,7 +118,8 @@ std::vector<planted_defect> defects() {
     return {
         {"segfault", "signal SIGSEGV", [](context&, const ping&) { *null_pointer = 1; }},
         {"abort", "signal SIGABRT", [](context&, const ping&) { std::abort(); }},
-        {"assert", "signal SIGABRT", [](context&, const ping& got) { assert(got.number == 0); }},
+        {"assert", "signal SIGABRT",
+         [](context&, const ping& message) { assert(message.number == 0); }},
         {"throw", "exception", [](context&, const ping&) { throw std::runtime_error("planted"); }},
         {"exit", "exit 3", [](context&, const ping&) { std::exit(3); }},
         {"handler_stack", "signal SIGSEGV", [](context&, const ping&) { (void)overflow(0); }},
@@ -143,10 +144,10 @@ TEST_P(isolation_of, finds_the_defect_in_every_trial_that_triggers_it) {
         reports.push_back(report);
     });
     ASSERT_EQ(reports.size(), 4u);
-    for (std::size_t at = 0; at < 3; ++at) {
-        EXPECT_EQ(reports[at].verdict, verdict::violated) << at;
-        EXPECT_EQ(kind_of(reports[at]), GetParam().kind) << at;
-        EXPECT_EQ(reports[at].met, std::vector<bool>(sets[at].size(), true)) << at;
+    for (std::size_t index = 0; index < 3; ++index) {
+        EXPECT_EQ(reports[index].verdict, verdict::violated) << index;
+        EXPECT_EQ(kind_of(reports[index]), GetParam().kind) << index;
+        EXPECT_EQ(reports[index].met, std::vector<bool>(sets[index].size(), true)) << index;
     }
     EXPECT_EQ(reports[3].verdict, verdict::holds);
     EXPECT_FALSE(trials.leak());
@@ -226,14 +227,14 @@ TEST(isolation, reports_a_crash_during_node_start) {
 
 TEST(isolation, leaves_virtual_loops_and_deadlocks_to_the_simulator) {
     const application to_itself =
-        planted([](context& self, const ping& got) { self.send(self.self(), got); });
+        planted([](context& self, const ping& message) { self.send(self.self(), message); });
     EXPECT_EQ(
         cli::run_isolated(to_itself, undisturbed(to_itself), {.watchdog = 60s, .sentinel_every = 0})
             .violation.value()
             .kind,
         "step bound");
-    const application flooding = planted([](context& self, const ping& got) {
-        while (keep_running) self.send(self.self(), got);
+    const application flooding = planted([](context& self, const ping& message) {
+        while (keep_running) self.send(self.self(), message);
     });
     EXPECT_EQ(
         cli::run_isolated(flooding, undisturbed(flooding), {.watchdog = 60s, .sentinel_every = 0})
@@ -241,7 +242,7 @@ TEST(isolation, leaves_virtual_loops_and_deadlocks_to_the_simulator) {
             .kind,
         "mailbox bound");
     const application ticking =
-        planted([](context& self, const ping& got) { self.send_after(0s, got); });
+        planted([](context& self, const ping& message) { self.send_after(0s, message); });
     EXPECT_EQ(
         cli::run_isolated(ticking, undisturbed(ticking), {.watchdog = 60s, .sentinel_every = 0})
             .violation.value()

@@ -207,7 +207,7 @@ TEST(recording, that_is_malformed_is_rejected_in_one_line) {
     const test_directory here;
     recorded(here, "app lampson-2pc nodes=2\nn1 broadcast 42\n", 0);
     const std::string good = text_of(here / "rec.json");
-    const auto with = [&](const std::string& part, const std::string& other) {
+    const auto replaced = [&](const std::string& part, const std::string& other) {
         std::string text = good;
         return text.replace(text.find(part), part.size(), other);
     };
@@ -215,13 +215,13 @@ TEST(recording, that_is_malformed_is_rejected_in_one_line) {
         {good.substr(0, good.size() / 2), "bad.json:1:"},
         {"{\"partita_recording\":3", "expected '}'"},
         {"{\"partita_recording\":3}", "$: the key \"schedule\" is missing"},
-        {with("\"partita_recording\":3", "\"partita_recording\":1"), "expected version 2 to 3"},
-        {with("\"kind\":\"", "\"kind\":\"un"), "expected the kind of an event"},
-        {with("\"at_ns\":", "\"at_ns\":-"), ".at_ns: expected an integer from 0"},
-        {with("\"at_ns\":", "\"at_ns\":1.5"), "expected"},
-        {with("\"payload\":\"", "\"payload\":\"xy"), "hexadecimal digits"},
-        {with("\"node\":\"n2\"", "\"node\":\"n7\""), "$.nodes[1]: expected n2"},
-        {with("\"name\":\"lampson-2pc\"", "\"name\":\"kvv\""), "unknown application 'kvv'"},
+        {replaced("\"partita_recording\":3", "\"partita_recording\":1"), "expected version 2 to 3"},
+        {replaced("\"kind\":\"", "\"kind\":\"un"), "expected the kind of an event"},
+        {replaced("\"at_ns\":", "\"at_ns\":-"), ".at_ns: expected an integer from 0"},
+        {replaced("\"at_ns\":", "\"at_ns\":1.5"), "expected"},
+        {replaced("\"payload\":\"", "\"payload\":\"xy"), "hexadecimal digits"},
+        {replaced("\"node\":\"n2\"", "\"node\":\"n7\""), "$.nodes[1]: expected n2"},
+        {replaced("\"name\":\"lampson-2pc\"", "\"name\":\"kvv\""), "unknown application 'kvv'"},
         {good + "x", "not JSON"},
     };
     for (const auto& [text, message] : cases) {

@@ -14,10 +14,10 @@ namespace partita::test::regression_suite_test {
 
 TEST(regression_suite, registers_a_test_for_each_file) {
     const auto& all = *testing::UnitTest::GetInstance();
-    for (int at = 0; at < all.total_test_suite_count(); ++at) {
-        if (std::string(all.GetTestSuite(at)->name()) != "kept_counterexamples") continue;
-        ASSERT_EQ(all.GetTestSuite(at)->total_test_count(), 1);
-        EXPECT_STREQ(all.GetTestSuite(at)->GetTestInfo(0)->name(), "undisturbed");
+    for (int index = 0; index < all.total_test_suite_count(); ++index) {
+        if (std::string(all.GetTestSuite(index)->name()) != "kept_counterexamples") continue;
+        ASSERT_EQ(all.GetTestSuite(index)->total_test_count(), 1);
+        EXPECT_STREQ(all.GetTestSuite(index)->GetTestInfo(0)->name(), "undisturbed");
         return;
     }
     FAIL() << "the suite is not registered";

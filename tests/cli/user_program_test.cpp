@@ -34,7 +34,7 @@ class pinger {
         }
         self.reply(self.caller(), begin{});
     }
-    void on_message(context& self, const ping& got) { then_(self, got); }
+    void on_message(context& self, const ping& message) { then_(self, message); }
 
    private:
     reaction then_;
@@ -88,7 +88,7 @@ program_run call(const test_directory& here, const reaction& then, const std::st
     return call(here, pings(then), line);
 }
 
-const reaction well_behaved = [](context& self, const ping& got) { self.note(got); };
+const reaction well_behaved = [](context& self, const ping& message) { self.note(message); };
 
 TEST(user_program, uses_its_own_name_in_messages) {
     const test_directory here;
@@ -117,8 +117,8 @@ TEST(user_program, checks_a_selected_property_and_replays_with_it) {
 
 TEST(user_program, a_crash_of_the_application_is_a_finding) {
     const test_directory here;
-    const reaction crashes = [](context& self, const ping& got) {
-        self.note(got);
+    const reaction crashes = [](context& self, const ping& message) {
+        self.note(message);
         if (self.node() == node_id("n3")) std::raise(SIGSEGV);
     };
     const auto run = call(here, crashes, "run pings --trace");
@@ -143,8 +143,8 @@ TEST(user_program, a_crash_of_the_application_is_a_finding) {
 
 TEST(user_program, runs_a_trial_once_and_in_process_with_the_here_flag) {
     const test_directory here;
-    const reaction prints = [](context& self, const ping& got) {
-        self.note(got);
+    const reaction prints = [](context& self, const ping& message) {
+        self.note(message);
         std::cout << "handled by " << ::getppid() << std::endl;
     };
     const std::string mine = "handled by " + std::to_string(::getpid()) + "\n";
@@ -200,9 +200,9 @@ PARTITA_MESSAGE(unheard)
 TEST(user_program, messages_that_no_actor_accepted_are_reported_below_the_verdict) {
     const test_directory here;
     const auto report_for = [&](const reaction& also) {
-        const reaction both = [&](context& self, const ping& got) {
-            self.note(got);
-            also(self, got);
+        const reaction both = [&](context& self, const ping& message) {
+            self.note(message);
+            also(self, message);
         };
         const std::string out = call(here, both, "run pings").out;
         return out.substr(0, out.find("n1 go : ok"));
@@ -241,9 +241,9 @@ TEST(user_program, an_exception_is_a_finding) {
 
 /// Behaves the same in every new process, but differently in two runs within one process.
 reaction leaky() {
-    return [](context& self, const ping& got) {
+    return [](context& self, const ping& message) {
         static std::uint64_t runs = 0;
-        self.note(ping{got.number + ++runs});
+        self.note(ping{message.number + ++runs});
     };
 }
 
@@ -263,8 +263,8 @@ TEST(user_program, nondeterminism_is_reported_with_the_first_event_that_differs)
 
 TEST(user_program, application_output_does_not_mix_with_the_results) {
     const test_directory here;
-    const reaction prints = [](context& self, const ping& got) {
-        self.note(got);
+    const reaction prints = [](context& self, const ping& message) {
+        self.note(message);
         std::cout << "got a ping" << std::endl;
     };
     const auto run = call(here, prints, "run pings --json");
@@ -275,8 +275,8 @@ TEST(user_program, application_output_does_not_mix_with_the_results) {
 
 TEST(user_program, regress_passes_after_a_fix_and_fails_after_a_regression) {
     const test_directory here;
-    const reaction loses = [](context& self, const ping& got) {
-        if (self.node() == node_id("n2")) self.note(got);
+    const reaction loses = [](context& self, const ping& message) {
+        if (self.node() == node_id("n2")) self.note(message);
     };
     here.write("plain.schedule", "app pings nodes=3\nn1 go\n");
     EXPECT_TRUE(contains(call(here, loses, "corpus add plain.schedule").out, "added "));
@@ -297,8 +297,8 @@ TEST(user_program, a_bug_hidden_by_an_added_message_is_not_reported_as_fixed) {
     ASSERT_EQ(call(here, well_behaved, "exhaust pings --kinds omission" + one).code, 1);
     std::string file = call(here, well_behaved, "corpus export --all --out texts").out;
     file.pop_back();
-    const reaction counts = [](context& self, const ping& got) {
-        if (got.number != 0) self.note(got);
+    const reaction counts = [](context& self, const ping& message) {
+        if (message.number != 0) self.note(message);
     };
     const application edited = pings<early_pinger>(counts);
     const std::string edit = "moved omit n1 -> n2 ping #1 to #2 (no failure as stored)";

@@ -27,7 +27,8 @@ program_run why(const test_directory& here, const std::string& schedule,
 
 std::size_t count_of(const std::string& text, const std::string& part) {
     std::size_t count = 0;
-    for (auto at = text.find(part); at != text.npos; at = text.find(part, at + 1)) ++count;
+    for (auto offset = text.find(part); offset != text.npos; offset = text.find(part, offset + 1))
+        ++count;
     return count;
 }
 

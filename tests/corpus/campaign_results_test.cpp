@@ -71,8 +71,8 @@ TEST(campaign_results, of_merged_shards_equal_one_run_byte_for_byte) {
             files.push_back({"shard", shard_of({number, count}, found)});
         for (std::size_t twice = any_below(3); twice > 0; --twice)
             files.push_back(files[any_below(files.size())]);
-        for (std::size_t at = files.size(); at > 1; --at)
-            std::swap(files[at - 1], files[any_below(at)]);
+        for (std::size_t remaining = files.size(); remaining > 1; --remaining)
+            std::swap(files[remaining - 1], files[any_below(remaining)]);
         // Some of them first, and then the rest.
         const auto middle =
             files.begin() + static_cast<std::ptrdiff_t>(1 + any_below(files.size()));

@@ -28,9 +28,9 @@ omit n1 -> n2 commit #1
 
 // The golden text with the first `from` replaced.
 std::string edited(std::string_view from, std::string_view to, std::string text = golden) {
-    const auto at = text.find(from);
-    EXPECT_NE(at, std::string::npos) << from;
-    return text.replace(at, from.size(), to);
+    const auto offset = text.find(from);
+    EXPECT_NE(offset, std::string::npos) << from;
+    return text.replace(offset, from.size(), to);
 }
 
 std::string explained(const std::string& explanation) {
@@ -38,8 +38,8 @@ std::string explained(const std::string& explanation) {
     changed.violation.explanation = explanation;
     const std::string text = to_text(changed);
     EXPECT_EQ(parse_counterexample(text, "x"), changed);
-    const auto at = text.find("# explanation:");
-    return text.substr(at, text.find('\n', at) - at);
+    const auto offset = text.find("# explanation:");
+    return text.substr(offset, text.find('\n', offset) - offset);
 }
 
 TEST(counterexample_text, reads_as_a_header_and_a_schedule) {

@@ -40,8 +40,8 @@ constexpr std::size_t id_length = 64;
 
 std::vector<std::string> ids_in(const std::string& reported) {
     std::vector<std::string> ids;
-    for (std::size_t at = 0; at + id_length <= reported.size(); at += id_length) {
-        ids.push_back(reported.substr(at, id_length));
+    for (std::size_t offset = 0; offset + id_length <= reported.size(); offset += id_length) {
+        ids.push_back(reported.substr(offset, id_length));
     }
     return ids;
 }

@@ -16,8 +16,8 @@ Gen<std::string> node() { return gen::element<std::string>("", "n1", "n2", "n17"
 Gen<partita::step> step() {
     return gen::oneOf(gen::map(gen::tuple(node(), word(), words()),
                                [](const auto& parts) -> partita::step {
-                                   const auto& [at, name, arguments] = parts;
-                                   return partita::command{at, name, arguments};
+                                   const auto& [node_name, name, arguments] = parts;
+                                   return partita::command{node_name, name, arguments};
                                }),
                       gen::map(gen::tuple(word(), words()),
                                [](const auto& parts) -> partita::step {

@@ -156,10 +156,11 @@ TEST(discovery_http, reports_errors_with_their_source) {
     const auto error_with = [&](const std::string& label, const std::string& rest = "") {
         return error_of("kubernetes:app=" + label + ":9000@" + api.url() + rest);
     };
-    const std::string at = "@" + api.url() + ": ";
-    EXPECT_EQ(error_with("secret"), "discovery kubernetes:app=secret:9000" + at +
+    const std::string location = "@" + api.url() + ": ";
+    EXPECT_EQ(error_with("secret"), "discovery kubernetes:app=secret:9000" + location +
                                         R"(status 403: {"message":"pods is forbidden"})");
-    EXPECT_EQ(error_with("none"), "discovery kubernetes:app=none:9000" + at + "no running nodes");
+    EXPECT_EQ(error_with("none"),
+              "discovery kubernetes:app=none:9000" + location + "no running nodes");
     EXPECT_NE(error_with("broken").find("the list of pods:1:"), std::string::npos);
     EXPECT_NE(error_with("silent", "/timeout=50ms").find("no answer within 50ms"),
               std::string::npos);

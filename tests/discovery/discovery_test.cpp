@@ -82,7 +82,7 @@ TEST(discover, a_records_give_addresses_with_the_port_of_the_options) {
     dns_server server;
     server.reply("kv.test", dns_type::a, a_reply({"10.0.0.3", "10.0.0.1", "10.0.0.3"}));
     EXPECT_EQ(discover(a_records_at(server)), (addresses{"10.0.0.1:9000", "10.0.0.3:9000"}));
-    EXPECT_EQ(server.asked("kv.test", dns_type::aaaa), 0);
+    EXPECT_EQ(server.query_count("kv.test", dns_type::aaaa), 0);
 }
 
 TEST(discover, aaaa_records_give_addresses_in_brackets) {
@@ -91,7 +91,7 @@ TEST(discover, aaaa_records_give_addresses_in_brackets) {
     auto options = a_records_at(server);
     std::get<dns_discovery>(options.source).record = dns_record::aaaa;
     EXPECT_EQ(discover(options), (addresses{"[::1]:9000", "[fd00::2]:9000"}));
-    EXPECT_EQ(server.asked("kv.test", dns_type::a), 0);
+    EXPECT_EQ(server.query_count("kv.test", dns_type::a), 0);
 }
 
 TEST(discover, a_dot_at_the_end_of_the_name_changes_nothing) {
@@ -144,7 +144,7 @@ TEST(discover, services_with_additional_records_need_no_further_query) {
     server.reply(service, dns_type::srv, reply);
     EXPECT_EQ(discover(services_at(server)),
               (addresses{"10.0.0.1:9001", "10.0.0.2:9002", "[fd00::2]:9002"}));
-    EXPECT_EQ(server.asked("n1.kv.test", dns_type::a), 0);
+    EXPECT_EQ(server.query_count("n1.kv.test", dns_type::a), 0);
 }
 
 TEST(discover, services_without_additional_records_have_their_targets_resolved) {
@@ -163,8 +163,8 @@ TEST(discover, services_without_additional_records_have_their_targets_resolved) 
     EXPECT_EQ(discover(services_at(server)),
               (addresses{"10.0.0.1:9001", "10.0.0.1:9002", "10.0.0.2:9003", "[fd00::1]:9001",
                          "[fd00::1]:9002"}));
-    EXPECT_EQ(server.asked("n1.kv.test", dns_type::a), 1);
-    EXPECT_EQ(server.asked("n2.kv.test", dns_type::a), 0);
+    EXPECT_EQ(server.query_count("n1.kv.test", dns_type::a), 1);
+    EXPECT_EQ(server.query_count("n2.kv.test", dns_type::a), 0);
 }
 
 TEST(discover, a_target_that_does_not_exist_is_skipped) {
@@ -199,7 +199,7 @@ TEST(discover, a_service_that_is_not_offered_has_no_records) {
     reply.answers = {service_entry(service, "", 9000), service_entry(service, "n1.kv.test", 0)};
     server.reply(service, dns_type::srv, reply);
     EXPECT_TRUE(contains(error_of(services_at(server)), "the name has no such records"));
-    EXPECT_EQ(server.asked("n1.kv.test", dns_type::a), 0);
+    EXPECT_EQ(server.query_count("n1.kv.test", dns_type::a), 0);
 }
 
 TEST(discover, a_truncated_answer_is_retried_over_tcp) {
@@ -242,7 +242,7 @@ TEST(discover, an_unanswered_query_times_out) {
     options.lookup_timeout = 50ms;
     EXPECT_EQ(error_of(options),
               "no A records of kv.test from " + server.address() + ": no answer within 50ms");
-    EXPECT_GE(server.asked("kv.test", dns_type::a), 1);
+    EXPECT_GE(server.query_count("kv.test", dns_type::a), 1);
 }
 
 TEST(discover, an_unanswered_query_for_a_target_times_out) {
@@ -325,7 +325,7 @@ TEST(discover, two_hundred_damaged_answers_neither_crash_nor_hang_it) {
         EXPECT_FALSE(found && found->empty());
     }
     EXPECT_GT(answered, 0);
-    EXPECT_GE(server.asked(service, dns_type::srv), 200);
+    EXPECT_GE(server.query_count(service, dns_type::srv), 200);
 }
 
 TEST(discover, random_packets_that_match_no_query_are_ignored) {
@@ -426,12 +426,12 @@ class listener {
 };
 
 void wait_for_queries(dns_server& server, int times) {
-    while (server.asked("kv.test", dns_type::a) < times) std::this_thread::sleep_for(1ms);
+    while (server.query_count("kv.test", dns_type::a) < times) std::this_thread::sleep_for(1ms);
 }
 
 /// After two more polls, the callbacks of all earlier look-ups have run.
 void wait_for_polls(dns_server& server, int more) {
-    wait_for_queries(server, server.asked("kv.test", dns_type::a) + more);
+    wait_for_queries(server, server.query_count("kv.test", dns_type::a) + more);
 }
 
 discovery_options polled_at(const dns_server& server) {
@@ -518,7 +518,7 @@ TEST(discovery_agent, stops_while_it_waits) {
     }
     options.initial_delay = 10h;
     { const discovery_agent delayed(options, events.callbacks()); }
-    EXPECT_EQ(server.asked("kv.test", dns_type::a), 1);
+    EXPECT_EQ(server.query_count("kv.test", dns_type::a), 1);
 }
 
 }  // namespace discovery_test

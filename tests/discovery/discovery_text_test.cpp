@@ -151,9 +151,9 @@ RC_GTEST_PROP(discovery_text, no_text_breaks_the_parser, ()) {
     auto text = to_text(any_options());
     const int edits = *rc::gen::inRange(1, 6);
     for (int edit = 0; edit < edits; ++edit) {
-        const auto at = *rc::gen::inRange<std::size_t>(0, text.size() + 1);
+        const auto offset = *rc::gen::inRange<std::size_t>(0, text.size() + 1);
         const auto removed = *rc::gen::inRange<std::size_t>(0, 3);
-        text.replace(at, removed,
+        text.replace(offset, removed,
                      one_of({"", ":", "@", "/", ",", "[", "]", "=", "9", ".", "\xff"}));
     }
     const auto options = parse_discovery(text);

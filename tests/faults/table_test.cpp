@@ -83,10 +83,10 @@ deviation drawn_deviation() {
     const std::string message = drawn_node() + " -> " + drawn_node() +
                                 (drawn_coin() ? " on at" : "") + " commit #" +
                                 std::to_string(*rc::gen::inRange(1, 9));
-    const std::string at = drawn_node() + (drawn_coin() ? " at send " : " at receive ");
+    const std::string site_prefix = drawn_node() + (drawn_coin() ? " at send " : " at receive ");
     const bool of_disk = form.place >= site_place::disk || (form.at_node() && drawn_coin());
     const std::string label = of_disk          ? drawn_node() + " at write db #2"
-                              : form.at_node() ? at + message
+                              : form.at_node() ? site_prefix + message
                                                : message;
     deviation words{std::string(form.verb), site_label(label), {}};
     if (form.argument == fault_word::none || (!form.required && drawn_coin())) return words;
@@ -249,7 +249,8 @@ TEST(fault_table, a_plan_allows_its_kinds_in_a_fixed_order_and_size) {
 std::vector<std::string> offered(const fault_plan& plan, std::size_t nodes,
                                  const std::vector<fault_step>& custom = {}) {
     std::vector<node_id> all;
-    for (std::size_t at = 1; at <= nodes; ++at) all.emplace_back("n" + std::to_string(at));
+    for (std::size_t number = 1; number <= nodes; ++number)
+        all.emplace_back("n" + std::to_string(number));
     std::vector<std::string> lines;
     for (const site_action& each : actions_of({plan, {}, all, custom}))
         lines.push_back(joined(words_of(each), " "));

@@ -22,8 +22,8 @@ void require(bool holds) {
 }
 
 bool is_line(std::string_view text) {
-    return !text.empty() && std::none_of(text.begin(), text.end(), [](unsigned char letter) {
-        return letter < ' ' || letter == 0x7f;
+    return !text.empty() && std::none_of(text.begin(), text.end(), [](unsigned char character) {
+        return character < ' ' || character == 0x7f;
     });
 }
 
@@ -72,7 +72,7 @@ void check_step(const handshake_step& step) {
 }
 
 /// Two peers that hold the secret, with names from the input. Fields end at 0xff.
-void shake_hands_between_odd_members(view input) {
+void handshake_between_arbitrary_nodes(view input) {
     const auto next = [&] {
         const auto end = std::ranges::find(input, std::byte{0xff});
         const std::string field(reinterpret_cast<const char*>(input.data()),
@@ -101,8 +101,8 @@ void shake_hands_between_odd_members(view input) {
     require(!possible || (dialler.peer() == right.self && acceptor.peer() == left.self));
 }
 
-/// Frames of a stranger: kind, length (two bytes), body, and so on.
-void shake_hands_with_stranger(view input) {
+/// The input is a sequence of frames: kind, length (two bytes), body, and so on.
+void handshake_with_arbitrary_frames(view input) {
     ends fresh;
     check_step({fresh.dialler.start(), false, {}});
     for (int frames = 0; frames < 4 && input.size() >= 3; ++frames) {
@@ -119,20 +119,20 @@ void shake_hands_with_stranger(view input) {
     }
 }
 
-/// Two honest nodes, and someone between who alters bytes: triples of frame, place and change.
-void shake_hands_through_meddler(view input) {
+/// Alters the frames between two correct nodes. The input is triples: frame, position, XOR mask.
+void handshake_with_altered_frames(view input) {
     ends fresh;
     handshake_frame frame = fresh.dialler.start();
     bool altered = false;
     bool to_acceptor = true;
     bool done = false;
     for (std::size_t number = 0; number < 8; ++number, to_acceptor = !to_acceptor) {
-        for (std::size_t at = 0; at + 2 < input.size(); at += 3) {
-            if (std::to_integer<std::size_t>(input[at]) % 4 != number || frame.body.empty())
+        for (std::size_t offset = 0; offset + 2 < input.size(); offset += 3) {
+            if (std::to_integer<std::size_t>(input[offset]) % 4 != number || frame.body.empty())
                 continue;
-            const std::size_t place = std::to_integer<std::size_t>(input[at + 1]);
-            frame.body[place % frame.body.size()] ^= input[at + 2];
-            altered = altered || input[at + 2] != std::byte{0};
+            const std::size_t position = std::to_integer<std::size_t>(input[offset + 1]);
+            frame.body[position % frame.body.size()] ^= input[offset + 2];
+            altered = altered || input[offset + 2] != std::byte{0};
         }
         const handshake_step step = to_acceptor ? fresh.acceptor.on_frame(frame.kind, frame.body)
                                                 : fresh.dialler.on_frame(frame.kind, frame.body);
@@ -141,7 +141,7 @@ void shake_hands_through_meddler(view input) {
         if (!step.send) break;
         frame = *step.send;
     }
-    // Two changes of one place may cancel out, so what was altered may still be whole.
+    // Two changes at one position may cancel out, so an altered handshake may still succeed.
     require(altered || done);
     require(!done || fresh.dialler.peer() == side("n2").self);
     require(!done || fresh.acceptor.peer() == side("n1").self);
@@ -154,8 +154,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     decode_as_header(input);
     decode_as_message(input);
     decode_as_type_name(input);
-    shake_hands_between_odd_members(input);
-    shake_hands_with_stranger(input);
-    shake_hands_through_meddler(input.first(std::min<std::size_t>(input.size(), 300)));
+    handshake_between_arbitrary_nodes(input);
+    handshake_with_arbitrary_frames(input);
+    handshake_with_altered_frames(input.first(std::min<std::size_t>(input.size(), 300)));
     return 0;
 }

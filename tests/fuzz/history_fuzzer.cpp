@@ -21,21 +21,21 @@ void require(bool holds) {
 
 bool is_line(std::string_view text) {
     return !text.empty() && std::none_of(text.begin(), text.end(),
-                                         [](unsigned char letter) { return letter < ' '; });
+                                         [](unsigned char character) { return character < ' '; });
 }
 
-history_options options_of(unsigned how) {
+history_options options_of(unsigned flags) {
     history_options options;
-    options.form = how % 2 == 0 ? history_form::json_lines : history_form::edn;
-    options.keyed_values = how / 2 % 2 != 0;
+    options.form = flags % 2 == 0 ? history_form::json_lines : history_form::edn;
+    options.keyed_values = flags / 2 % 2 != 0;
     options.bounds = {1 << 16, 1 << 12, 8};
     return options;
 }
 
 /// Invocations in order.
-void check_history(const client_history& of) {
+void check_history(const client_history& history) {
     std::uint64_t before = 0;
-    for (const client_operation& each : of) {
+    for (const client_operation& each : history) {
         require(each.invoked >= before && each.responded > each.invoked && each.line > 0);
         require(each.outcome != response_kind::unknown ||
                 each.responded == client_operation::never);
@@ -44,11 +44,11 @@ void check_history(const client_history& of) {
     }
 }
 
-void judge(const client_history& of, const history_checker& by) {
-    const auto found = by.check(of, {.steps_max = 10'000, .memory_bytes_max = 1 << 26});
+void judge(const client_history& history, const history_checker& checker) {
+    const auto found = checker.check(history, {.steps_max = 10'000, .memory_bytes_max = 1 << 26});
     if (!found) return require(!found.error().message.empty());
     for (const auto* indices : {&found->evidence, &found->witness}) {
-        for (const std::size_t index : *indices) require(index < of.size());
+        for (const std::size_t index : *indices) require(index < history.size());
     }
     require(found->verdict == verdict::holds ||
             !(found->kind.empty() || found->explanation.empty()));

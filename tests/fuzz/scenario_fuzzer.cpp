@@ -15,49 +15,49 @@ namespace {
 
 using namespace partita;
 
-void require(bool holds, const char* what, const std::string& detail) {
+void require(bool holds, const char* problem, const std::string& detail) {
     if (holds) return;
-    std::fprintf(stderr, "scenario_fuzzer: %s:\n%s\n", what, detail.c_str());
+    std::fprintf(stderr, "scenario_fuzzer: %s:\n%s\n", problem, detail.c_str());
     std::abort();
 }
 
 bool is_line(std::string_view text) {
-    return !text.empty() && std::none_of(text.begin(), text.end(), [](unsigned char letter) {
-        return letter < ' ' || letter == 0x7f;
+    return !text.empty() && std::none_of(text.begin(), text.end(), [](unsigned char character) {
+        return character < ' ' || character == 0x7f;
     });
 }
 
 /// What some trial of the schedule might have shown.
 outcome outcome_of(const schedule& content, std::size_t number) {
-    outcome seen;
-    seen.steps_taken = content.steps.size() - number % (content.steps.size() + 1);
-    for (std::size_t at = 0; at < content.deviations.size(); ++at) {
-        seen.met.push_back((number + at) % 2 == 0);
+    outcome result;
+    result.steps_taken = content.steps.size() - number % (content.steps.size() + 1);
+    for (std::size_t index = 0; index < content.deviations.size(); ++index) {
+        result.met.push_back((number + index) % 2 == 0);
     }
-    for (std::size_t at = 0; at < content.steps.size(); at += 2) {
-        operation& made = seen.history.emplace_back();
-        made.step = at;
-        made.shown = "OK, 1";
+    for (std::size_t index = 0; index < content.steps.size(); index += 2) {
+        operation& entry = result.history.emplace_back();
+        entry.step = index;
+        entry.shown = "OK, 1";
     }
     if (number % 3 == 0) {
-        seen.verdict = verdict::violated;
-        seen.violation = violation{"agreement", "two values", "n1 has 1, but n2 has 2"};
+        result.verdict = verdict::violated;
+        result.violation = violation{"agreement", "two values", "n1 has 1, but n2 has 2"};
     } else if (number % 3 == 1) {
-        seen.verdict = verdict::inconclusive;
+        result.verdict = verdict::inconclusive;
     }
-    return seen;
+    return result;
 }
 
 void check(const scenario& read, std::size_t number) {
-    const outcome seen = outcome_of(read.schedule, number);
-    (void)mismatch(read, seen);
-    const std::string text = rewritten(read, seen);
+    const outcome result = outcome_of(read.schedule, number);
+    (void)mismatch(read, result);
+    const std::string text = rewritten(read, result);
     const auto again = parse_scenario(text, "s");
     require(again.has_value(), "cannot be read once it is rewritten", text);
     require(again->schedule == read.schedule, "has another schedule once it is rewritten", text);
-    const auto wrong = mismatch(*again, seen);
+    const auto wrong = mismatch(*again, result);
     require(!wrong, "not as expected once it is rewritten", text + (wrong ? wrong->message : ""));
-    require(rewritten(*again, seen) == text, "another rewrite changes it", text);
+    require(rewritten(*again, result) == text, "another rewrite changes it", text);
 }
 
 }  // namespace

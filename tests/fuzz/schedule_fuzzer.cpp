@@ -10,17 +10,17 @@
 namespace {
 
 /// Stops the fuzzer with the input at hand.
-void require(bool holds, const char* what, const std::string& detail) {
+void require(bool holds, const char* problem, const std::string& detail) {
     if (!holds) {
-        std::fprintf(stderr, "schedule_fuzzer: %s: %s\n", what, detail.c_str());
+        std::fprintf(stderr, "schedule_fuzzer: %s: %s\n", problem, detail.c_str());
         std::abort();
     }
 }
 
 /// An error is one printable line that begins with the source.
 void check_error(const partita::error& error) {
-    const auto is_control = [](char letter) {
-        return static_cast<unsigned char>(letter) < ' ' || letter == 0x7f;
+    const auto is_control = [](char character) {
+        return static_cast<unsigned char>(character) < ' ' || character == 0x7f;
     };
     const auto& text = error.message;
     require(text.starts_with("s:"), "an error without its source", text);
@@ -30,13 +30,13 @@ void check_error(const partita::error& error) {
 }
 
 /// What was read survives both forms, and both are canonical.
-void check_schedule(const partita::schedule& given) {
-    const auto text = to_text(given);
-    const auto json = to_json(given);
+void check_schedule(const partita::schedule& original) {
+    const auto text = to_text(original);
+    const auto json = to_json(original);
     const auto from_text = partita::parse_schedule(text, "s");
     const auto from_json = partita::parse_schedule_json(json, "s");
-    require(from_text && *from_text == given, "lost in the text form", text);
-    require(from_json && *from_json == given, "lost in JSON", json);
+    require(from_text && *from_text == original, "lost in the text form", text);
+    require(from_json && *from_json == original, "lost in JSON", json);
     require(to_text(*from_json) == text && to_json(*from_text) == json, "not canonical", text);
 }
 

@@ -18,7 +18,7 @@ using namespace partita::detail;
 
 /// Each piece behind a byte of kind, a byte of flags and two of length becomes a frame.
 std::vector<std::byte> framed(std::span<const std::byte> input) {
-    std::vector<std::byte> made;
+    std::vector<std::byte> stream;
     std::uint32_t sequence = 0;
     while (input.size() >= 4) {
         frame_header header;
@@ -32,10 +32,10 @@ std::vector<std::byte> framed(std::span<const std::byte> input) {
         header.sequence = sequence++;
         header.checksum = frame_checksum(header, body);
         const auto encoded = encode(header);
-        made.insert(made.end(), encoded.begin(), encoded.end());
-        made.insert(made.end(), body.begin(), body.end());
+        stream.insert(stream.end(), encoded.begin(), encoded.end());
+        stream.insert(stream.end(), body.begin(), body.end());
     }
-    return made;
+    return stream;
 }
 
 void read_all(std::span<const std::byte> bytes, std::size_t piece) {

@@ -93,16 +93,16 @@ PARTITA_MESSAGE(halve)
 struct forgets_one {
     using calls = messages<add>;
     using casts = messages<reset>;
-    add on_call(context&, const add& asked) { return asked; }
-    halve on_call(context&, const halve& asked) { return asked; }
+    add on_call(context&, const add& request) { return request; }
+    halve on_call(context&, const halve& request) { return request; }
     void on_cast(context&, const reset&) {}
 };
 struct forgets_all {
-    add on_call(context&, const add& asked) { return asked; }
+    add on_call(context&, const add& request) { return request; }
 };
 struct forgets_two : forgets_one {
     using forgets_one::on_call;
-    reset on_call(context&, const reset& asked) { return asked; }
+    reset on_call(context&, const reset& request) { return request; }
 };
 static_assert(detail::on_call_unlisted<forgets_two, messages<add>>());
 static_assert(detail::on_call_unlisted<forgets_all, messages<>>());

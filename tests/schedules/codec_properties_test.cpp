@@ -99,16 +99,16 @@ rc::Gen<schedule> any_schedule() {
 std::string mutated(std::string text) {
     const auto edits = *rc::gen::inRange(1, 8);
     for (int edit = 0; edit < edits && !text.empty(); ++edit) {
-        const auto at = *rc::gen::inRange<std::size_t>(0, text.size());
+        const auto offset = *rc::gen::inRange<std::size_t>(0, text.size());
         switch (*rc::gen::inRange(0, 3)) {
             case 0:
-                text.erase(at, *rc::gen::inRange<std::size_t>(1, 10));
+                text.erase(offset, *rc::gen::inRange<std::size_t>(1, 10));
                 break;
             case 1:
-                text.insert(at, *rc::gen::oneOf(ambiguous_word(), bytes()));
+                text.insert(offset, *rc::gen::oneOf(ambiguous_word(), bytes()));
                 break;
             default:
-                text[at] = static_cast<char>(*rc::gen::inRange(0, 256));
+                text[offset] = static_cast<char>(*rc::gen::inRange(0, 256));
         }
     }
     return text;

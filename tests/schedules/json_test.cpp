@@ -36,9 +36,9 @@ std::string error_of(std::string_view json) {
 /// The golden document with one part of it replaced.
 std::string golden_with(std::string_view part, std::string_view replacement) {
     std::string json = golden;
-    const auto at = json.find(part);
-    EXPECT_NE(at, std::string::npos) << part;
-    return json.replace(at, part.size(), replacement);
+    const auto offset = json.find(part);
+    EXPECT_NE(offset, std::string::npos) << part;
+    return json.replace(offset, part.size(), replacement);
 }
 
 std::string error_with(std::string_view part, std::string_view replacement) {

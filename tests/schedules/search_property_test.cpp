@@ -239,7 +239,7 @@ certificate sum_of(const std::vector<certificate>& parts) {
     certificate sum;
     const auto add = [](std::vector<std::uint64_t>& to, const std::vector<std::uint64_t>& more) {
         to.resize(std::max(to.size(), more.size()));
-        for (std::size_t at = 0; at < more.size(); ++at) to[at] += more[at];
+        for (std::size_t index = 0; index < more.size(); ++index) to[index] += more[index];
     };
     for (const certificate& each : parts) {
         sum.trials += each.trials;

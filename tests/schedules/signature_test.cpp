@@ -123,9 +123,11 @@ RC_GTEST_PROP(signature, skeleton_survives_a_renaming_of_nodes_and_any_order_of_
             return partita::site_label('n' + std::to_string(name(from)) + " -> n" +
                                        std::to_string(name(to)) + type);
         };
-        plain.deviations.push_back({"omit", label([](std::size_t at) { return at + 1; }), {}});
-        renamed.deviations.insert(renamed.deviations.begin(),
-                                  {"omit", label([&](std::size_t at) { return names[at]; }), {}});
+        plain.deviations.push_back(
+            {"omit", label([](std::size_t position) { return position + 1; }), {}});
+        renamed.deviations.insert(
+            renamed.deviations.begin(),
+            {"omit", label([&](std::size_t position) { return names[position]; }), {}});
     }
     RC_LOG() << to_text(plain) << to_text(renamed);
     RC_ASSERT(skeleton(canonical(plain)) == skeleton(canonical(renamed)));

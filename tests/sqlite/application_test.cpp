@@ -36,15 +36,15 @@ TEST(sqlite, loses_transactions_in_the_modes_documented_as_unsafe) {
 }
 
 TEST(sqlite, is_also_crashed_after_its_last_operation) {
-    const application of = sqlite::database();
+    const application app = sqlite::database();
     const schedule base = *parse_schedule("app sqlite synchronous=normal\nn1 insert a 1\n");
     const auto failing = [&](const char* last) {
-        schedule with = base;
-        with.deviations.push_back({"crash", site_label(last), {"for", "1ms"}});
-        return run(of, with).verdict == verdict::violated;
+        schedule with_crash = base;
+        with_crash.deviations.push_back({"crash", site_label(last), {"for", "1ms"}});
+        return run(app, with_crash).verdict == verdict::violated;
     };
     EXPECT_TRUE(failing("n1 at end #1")) << "nothing happened after the commit";
-    local_runner trials(of, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
+    local_runner trials(app, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
     EXPECT_EQ(exhaust_dynamic(trials, base, {}).failing, 1U);
 }
 

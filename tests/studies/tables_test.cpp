@@ -26,11 +26,11 @@ std::map<std::string, double> table(std::string_view name, double scale = 0.03) 
 }
 
 void expect_within(double least, double most, const std::map<std::string, double>& rows,
-                   const std::string& what) {
-    const auto found = rows.find(what);
-    ASSERT_NE(found, rows.end()) << what;
-    EXPECT_GE(found->second, least) << what;
-    EXPECT_LE(found->second, most) << what;
+                   const std::string& row_name) {
+    const auto found = rows.find(row_name);
+    ASSERT_NE(found, rows.end()) << row_name;
+    EXPECT_GE(found->second, least) << row_name;
+    EXPECT_LE(found->second, most) << row_name;
 }
 
 TEST(published_tables, plumtree_sends_each_node_one_message_once_the_tree_has_grown) {

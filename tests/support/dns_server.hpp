@@ -124,14 +124,14 @@ class dns_server {
     [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
 
     /// Sets the reply to all later questions for this name and type.
-    void reply(const std::string& name, dns_type type, dns_reply given) {
+    void reply(const std::string& name, dns_type type, dns_reply response) {
         const std::lock_guard lock(mutex_);
-        replies_[{name, type}] = std::move(given);
+        replies_[{name, type}] = std::move(response);
     }
     /// How often this name and type were queried.
-    [[nodiscard]] int asked(const std::string& name, dns_type type) {
+    [[nodiscard]] int query_count(const std::string& name, dns_type type) {
         const std::lock_guard lock(mutex_);
-        return asked_[{name, type}];
+        return query_counts_[{name, type}];
     }
     [[nodiscard]] int asked_over_tcp() {
         const std::lock_guard lock(mutex_);
@@ -139,8 +139,8 @@ class dns_server {
     }
 
    private:
-    static void check(int result, const char* what) {
-        if (result < 0) throw std::system_error(errno, std::generic_category(), what);
+    static void check(int result, const char* call_name) {
+        if (result < 0) throw std::system_error(errno, std::generic_category(), call_name);
     }
 
     /// UDP takes any free port; TCP needs the same one, which may be taken.
@@ -185,9 +185,9 @@ class dns_server {
         sockaddr_in from{};
         socklen_t length = sizeof(from);
         auto* const generic = reinterpret_cast<sockaddr*>(&from);
-        const auto got = recvfrom(udp_, query.data(), query.size(), 0, generic, &length);
-        if (got < 0) return;
-        query.resize(static_cast<std::size_t>(got));
+        const auto received = recvfrom(udp_, query.data(), query.size(), 0, generic, &length);
+        if (received < 0) return;
+        query.resize(static_cast<std::size_t>(received));
         if (const auto answer = answer_to(query, false)) {
             sendto(udp_, answer->data(), answer->size(), 0, generic, length);
         }
@@ -215,20 +215,21 @@ class dns_server {
 
     [[nodiscard]] std::optional<dns_bytes> answer_to(const dns_bytes& query, bool over_tcp) {
         constexpr std::size_t header = 12;
-        std::size_t at = header;
+        std::size_t offset = header;
         std::string name;
-        while (at < query.size() && query[at] != 0) {
-            const std::size_t length = query[at];
-            if (at + 1 + length >= query.size()) return std::nullopt;
+        while (offset < query.size() && query[offset] != 0) {
+            const std::size_t length = query[offset];
+            if (offset + 1 + length >= query.size()) return std::nullopt;
             if (!name.empty()) name += '.';
-            name.append(reinterpret_cast<const char*>(&query[at + 1]), length);
-            at += length + 1;
+            name.append(reinterpret_cast<const char*>(&query[offset + 1]), length);
+            offset += length + 1;
         }
-        if (at + 5 > query.size()) return std::nullopt;
-        const dns_query asked{name, static_cast<dns_type>(query[at + 1] << 8 | query[at + 2])};
+        if (offset + 5 > query.size()) return std::nullopt;
+        const dns_query parsed{name,
+                               static_cast<dns_type>(query[offset + 1] << 8 | query[offset + 2])};
         const dns_bytes question(query.begin() + header,
-                                 query.begin() + static_cast<std::ptrdiff_t>(at + 5));
-        const dns_reply reply = reply_to(asked, over_tcp);
+                                 query.begin() + static_cast<std::ptrdiff_t>(offset + 5));
+        const dns_reply reply = reply_to(parsed, over_tcp);
         if (reply.silent) return std::nullopt;
         auto answer = encoded({query[0], query[1]}, question, reply, reply.tcp_only && !over_tcp);
         return reply.spoil ? reply.spoil(std::move(answer)) : answer;
@@ -236,10 +237,10 @@ class dns_server {
 
     [[nodiscard]] dns_reply reply_to(const dns_query& query, bool over_tcp) {
         const std::lock_guard lock(mutex_);
-        ++asked_[query];
+        ++query_counts_[query];
         asked_over_tcp_ += over_tcp ? 1 : 0;
-        const auto known = replies_.find(query);
-        return known != replies_.end() ? known->second : dns_reply{.code = dns_code::nxdomain};
+        const auto found = replies_.find(query);
+        return found != replies_.end() ? found->second : dns_reply{.code = dns_code::nxdomain};
     }
 
     static dns_bytes encoded(dns_bytes number, const dns_bytes& question, const dns_reply& reply,
@@ -265,7 +266,7 @@ class dns_server {
     std::uint16_t port_ = 0;
     std::mutex mutex_;
     std::map<dns_query, dns_reply> replies_;
-    std::map<dns_query, int> asked_;
+    std::map<dns_query, int> query_counts_;
     int asked_over_tcp_ = 0;
     std::thread thread_;
 };

@@ -38,8 +38,8 @@ application keeping(int version) {
         .command({.usage = name, .run = ask, .arguments = no_arguments()})
         .workload({"n1 " + name})
         .always("kept", "ok means that n2 has it",
-                [](const evidence& seen) -> std::optional<finding> {
-                    if (!seen.trace.notes<kept>().empty()) return std::nullopt;
+                [](const evidence& trial) -> std::optional<finding> {
+                    if (!trial.trace.notes<kept>().empty()) return std::nullopt;
                     return finding{"ok but not kept", "n2 never got it"};
                 });
 }

@@ -49,16 +49,16 @@ RC_GTEST_PROP(digest_table, behaves_like_a_map, ()) {
     const auto steps = *rc::gen::container<std::vector<std::pair<int, std::uint64_t>>>(step);
     digest_table<std::size_t> table;
     std::map<std::uint64_t, std::size_t> model;
-    for (std::size_t at = 0; at < steps.size(); ++at) {
-        const auto [what, digest] = steps[at];
-        if (what == 0) {
+    for (std::size_t index = 0; index < steps.size(); ++index) {
+        const auto [action, digest] = steps[index];
+        if (action == 0) {
             RC_ASSERT(table.erase(digest) == (model.erase(digest) != 0));
-        } else if (what == 1 && digest == 0) {
+        } else if (action == 1 && digest == 0) {
             table.clear();
             model.clear();
         } else {
             RC_ASSERT(table.insert(digest).fresh == model.insert({digest, 0}).second);
-            *table.find(digest) = model[digest] = at;
+            *table.find(digest) = model[digest] = index;
         }
         RC_ASSERT(table.size() == model.size());
         for (std::uint64_t each = 0; each < 60; ++each) {
