@@ -22,9 +22,9 @@ using namespace partita::causal_broadcast;
 const std::vector<node_id> nodes{node_id("n1"), node_id("n2"), node_id("n3")};
 
 /// The next message that `from` sends.
-text next_of(causal_order& at, node_id from, const std::string& value) {
-    const text message{from, at.next(from), value, {}};
-    at.deliver(message);
+text next_of(causal_order& order, node_id from, const std::string& value) {
+    const text message{from, order.next(from), value, {}};
+    order.deliver(message);
     return message;
 }
 
@@ -62,20 +62,20 @@ TEST(causal_order, delivers_concurrent_messages_independently) {
 
 /// In any order of receipt, each message is delivered once, after its causal predecessors.
 RC_GTEST_PROP(causal_order, delivers_everything_once_and_in_order, ()) {
-    std::vector<causal_order> at(3, causal_order(bug{}));
+    std::vector<causal_order> orders(3, causal_order(bug{}));
     std::vector<text> all;
     std::map<std::string, std::set<std::string>> past;  // of each value
     std::vector<std::set<std::string>> delivered(3);
     for (int count = *rc::gen::inRange(1, 12); count > 0; --count) {
         const auto sender = *rc::gen::inRange<std::size_t>(0, 3);
         for (const text& each : all) {
-            if (*rc::gen::arbitrary<bool>()) at[sender].receive(each);
+            if (*rc::gen::arbitrary<bool>()) orders[sender].receive(each);
         }
-        for (const std::string& each : taken(at[sender])) delivered[sender].insert(each);
+        for (const std::string& each : taken(orders[sender])) delivered[sender].insert(each);
         const std::string value = std::to_string(all.size());
         past[value] = delivered[sender];
         delivered[sender].insert(value);
-        all.push_back(next_of(at[sender], nodes[sender], value));
+        all.push_back(next_of(orders[sender], nodes[sender], value));
     }
     causal_order last(bug{});
     std::set<std::string> received;

@@ -33,7 +33,8 @@ void expect_all_explored(const application& app, std::uint32_t most) {
     std::vector<fault_step> own;
     for (const custom_fault& each : app.custom_faults) {
         ASSERT_EQ(each.usage, "byzantine NODE [bitflip|diskloss]") << "add the words of others";
-        for (const char* how : {"bitflip", "diskloss"}) own.push_back({each.name, {"NODE", how}});
+        for (const char* behaviour : {"bitflip", "diskloss"})
+            own.push_back({each.name, {"NODE", behaviour}});
     }
     const std::vector<node_id> nodes = nodes_of(settings_of(app, base.application).value());
     const test::executions all =

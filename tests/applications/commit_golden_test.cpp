@@ -178,10 +178,10 @@ class backwards_runner final : public runner {
     explicit backwards_runner(const application& app) : trials_(app) {}
     void run(std::span<const trial_request> requests, const sink& done) override {
         std::vector<trial_report> reports(requests.size());
-        for (std::size_t at = requests.size(); at-- > 0;) {
-            reports[at] = trials_.run_one(requests[at]);
+        for (std::size_t index = requests.size(); index-- > 0;) {
+            reports[index] = trials_.run_one(requests[index]);
         }
-        for (std::size_t at = 0; at < reports.size(); ++at) done(at, reports[at]);
+        for (std::size_t index = 0; index < reports.size(); ++index) done(index, reports[index]);
     }
     schedule describe(const trial_request& request) const override { return *request.base; }
     std::size_t batch_size() const override { return trials_.batch_size(); }

@@ -55,24 +55,26 @@ gossip_options options_for(protocol_kind protocol) {
             std::make_shared<const std::vector<node_id>>(std::vector{n1, n2, n3})};
 }
 
-time_point at(duration since_start) { return time_point(since_start); }
+time_point time_at(duration since_start) { return time_point(since_start); }
 
-item put_at(duration when, node_id by, const std::string& value) {
-    return {value, false, {when.count(), by}, when.count(), {by, 1, 1}};
+item put_at(duration when, node_id writer, const std::string& value) {
+    return {value, false, {when.count(), writer}, when.count(), {writer, 1, 1}};
 }
 
-item deleted_at(duration when, node_id by) {
-    return {{}, true, {when.count(), by}, when.count(), {by, 1, 2}};
+item deleted_at(duration when, node_id writer) {
+    return {{}, true, {when.count(), writer}, when.count(), {writer, 1, 2}};
 }
 
 /// One node's database, and its disk.
 struct site {
     explicit site(node_id node) : held(options_for(protocol_kind::anti_entropy), node) {}
-    merge_result merge(const item& it, duration now) { return held.merge(disk, "x", it, at(now)); }
-    void expire_certificates(duration now, const std::vector<node_id>& lagging = {}) {
-        held.expire_certificates(disk, at(now), lagging);
+    merge_result merge(const item& it, duration now) {
+        return held.merge(disk, "x", it, time_at(now));
     }
-    [[nodiscard]] std::optional<item> x(duration now) const { return held.at("x", at(now)); }
+    void expire_certificates(duration now, const std::vector<node_id>& lagging = {}) {
+        held.expire_certificates(disk, time_at(now), lagging);
+    }
+    [[nodiscard]] std::optional<item> x(duration now) const { return held.at("x", time_at(now)); }
 
     memory_disk disk;
     database held;
@@ -134,9 +136,9 @@ TEST(gossip_database, recovers_from_disk) {
     (void)here.merge(put_at(1s, n1, "a"), 1s);
     database again(options_for(protocol_kind::anti_entropy), n1);
     again.recover(here.disk);
-    EXPECT_EQ(again.active(at(1s)), here.held.active(at(1s)));
-    EXPECT_EQ(again.digest(at(1s)), here.held.digest(at(1s)));
-    EXPECT_GT(again.stamp("x", at(0s)), here.x(1s)->when);
+    EXPECT_EQ(again.active(time_at(1s)), here.held.active(time_at(1s)));
+    EXPECT_EQ(again.digest(time_at(1s)), here.held.digest(time_at(1s)));
+    EXPECT_GT(again.stamp("x", time_at(0s)), here.x(1s)->when);
 }
 
 /// Puts and deletes in any order of arrival, while certificates are active.
@@ -144,15 +146,15 @@ RC_GTEST_PROP(gossip_database, converges_in_any_order_of_updates, ()) {
     std::vector<item> all;
     for (int count = *rc::gen::inRange(1, 8); count > 0; --count) {
         const duration when(*rc::gen::inRange(1, 5));
-        const node_id by = *rc::gen::element(n1, n2, n3);
+        const node_id writer = *rc::gen::element(n1, n2, n3);
         const bool deletes = *rc::gen::arbitrary<bool>();
         // Nodes create at most one update per timestamp.
         if (std::any_of(all.begin(), all.end(), [&](const item& each) {
-                return each.when == timestamp{when.count(), by};
+                return each.when == timestamp{when.count(), writer};
             }))
             continue;
-        all.push_back(deletes ? deleted_at(when, by)
-                              : put_at(when, by, std::to_string(all.size())));
+        all.push_back(deletes ? deleted_at(when, writer)
+                              : put_at(when, writer, std::to_string(all.size())));
     }
     site one(n1);
     site other(n2);
@@ -160,7 +162,7 @@ RC_GTEST_PROP(gossip_database, converges_in_any_order_of_updates, ()) {
     std::reverse(all.begin(), all.end());
     for (const item& each : all) (void)other.merge(each, 10ms);
     for (const item& each : all) (void)other.merge(each, 10ms);
-    RC_ASSERT(one.held.digest(at(10ms)) == other.held.digest(at(10ms)));
+    RC_ASSERT(one.held.digest(time_at(10ms)) == other.held.digest(time_at(10ms)));
 }
 
 // ---- the application ---------------------------------------------------------------------------

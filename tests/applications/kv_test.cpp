@@ -29,7 +29,8 @@ using testing::ElementsAre;
 
 std::set<node_id> nodes(std::size_t count) {
     std::set<node_id> all;
-    for (std::size_t at = 1; at <= count; ++at) all.insert(node_id("n" + std::to_string(at)));
+    for (std::size_t number = 1; number <= count; ++number)
+        all.insert(node_id("n" + std::to_string(number)));
     return all;
 }
 
@@ -65,10 +66,10 @@ TEST(kv_ring, moves_keys_only_to_a_node_that_joins) {
         const ring before(nodes(count), 64);
         const ring after(nodes(count + 1), 64);
         const node_id joined("n" + std::to_string(count + 1));
-        for (std::size_t at = 0; at < 64; ++at) {
-            auto rest = after.preference(at);
+        for (std::size_t partition = 0; partition < 64; ++partition) {
+            auto rest = after.preference(partition);
             std::erase(rest, joined);
-            EXPECT_EQ(rest, before.preference(at));
+            EXPECT_EQ(rest, before.preference(partition));
         }
     }
 }
@@ -76,7 +77,8 @@ TEST(kv_ring, moves_keys_only_to_a_node_that_joins) {
 TEST(kv_ring, gives_every_node_a_share) {
     std::map<node_id, int> first;
     const ring partitions(nodes(8), 128);
-    for (std::size_t at = 0; at < 128; ++at) ++first[partitions.preference(at).front()];
+    for (std::size_t partition = 0; partition < 128; ++partition)
+        ++first[partitions.preference(partition).front()];
     for (const node_id each : nodes(8)) EXPECT_GT(first[each], 128 / 8 / 3) << each.name();
 }
 
@@ -102,30 +104,30 @@ version at_time(std::int64_t time, const std::string& value, version_vector past
 }
 
 /// Each timestamp has one value and its own version vector.
-rc::Gen<object> objects(versioning how) {
+rc::Gen<object> objects(versioning scheme) {
     const auto one = rc::gen::map(rc::gen::inRange<std::int64_t>(1, 6), [](std::int64_t time) {
         const auto count = static_cast<std::uint64_t>(time);
         return at_time(time, std::to_string(time),
                        {{node_id("n1"), count % 3 + 1}, {node_id("n2"), count / 3 + 1}});
     });
     return rc::gen::map(rc::gen::container<std::vector<version>>(one),
-                        [how](const std::vector<version>& drawn) {
+                        [scheme](const std::vector<version>& drawn) {
                             object combined;
                             for (const version& each : drawn)
-                                combined = merged(how, combined, object{{each}});
+                                combined = merged(scheme, combined, object{{each}});
                             return combined;
                         });
 }
 
 RC_GTEST_PROP(kv_versions, merge_is_commutative_associative_and_idempotent, ()) {
-    const auto how = *rc::gen::element(versioning::timestamps, versioning::vectors);
-    const object a = *objects(how);
-    const object b = *objects(how);
-    const object c = *objects(how);
-    RC_ASSERT(merged(how, a, b) == merged(how, b, a));
-    RC_ASSERT(merged(how, merged(how, a, b), c) == merged(how, a, merged(how, b, c)));
-    RC_ASSERT(merged(how, a, a) == a);
-    RC_ASSERT(covers(how, merged(how, a, b), a));
+    const auto scheme = *rc::gen::element(versioning::timestamps, versioning::vectors);
+    const object a = *objects(scheme);
+    const object b = *objects(scheme);
+    const object c = *objects(scheme);
+    RC_ASSERT(merged(scheme, a, b) == merged(scheme, b, a));
+    RC_ASSERT(merged(scheme, merged(scheme, a, b), c) == merged(scheme, a, merged(scheme, b, c)));
+    RC_ASSERT(merged(scheme, a, a) == a);
+    RC_ASSERT(covers(scheme, merged(scheme, a, b), a));
 }
 
 TEST(kv_versions, with_timestamps_the_last_write_wins) {
@@ -148,16 +150,16 @@ TEST(kv_versions, with_vectors_concurrent_writes_remain_as_siblings) {
 }
 
 TEST(kv_versions, a_flipped_value_wins_a_fold_by_position_but_loses_a_merge) {
-    const versioning how = versioning::timestamps;
+    const versioning scheme = versioning::timestamps;
     const object sound{{at_time(1, "1")}};
     object flipped = sound;
     flipped.siblings[0].value = "-1";
     flipped.siblings[0].written = {};
-    EXPECT_EQ(text_of(folded(how, sound, flipped)), "-1");
-    EXPECT_EQ(text_of(folded(how, flipped, sound)), "1");
-    EXPECT_EQ(text_of(folded(how, flipped, object{})), "-1");
-    EXPECT_EQ(text_of(merged(how, sound, flipped)), "1");
-    EXPECT_EQ(text_of(merged(how, flipped, sound)), "1");
+    EXPECT_EQ(text_of(folded(scheme, sound, flipped)), "-1");
+    EXPECT_EQ(text_of(folded(scheme, flipped, sound)), "1");
+    EXPECT_EQ(text_of(folded(scheme, flipped, object{})), "-1");
+    EXPECT_EQ(text_of(merged(scheme, sound, flipped)), "1");
+    EXPECT_EQ(text_of(merged(scheme, flipped, sound)), "1");
 }
 
 TEST(kv_versions, a_checksum_detects_a_changed_version) {

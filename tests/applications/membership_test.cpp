@@ -16,18 +16,18 @@ using namespace partita;
 
 // The example of membership_strategy.hpp and docs/overlays.md.
 struct hello {
-    peer_address who;
+    peer_address address;
 };
-PARTITA_MESSAGE(hello, who)
+PARTITA_MESSAGE(hello, address)
 
 /// Each node is connected to the three nodes that it learned of most recently.
 class latest final : public strategy_of<latest, hello> {
    public:
     void join(const peer_address& contact) override { say(contact, hello{self()}); }
-    void lost(const peer_address& gone) override { release(gone); }
-    void on(node_id, const hello& heard) {
-        if (!connects_to(heard.who)) say(heard.who, hello{self()});
-        connect(heard.who);
+    void lost(const peer_address& peer) override { release(peer); }
+    void on(node_id, const hello& message) {
+        if (!connects_to(message.address)) say(message.address, hello{self()});
+        connect(message.address);
         if (view().size() > 3) release(view().front());
     }
 };

@@ -42,9 +42,9 @@ class test_cluster {
             servers_.try_emplace(each, server::options{each, members, planted}, ballot{},
                                  raft::log{});
     }
-    server& at(node_id id) { return servers_.at(id); }
+    server& server_of(node_id id) { return servers_.at(id); }
     void elect(node_id id) {
-        at(id).campaign();
+        server_of(id).campaign();
         settle();
     }
     /// Runs until no node has a message to send.
@@ -62,7 +62,7 @@ class test_cluster {
         reads.insert(reads.end(), output.reads.begin(), output.reads.end());
         for (const auto& [to, payload] : output.messages) {
             if (cut_off.contains(to) || cut_off.contains(from)) continue;
-            std::visit([&, id = to](const auto& message) { at(id).receive(from, message); },
+            std::visit([&, id = to](const auto& message) { server_of(id).receive(from, message); },
                        payload);
         }
         return !output.messages.empty();
@@ -118,12 +118,12 @@ TEST(raft_server, leads_with_a_majority_and_not_without) {
     test_cluster three({n1, n2, n3});
     three.cut_off = {n2, n3};
     three.elect(n1);
-    EXPECT_FALSE(three.at(n1).leads());
+    EXPECT_FALSE(three.server_of(n1).leads());
     three.cut_off = {n3};
     three.elect(n1);
-    EXPECT_TRUE(three.at(n1).leads());
-    EXPECT_EQ(three.at(n2).leader(), n1);
-    EXPECT_EQ(three.at(n2).ballot(), (ballot{2, n1}));
+    EXPECT_TRUE(three.server_of(n1).leads());
+    EXPECT_EQ(three.server_of(n2).leader(), n1);
+    EXPECT_EQ(three.server_of(n2).ballot(), (ballot{2, n1}));
 }
 
 TEST(raft_server, votes_once_in_a_term) {
@@ -140,16 +140,16 @@ TEST(raft_server, votes_once_in_a_term) {
 TEST(raft_server, stops_its_timers_once_all_servers_are_up_to_date) {
     test_cluster three({n1, n2, n3});
     three.elect(n1);
-    EXPECT_EQ(three.at(n1).next(), timer_kind::none);
-    three.at(n1).propose(write_of("a"));
+    EXPECT_EQ(three.server_of(n1).next(), timer_kind::none);
+    three.server_of(n1).propose(write_of("a"));
     three.settle();
-    EXPECT_EQ(three.at(n1).next(), timer_kind::heartbeat);
-    EXPECT_EQ(three.at(n2).next(), timer_kind::election);
-    three.at(n1).heartbeat();
+    EXPECT_EQ(three.server_of(n1).next(), timer_kind::heartbeat);
+    EXPECT_EQ(three.server_of(n2).next(), timer_kind::election);
+    three.server_of(n1).heartbeat();
     three.settle();
     for (const node_id each : {n1, n2, n3}) {
-        EXPECT_EQ(three.at(each).commit(), 1U) << each.name();
-        EXPECT_EQ(three.at(each).next(), timer_kind::none) << each.name();
+        EXPECT_EQ(three.server_of(each).commit(), 1U) << each.name();
+        EXPECT_EQ(three.server_of(each).next(), timer_kind::none) << each.name();
     }
 }
 
@@ -157,29 +157,29 @@ TEST(raft_server, adopts_the_log_of_a_later_leader) {
     test_cluster three({n1, n2, n3});
     three.elect(n1);
     three.cut_off = {n1};
-    three.at(n1).propose(write_of("a"));
+    three.server_of(n1).propose(write_of("a"));
     three.settle();
     three.elect(n2);
-    three.at(n2).propose(write_of("b"));
+    three.server_of(n2).propose(write_of("b"));
     three.settle();
-    EXPECT_TRUE(three.at(n1).leads());
+    EXPECT_TRUE(three.server_of(n1).leads());
     three.cut_off = {};
-    three.at(n2).heartbeat();
+    three.server_of(n2).heartbeat();
     three.settle();
-    EXPECT_FALSE(three.at(n1).leads());
-    EXPECT_EQ(three.at(n1).log().entries(), three.at(n2).log().entries());
-    EXPECT_EQ(three.at(n1).log().at(1).request.value, "b");
+    EXPECT_FALSE(three.server_of(n1).leads());
+    EXPECT_EQ(three.server_of(n1).log().entries(), three.server_of(n2).log().entries());
+    EXPECT_EQ(three.server_of(n1).log().at(1).request.value, "b");
 }
 
 TEST(raft_server, reads_only_while_a_majority_follows) {
     test_cluster three({n1, n2, n3});
     three.elect(n1);
     three.cut_off = {n1};
-    three.at(n1).read(5);
+    three.server_of(n1).read(5);
     three.settle();
     EXPECT_THAT(three.reads, IsEmpty());
     three.cut_off = {n2};
-    three.at(n1).heartbeat();
+    three.server_of(n1).heartbeat();
     three.settle();
     EXPECT_THAT(three.reads, ElementsAre(5));
 }
@@ -187,31 +187,31 @@ TEST(raft_server, reads_only_while_a_majority_follows) {
 TEST(raft_server, changes_members_one_at_a_time_and_not_before_a_commit_of_its_term) {
     test_cluster four({n1, n2, n3, n4});
     four.elect(n1);
-    EXPECT_EQ(four.at(n1).change(n4, false), change_outcome::retry_later);
+    EXPECT_EQ(four.server_of(n1).change(n4, false), change_outcome::retry_later);
     four.settle();
-    EXPECT_EQ(four.at(n1).change(n1, false), change_outcome::refused);
-    EXPECT_EQ(four.at(n1).change(n4, true), change_outcome::unchanged);
-    EXPECT_EQ(four.at(n1).change(n4, false), change_outcome::begun);
-    EXPECT_EQ(four.at(n1).change(n3, false), change_outcome::retry_later);
+    EXPECT_EQ(four.server_of(n1).change(n1, false), change_outcome::refused);
+    EXPECT_EQ(four.server_of(n1).change(n4, true), change_outcome::unchanged);
+    EXPECT_EQ(four.server_of(n1).change(n4, false), change_outcome::begun);
+    EXPECT_EQ(four.server_of(n1).change(n3, false), change_outcome::retry_later);
     four.settle();
-    EXPECT_EQ(four.at(n1).change(n3, false), change_outcome::begun);
-    EXPECT_EQ(four.at(n1).members(), (configuration{n1, n2}));
+    EXPECT_EQ(four.server_of(n1).change(n3, false), change_outcome::begun);
+    EXPECT_EQ(four.server_of(n1).members(), (configuration{n1, n2}));
 }
 
 TEST(raft_server, ignores_a_removed_candidate) {
     test_cluster three({n1, n2, n3});
     three.elect(n1);
-    ASSERT_EQ(three.at(n1).change(n3, false), change_outcome::retry_later);
+    ASSERT_EQ(three.server_of(n1).change(n3, false), change_outcome::retry_later);
     three.settle();
-    ASSERT_EQ(three.at(n1).change(n3, false), change_outcome::begun);
+    ASSERT_EQ(three.server_of(n1).change(n3, false), change_outcome::begun);
     three.settle();
-    three.at(n1).heartbeat();
+    three.server_of(n1).heartbeat();
     three.settle();
     three.elect(n3);
-    EXPECT_TRUE(three.at(n1).leads());
-    EXPECT_EQ(three.at(n1).ballot().term, 1U);
-    EXPECT_EQ(three.at(n3).next(), timer_kind::none);
-    EXPECT_NE(three.at(n3).redirect_target(), node_id{});
+    EXPECT_TRUE(three.server_of(n1).leads());
+    EXPECT_EQ(three.server_of(n1).ballot().term, 1U);
+    EXPECT_EQ(three.server_of(n3).next(), timer_kind::none);
+    EXPECT_NE(three.server_of(n3).redirect_target(), node_id{});
 }
 
 // ---- the planted bugs --------------------------------------------------------------------------

@@ -52,14 +52,14 @@ TEST_P(planted, is_reproduced_by_its_minimal_schedule_and_by_nothing_smaller) {
     const outcome trial = run(app, least);
     EXPECT_EQ(trial.verdict, verdict::violated) << to_text(least);
     EXPECT_EQ(std::count(trial.met.begin(), trial.met.end(), false), 0) << to_text(least);
-    for (std::size_t at = 0; at < least.steps.size(); ++at) {
+    for (std::size_t index = 0; index < least.steps.size(); ++index) {
         schedule less = least;
-        less.steps.erase(less.steps.begin() + static_cast<std::ptrdiff_t>(at));
+        less.steps.erase(less.steps.begin() + static_cast<std::ptrdiff_t>(index));
         EXPECT_NE(run(app, less).verdict, verdict::violated) << to_text(less);
     }
-    for (std::size_t at = 0; at < least.deviations.size(); ++at) {
+    for (std::size_t index = 0; index < least.deviations.size(); ++index) {
         schedule less = least;
-        less.deviations.erase(less.deviations.begin() + static_cast<std::ptrdiff_t>(at));
+        less.deviations.erase(less.deviations.begin() + static_cast<std::ptrdiff_t>(index));
         EXPECT_NE(run(app, less).verdict, verdict::violated) << to_text(less);
     }
 }

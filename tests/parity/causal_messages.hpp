@@ -18,26 +18,27 @@ namespace partita::parity {
 /// The last known message from one incarnation of a node to another node.
 struct last_letter {
     node_id from;
-    std::uint64_t life = 0;
+    std::uint64_t incarnation = 0;
     node_id to;
     std::uint64_t number = 0;
     bool operator==(const last_letter&) const = default;
 };
-PARTITA_MESSAGE(last_letter, from, life, to, number)
+PARTITA_MESSAGE(last_letter, from, incarnation, to, number)
 
 /// Sequence number per sender incarnation and destination.
 struct letter {
-    std::uint64_t life = 0;
+    std::uint64_t incarnation = 0;
     std::uint64_t number = 0;
     std::uint64_t hops = 0;  ///< remaining rounds of replies
     std::vector<last_letter> after;
 };
-PARTITA_MESSAGE(letter, life, number, hops, after)
+PARTITA_MESSAGE(letter, incarnation, number, hops, after)
 
 /// One per incarnation of a node. Messages may be lost, but must arrive in causal order.
-class correspondence {
+class causal_order_checker {
    public:
-    correspondence(node_id self, std::uint64_t life) : self_(self), incarnation_(life) {}
+    causal_order_checker(node_id self, std::uint64_t incarnation)
+        : self_(self), incarnation_(incarnation) {}
 
     [[nodiscard]] letter write(node_id to, std::uint64_t hops) {
         letter result{incarnation_, 0, hops, {}};
@@ -49,10 +50,10 @@ class correspondence {
     }
     /// Returns an error text if the message arrived out of causal order.
     [[nodiscard]] std::optional<std::string> read(node_id from, const letter& it) {
-        const last_letter own{from, it.life, self_, it.number};
+        const last_letter own{from, it.incarnation, self_, it.number};
         const auto latest = latest_.find({from, self_});
         const bool late =
-            latest != latest_.end() && latest->second >= std::pair(it.life, it.number);
+            latest != latest_.end() && latest->second >= std::pair(it.incarnation, it.number);
         for (const last_letter& each : it.after) learn(each);
         learn(own);
         if (!late) return std::nullopt;
@@ -67,7 +68,7 @@ class correspondence {
     /// Only the latest incarnation of a sender matters to later messages.
     void learn(const last_letter& it) {
         message_position& latest = latest_[{it.from, it.to}];
-        latest = std::max(latest, {it.life, it.number});
+        latest = std::max(latest, {it.incarnation, it.number});
     }
     [[nodiscard]] std::uint64_t next_number(node_id to) {
         message_position& latest = latest_[{self_, to}];

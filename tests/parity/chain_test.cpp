@@ -8,8 +8,9 @@ class parity_of_a_chain : public parity {
    protected:
     /// Waits until each node is connected to exactly its neighbours.
     void start(std::function<void(node&)> boot) {
-        stage_->start({.nodes = 3, .boot = std::move(boot), .overlay = linked_with_the_one_before});
-        ASSERT_TRUE(stage_->until([&] {
+        cluster_->start(
+            {.nodes = 3, .boot = std::move(boot), .overlay = linked_with_the_one_before});
+        ASSERT_TRUE(cluster_->until([&] {
             return neighbours("n1") == "n2 " && neighbours("n2") == "n1 n3 " &&
                    neighbours("n3") == "n2 ";
         }));
@@ -23,13 +24,13 @@ class parity_of_a_chain : public parity {
     }
     std::string neighbours(const std::string& name) {
         std::string names;
-        stage_->on(name, [&](node& here) {
+        cluster_->on(name, [&](node& here) {
             for (const node_id each : here.connected()) names += each.name() + " ";
         });
         return names;
     }
 };
-INSTANTIATE_TEST_SUITE_P(on, parity_of_a_chain, both_places, place_name);
+INSTANTIATE_TEST_SUITE_P(on, parity_of_a_chain, both_networks, network_name);
 
 /// Broadcasts numbers from its own node and records numbers from other nodes.
 struct broadcaster {
@@ -62,10 +63,10 @@ TEST_P(parity_of_a_chain, calls_monitors_and_their_answers_are_routed_in_both_di
     });
     run_on("n1", [](fiber_context& self) {
         for (std::int64_t value = 1; value <= 3; ++value) {
-            const auto answer = self.call<number>(at("n3", "echo"), number{value}, 20s);
+            const auto answer = self.call<number>(actor_at("n3", "echo"), number{value}, 20s);
             say(self, answer ? std::to_string(answer->value) : "nothing");
         }
-        self.monitor(at("n3", "nobody"));
+        self.monitor(actor_at("n3", "nobody"));
         const auto notice = self.receive<down>(20s);
         say(self, notice ? notice->reason : "nothing");
     });
@@ -76,12 +77,13 @@ TEST_P(parity_of_a_chain, reliable_messages_to_its_end_keep_their_order) {
     constexpr std::int64_t count = 50;
     start([](node& here) {
         if (!is(here, "n3")) return;
-        here.spawn<on_number>(
-            "end", [](context& self, const number& got) { say(self, std::to_string(got.value)); });
+        here.spawn<on_number>("end", [](context& self, const number& message) {
+            say(self, std::to_string(message.value));
+        });
     });
     run_on("n1", [](fiber_context& self) {
         for (std::int64_t value = 1; value <= count; ++value)
-            self.send(at("n3", "end"), number{value}, {.reliable = true});
+            self.send(actor_at("n3", "end"), number{value}, {.reliable = true});
     });
     texts all;
     for (std::int64_t value = 1; value <= count; ++value) all.push_back(std::to_string(value));
@@ -110,7 +112,7 @@ TEST_P(parity_of_a_chain, a_topic_reaches_its_subscribers_through_a_non_subscrib
     publish("n2", 2);
     EXPECT_EQ(notes_on("n1", 2), (texts{"1", "2"}));
     EXPECT_EQ(notes_on("n3", 2), (texts{"1", "2"}));
-    stage_->on("n3", [](node& here) {
+    cluster_->on("n3", [](node& here) {
         here.spawn_fiber("", [](fiber_context& self) { self.stop_actor(self.local("reader")); });
     });
     publish("n3", 3);

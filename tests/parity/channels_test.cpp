@@ -7,7 +7,7 @@
 namespace partita::parity::channels_test {
 
 class parity_of_channels : public parity {};
-INSTANTIATE_TEST_SUITE_P(on, parity_of_channels, both_places, place_name);
+INSTANTIATE_TEST_SUITE_P(on, parity_of_channels, both_networks, network_name);
 
 struct item {
     std::uint64_t sender = 0;
@@ -42,25 +42,25 @@ struct collector {
 TEST_P(parity_of_channels, eight_connections_keep_the_order_of_each_sender) {
     constexpr std::uint64_t senders = 5;
     constexpr std::uint64_t items = 200;
-    stage_->start({.nodes = 4,
-                   .boot =
-                       [](node& here) {
-                           if (is(here, "n4")) {
-                               here.spawn<collector>("collector", 3 * senders * items);
-                               return;
-                           }
-                           for (std::uint64_t sender = 1; sender <= senders; ++sender) {
-                               here.spawn_fiber("", [sender](fiber_context& self) {
-                                   for (std::uint64_t value = 1; value <= items; ++value) {
-                                       const blob content(std::string(value % 9 * 700, 'c'));
-                                       self.send(at("n4", "collector"),
-                                                 item{sender, value, content}, {.channel = wide});
-                                       if (value % 16 == 0) self.sleep(1ms);
-                                   }
-                               });
-                           }
-                       },
-                   .channels = {{.name = "wide", .parallelism = 8}}});
+    cluster_->start({.nodes = 4,
+                     .boot =
+                         [](node& here) {
+                             if (is(here, "n4")) {
+                                 here.spawn<collector>("collector", 3 * senders * items);
+                                 return;
+                             }
+                             for (std::uint64_t sender = 1; sender <= senders; ++sender) {
+                                 here.spawn_fiber("", [sender](fiber_context& self) {
+                                     for (std::uint64_t value = 1; value <= items; ++value) {
+                                         const blob content(std::string(value % 9 * 700, 'c'));
+                                         self.send(actor_at("n4", "collector"),
+                                                   item{sender, value, content}, {.channel = wide});
+                                         if (value % 16 == 0) self.sleep(1ms);
+                                     }
+                                 });
+                             }
+                         },
+                     .channels = {{.name = "wide", .parallelism = 8}}});
     EXPECT_EQ(notes_on("n4", 1), (texts{"all of 15 senders"}));
 }
 
@@ -78,35 +78,37 @@ struct reader {
 };
 
 TEST_P(parity_of_channels, a_monotonic_channel_drops_obsolete_messages_and_keeps_the_order) {
-    stage_->start({.boot =
-                       [](node& here) {
-                           if (is(here, "n2")) here.spawn<reader>("reader");
-                       },
-                   .channels = {{.name = "news", .monotonic = true, .send_window = 20ms}},
-                   .simulated_bandwidth = 10'000'000});
-    stage_->on("n1", [](node& here) {
+    cluster_->start({.boot =
+                         [](node& here) {
+                             if (is(here, "n2")) here.spawn<reader>("reader");
+                         },
+                     .channels = {{.name = "news", .monotonic = true, .send_window = 20ms}},
+                     .simulated_bandwidth = 10'000'000});
+    cluster_->on("n1", [](node& here) {
         // Sent in one burst, so that most of them find another message queued.
         here.spawn<starter>("", [](context& self) {
             const blob content(std::string(20'000, 'n'));
             for (std::uint64_t value = 1; value < newest; ++value) {
-                self.send(at("n2", "reader"), item{1, value, content}, {.channel = news});
+                self.send(actor_at("n2", "reader"), item{1, value, content}, {.channel = news});
             }
         });
     });
     run_on("n1", [](fiber_context& self) {
         // Sent once: it replaces the message queued before it.
-        self.send(at("n2", "reader"), item{1, newest, {}}, {.channel = news});
+        self.send(actor_at("n2", "reader"), item{1, newest, {}}, {.channel = news});
         self.sleep(250ms);
     });
     EXPECT_EQ(notes_on("n2", 1), (texts{"up to date"}));
-    const auto sheds = [&] { return stage_->seen().drops(std::string(queue_gate::obsolete)) > 0; };
-    EXPECT_TRUE(stage_->until(sheds));
+    const auto sheds = [&] {
+        return cluster_->events().drops(std::string(queue_gate::obsolete)) > 0;
+    };
+    EXPECT_TRUE(cluster_->until(sheds));
 }
 
 std::string content_of(std::size_t bytes, bool repeats) {
     std::string content(bytes, 'r');
-    for (std::size_t at = 0; at < bytes && !repeats; ++at) {
-        content[at] = static_cast<char>(mix_bits(at / 8) >> 8 * (at % 8));
+    for (std::size_t offset = 0; offset < bytes && !repeats; ++offset) {
+        content[offset] = static_cast<char>(mix_bits(offset / 8) >> 8 * (offset % 8));
     }
     return content;
 }
@@ -121,12 +123,12 @@ struct digest_server {
 
 /// Sends contents of these sizes from n1 to the digest server on n2 and records the results.
 void send_contents(fiber_context& self, std::initializer_list<std::size_t> sizes,
-                   const send_options& how) {
+                   const send_options& options) {
     for (const std::size_t bytes : sizes) {
         for (const bool repeats : {true, false}) {
             const blob content(content_of(bytes, repeats));
             const auto answer =
-                self.call<digest>(at("n2", "notary"), item{1, bytes, content}, 60s, how);
+                self.call<digest>(actor_at("n2", "notary"), item{1, bytes, content}, 60s, options);
             const bool whole =
                 answer && answer->bytes == bytes && answer->value == digest_of(content.bytes());
             say(self, std::to_string(bytes) + (whole ? "" : " damaged"));
@@ -135,7 +137,7 @@ void send_contents(fiber_context& self, std::initializer_list<std::size_t> sizes
 }
 
 TEST_P(parity_of_channels, blobs_of_every_size_arrive_intact) {
-    stage_->start({.boot = [](node& here) {
+    cluster_->start({.boot = [](node& here) {
         if (is(here, "n2")) here.spawn<digest_server>("notary");
     }});
     run_on("n1", [](fiber_context& self) {
@@ -147,11 +149,11 @@ TEST_P(parity_of_channels, blobs_of_every_size_arrive_intact) {
 }
 
 TEST_P(parity_of_channels, compression_changes_nothing_that_an_actor_sees) {
-    stage_->start({.boot =
-                       [](node& here) {
-                           if (is(here, "n2")) here.spawn<digest_server>("notary");
-                       },
-                   .channels = {{.name = "packed", .compression = 3}}});
+    cluster_->start({.boot =
+                         [](node& here) {
+                             if (is(here, "n2")) here.spawn<digest_server>("notary");
+                         },
+                     .channels = {{.name = "packed", .compression = 3}}});
     run_on("n1", [](fiber_context& self) {
         send_contents(self, {0, 300, 5'000, 1'000'000}, {.channel = packed});
     });

@@ -8,7 +8,7 @@
 namespace partita::parity::disk_test {
 
 class parity_of_disks : public parity {};
-INSTANTIATE_TEST_SUITE_P(on, parity_of_disks, both_places, place_name);
+INSTANTIATE_TEST_SUITE_P(on, parity_of_disks, both_networks, network_name);
 
 bool write(disk_file& file, std::uint64_t offset, const std::string& text) {
     return file.write(offset, std::as_bytes(std::span(text))).has_value();
@@ -21,7 +21,7 @@ std::string all_of(disk_file& file) {
 }
 
 TEST_P(parity_of_disks, files_follow_posix_and_survive_when_synced) {
-    stage_->start({.nodes = 1});
+    cluster_->start({.nodes = 1});
     run_on("n1", [](fiber_context& self) {
         file_port& files = self.files();
         const auto missing = files.open("db", false);
@@ -41,8 +41,8 @@ TEST_P(parity_of_disks, files_follow_posix_and_survive_when_synced) {
     });
     EXPECT_EQ(notes_on("n1", 6), (texts{"none", "0000tail 8", "headta0", "old: headta0",
                                         "0 names, and still headta0", "done"}));
-    stage_->stop("n1");
-    stage_->restart("n1");
+    cluster_->stop("n1");
+    cluster_->restart("n1");
     run_on("n1", [](fiber_context& self) {
         say(self, all_of(*self.files().open("kept", false).value()));
     });
@@ -58,23 +58,23 @@ struct batch_writer {
             requests.push_back(self.write({{key, "1"}, {"x", key}}));
     }
     void on_message(context& self, const written& it) {
-        const auto at = std::find(requests.begin(), requests.end(), it.id) - requests.begin();
-        const std::string key(1, static_cast<char>('a' + at));
+        const auto index = std::find(requests.begin(), requests.end(), it.id) - requests.begin();
+        const std::string key(1, static_cast<char>('a' + index));
         say(self, key + (it.error ? " failed" : self.storage().value_of(key) ? " is there" : "?"));
     }
 };
 
 TEST_P(parity_of_disks, batches_become_durable_in_their_order_and_a_fiber_waits_for_its_own) {
-    stage_->start({.nodes = 1});
-    stage_->on("n1", [](partita::node& here) { here.spawn<batch_writer>("clerk"); });
+    cluster_->start({.nodes = 1});
+    cluster_->on("n1", [](partita::node& here) { here.spawn<batch_writer>("clerk"); });
     EXPECT_EQ(notes_on("n1", 3), (texts{"a is there", "b is there", "c is there"}));
     run_on("n1", [](fiber_context& self) {
         const bool done = self.sync_write({{"a", std::nullopt}, {"d", "2"}}).has_value();
         say(self, (done ? "" : "failed ") + joined(self.storage().keys()));
     });
     EXPECT_EQ(notes_on("n1", 4).back(), "b, c, d, x");
-    stage_->stop("n1");
-    stage_->restart("n1");
+    cluster_->stop("n1");
+    cluster_->restart("n1");
     run_on("n1", [](fiber_context& self) {
         say(self, joined(self.storage().keys()) + " " + *self.storage().value_of("x"));
     });

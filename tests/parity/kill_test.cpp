@@ -12,7 +12,7 @@
 #include <sstream>
 
 #include "causal_messages.hpp"
-#include "parity_stage.hpp"
+#include "test_cluster.hpp"
 
 #include "program.hpp"
 
@@ -64,7 +64,7 @@ class durable_lines {
 struct writer {
     using accepts = messages<number, letter>;
     const durable_lines* to;
-    correspondence checker;
+    causal_order_checker checker;
     void on_message(context&, const number& it) { to->write("number " + std::to_string(it.value)); }
     void on_message(context& self, const letter& it) {
         if (const auto wrong = checker.read(self.sender().node, it)) to->write("wrong " + *wrong);
@@ -75,20 +75,23 @@ struct writer {
 /// On n1: sends a message to n3, and one to n2 that makes n2 send to n3.
 struct first_writer {
     using accepts = messages<test::tick>;
-    correspondence checker;
+    causal_order_checker checker;
     void on_start(context& self) { on_message(self, {}); }
     void on_message(context& self, const test::tick&) {
-        self.send(test::at("n3", "writer"), checker.write(node_id("n3"), 0), {.causal = true});
-        self.send(test::at("n2", "second"), checker.write(node_id("n2"), 0), {.causal = true});
+        self.send(test::actor_at("n3", "writer"), checker.write(node_id("n3"), 0),
+                  {.causal = true});
+        self.send(test::actor_at("n2", "second"), checker.write(node_id("n2"), 0),
+                  {.causal = true});
         (void)self.send_after(10ms, test::tick{});
     }
 };
 struct second_writer {
     using accepts = messages<letter>;
-    correspondence checker;
+    causal_order_checker checker;
     void on_message(context& self, const letter& it) {
         EXPECT_FALSE(checker.read(self.sender().node, it));
-        self.send(test::at("n3", "writer"), checker.write(node_id("n3"), 0), {.causal = true});
+        self.send(test::actor_at("n3", "writer"), checker.write(node_id("n3"), 0),
+                  {.causal = true});
     }
 };
 
@@ -154,27 +157,30 @@ TEST(a_node_that_is_killed, gets_every_reliable_message_in_some_incarnation_and_
     constexpr std::int64_t last = 500;
     const test::temporary_directory directory;
     const std::string file = (directory.path() / "written").string();
-    const std::array places{node_address{"n1", own_address(1)}, node_address{"n2", own_address(2)},
-                            node_address{"n3", own_address(3)}};
+    const std::array addresses{node_address{"n1", own_address(1)},
+                               node_address{"n2", own_address(2)},
+                               node_address{"n3", own_address(3)}};
     testing::log_lines log;
-    const auto n1 = testing::opened(member(places[0], log));
-    const auto n2 = testing::opened(member(places[1], log));
-    for (const node_address& each : {places[1], places[2]}) connect(*n1, each);
-    for (const node_address& each : {places[0], places[2]}) connect(*n2, each);
-    const std::vector<std::string> arguments{places[2].address, file, places[0].address,
-                                             places[1].address};
+    const auto n1 = testing::opened(member(addresses[0], log));
+    const auto n2 = testing::opened(member(addresses[1], log));
+    for (const node_address& each : {addresses[1], addresses[2]}) connect(*n1, each);
+    for (const node_address& each : {addresses[0], addresses[2]}) connect(*n2, each);
+    const std::vector<std::string> arguments{addresses[2].address, file, addresses[0].address,
+                                             addresses[1].address};
     process n3(arguments);
     ASSERT_TRUE(testing::eventually([&] {
         return testing::is_connected(*n1, node_id("n3")) &&
                testing::is_connected(*n2, node_id("n3")) &&
                testing::is_connected(*n1, node_id("n2"));
     })) << log.text();
-    n2->run([](node& here) { here.spawn<second_writer>("second", correspondence(here.id(), 1)); });
+    n2->run([](node& here) {
+        here.spawn<second_writer>("second", causal_order_checker(here.id(), 1));
+    });
     n1->run([](node& here) {
-        here.spawn<first_writer>("first", correspondence(here.id(), 1));
+        here.spawn<first_writer>("first", causal_order_checker(here.id(), 1));
         here.spawn_fiber("numbers", [](fiber_context& self) {
             for (std::int64_t value = 1; value <= last; ++value) {
-                self.send(test::at("n3", "writer"), number{value}, {.reliable = true});
+                self.send(test::actor_at("n3", "writer"), number{value}, {.reliable = true});
                 self.sleep(2ms);
             }
         });
@@ -204,14 +210,14 @@ TEST(a_node_that_is_killed, gets_every_reliable_message_in_some_incarnation_and_
 
 }  // namespace kill_test
 
-int live_until_killed(const std::vector<std::string>& arguments) {
+int run_until_killed(const std::vector<std::string>& arguments) {
     using namespace kill_test;
     if (arguments.size() != 4) return 2;
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     testing::log_lines log;
     const durable_lines lines(arguments[1]);
     const auto node = testing::opened(member({"n3", arguments[0]}, log), [&](partita::node& here) {
-        here.spawn<writer>("writer", &lines, correspondence(here.id(), 1));
+        here.spawn<writer>("writer", &lines, causal_order_checker(here.id(), 1));
     });
     connect(*node, {"n1", arguments[2]});
     connect(*node, {"n2", arguments[3]});

@@ -26,12 +26,12 @@ bool take_seconds(std::string_view argument) {
 int main(int count, char** arguments) {
     const std::vector<std::string> words(arguments + 1, arguments + count);
     if (!words.empty() && words.front() == "--node") {
-        return partita::parity::live_until_killed({words.begin() + 1, words.end()});
+        return partita::parity::run_until_killed({words.begin() + 1, words.end()});
     }
     ::testing::InitGoogleTest(&count, arguments);
-    for (int at = 1; at < count; ++at) {
-        if (take_seconds(arguments[at])) continue;
-        std::cerr << arguments[at] << ": expected --soak-seconds=N, N from 1\n";
+    for (int index = 1; index < count; ++index) {
+        if (take_seconds(arguments[index])) continue;
+        std::cerr << arguments[index] << ": expected --soak-seconds=N, N from 1\n";
         return 2;
     }
     return RUN_ALL_TESTS();

@@ -7,7 +7,7 @@
 namespace partita::parity::messages_test {
 
 class parity_of_messages : public parity {};
-INSTANTIATE_TEST_SUITE_P(on, parity_of_messages, both_places, place_name);
+INSTANTIATE_TEST_SUITE_P(on, parity_of_messages, both_networks, network_name);
 
 /// Stores the caller and replies on request.
 struct late_replier {
@@ -21,13 +21,13 @@ struct late_replier {
 };
 
 TEST_P(parity_of_messages, ping_pong) {
-    stage_->start({.boot = [](node& here) {
+    cluster_->start({.boot = [](node& here) {
         if (is(here, "n2")) here.spawn<echo>("echo");
     }});
     run_on("n1", [](fiber_context& self) {
         std::int64_t sum = 0;
         for (int value = 1; value <= 100; ++value) {
-            sum += self.call<number>(at("n2", "echo"), number{value}, 20s)->value;
+            sum += self.call<number>(actor_at("n2", "echo"), number{value}, 20s)->value;
         }
         self.note(number{sum});
     });
@@ -35,17 +35,17 @@ TEST_P(parity_of_messages, ping_pong) {
 }
 
 TEST_P(parity_of_messages, an_unanswered_call_times_out_and_its_late_reply_is_dropped) {
-    stage_->start({.boot = [](node& here) {
+    cluster_->start({.boot = [](node& here) {
         if (!is(here, "n2")) return;
         here.spawn<late_replier>("late");
         here.spawn<echo>("echo");
     }});
     run_on("n1", [](fiber_context& self) {
-        const auto none = self.call<number>(at("n2", "late"), number{1}, 50ms);
+        const auto none = self.call<number>(actor_at("n2", "late"), number{1}, 50ms);
         if (!none && none.error() == call_error::timeout) say(self, "timeout");
-        self.send(at("n2", "late"), test::tick{});
+        self.send(actor_at("n2", "late"), test::tick{});
         // Arrives after the late reply, on the same connection.
-        const auto own = self.call<number>(at("n2", "echo"), number{2}, 20s);
+        const auto own = self.call<number>(actor_at("n2", "echo"), number{2}, 20s);
         say(self, "answer " + std::to_string(own->value));
         if (!self.receive<number>(10ms)) say(self, "nothing else");
     });
@@ -58,41 +58,41 @@ struct requester {
     using accepts = messages<test::tick, number, request_failed>;
     std::vector<request_id> requests;
     void on_start(context& self) {
-        requests.push_back(self.request(at("n2", "late"), number{1}, 50ms));
+        requests.push_back(self.request(actor_at("n2", "late"), number{1}, 50ms));
     }
     void on_message(context& self, const request_failed& it) {
         if (it.id == requests[0] && it.why == call_error::timeout) say(self, "first: timeout");
         if (requests.size() > 1 && it.why == call_error::no_actor) say(self, "third: no actor");
         if (requests.size() > 1) return;
-        self.send(at("n2", "late"), test::tick{});
-        requests.push_back(self.request(at("n2", "echo"), number{2}, 20s));
+        self.send(actor_at("n2", "late"), test::tick{});
+        requests.push_back(self.request(actor_at("n2", "echo"), number{2}, 20s));
     }
     void on_message(context& self, const number& it) {
         const bool second = requests.size() == 2 && self.answered() == requests[1];
         say(self, (second ? "second: " : "not asked: ") + std::to_string(it.value));
-        requests.push_back(self.request(at("n2", "nobody"), number{3}, 20s));
+        requests.push_back(self.request(actor_at("n2", "nobody"), number{3}, 20s));
     }
     void on_message(context&, const test::tick&) {}
 };
 
 TEST_P(parity_of_messages, a_request_is_answered_once_by_its_reply_or_its_failure) {
-    stage_->start({.boot = [](node& here) {
+    cluster_->start({.boot = [](node& here) {
         if (is(here, "n1")) return (void)here.spawn<requester>("asker");
         here.spawn<late_replier>("late");
         here.spawn<echo>("echo");
     }});
     EXPECT_EQ(notes_on("n1", 3), (texts{"first: timeout", "second: 2", "third: no actor"}));
-    EXPECT_EQ(stage_->seen().drops("late reply"), 1U);
+    EXPECT_EQ(cluster_->events().drops("late reply"), 1U);
 }
 
 TEST_P(parity_of_messages, multicall_returns_a_result_for_each_target) {
-    stage_->start({.nodes = 4, .boot = [](node& here) {
-                       if (is(here, "n2") || is(here, "n3")) here.spawn<echo>("echo");
-                   }});
-    stage_->stop("n4");
+    cluster_->start({.nodes = 4, .boot = [](node& here) {
+                         if (is(here, "n2") || is(here, "n3")) here.spawn<echo>("echo");
+                     }});
+    cluster_->stop("n4");
     run_on("n1", [](fiber_context& self) {
-        const std::vector<actor_id> all{at("n1", "echo"), at("n2", "echo"), at("n3", "echo"),
-                                        at("n4", "echo")};
+        const std::vector<actor_id> all{actor_at("n1", "echo"), actor_at("n2", "echo"),
+                                        actor_at("n3", "echo"), actor_at("n4", "echo")};
         std::string text;
         for (const auto& each : self.multicall<number>(all, number{7}, 20s)) {
             text += each.actor.node.name() + " ";
@@ -121,7 +121,7 @@ struct sleeper {
 };
 
 TEST_P(parity_of_messages, timers_fire_in_the_order_of_their_times) {
-    stage_->start({.nodes = 1, .boot = [](node& here) { here.spawn<sleeper>("sleeper"); }});
+    cluster_->start({.nodes = 1, .boot = [](node& here) { here.spawn<sleeper>("sleeper"); }});
     EXPECT_EQ(notes_on("n1", 3),
               (texts{"number{value: 1}", "number{value: 2}", "number{value: 3}"}));
 }
@@ -137,10 +137,10 @@ void roll_dice(node& here) {
 }
 
 TEST_P(parity_of_messages, a_seed_gives_the_same_random_numbers) {
-    stage_->start({.nodes = 1, .boot = roll_dice});
-    simulated_stage other;
+    cluster_->start({.nodes = 1, .boot = roll_dice});
+    simulated_cluster other;
     other.start({.nodes = 1, .boot = roll_dice});
-    EXPECT_EQ(notes_on("n1", 1), other.seen().notes("n1"));
+    EXPECT_EQ(notes_on("n1", 1), other.events().notes("n1"));
 }
 
 /// A counter in the style of gen_server; `tick` resets it.
@@ -153,16 +153,16 @@ struct counter {
 };
 
 TEST_P(parity_of_messages, a_server_answers_calls_and_takes_casts_in_order) {
-    stage_->start({.boot = [](node& here) {
+    cluster_->start({.boot = [](node& here) {
         if (is(here, "n2")) here.spawn<server<counter>>("counter");
     }});
     run_on("n1", [](fiber_context& self) {
         const auto add = [&](std::int64_t more) {
-            self.note(*self.call<number>(at("n2", "counter"), number{more}, 20s));
+            self.note(*self.call<number>(actor_at("n2", "counter"), number{more}, 20s));
         };
         add(2);
         add(3);
-        self.send(at("n2", "counter"), test::tick{});
+        self.send(actor_at("n2", "counter"), test::tick{});
         add(4);
     });
     EXPECT_EQ(notes_on("n1", 3),

@@ -5,8 +5,8 @@
 #include <mutex>
 #include <thread>
 
-#include "parity_stage.hpp"
 #include "tcp_proxy.hpp"
+#include "test_cluster.hpp"
 
 // Two nodes with a bad network between them: n1 sends numbers to n2, and all of them arrive, once
 // and in order.
@@ -42,13 +42,13 @@ class arrivals {
 
 struct receiver {
     using accepts = messages<data_message>;
-    arrivals* into;
-    void on_message(context&, const data_message& it) { into->add(it.value); }
+    arrivals* destination;
+    void on_message(context&, const data_message& it) { destination->add(it.value); }
 };
 
 std::vector<std::uint64_t> up_to(std::uint64_t last) {
     std::vector<std::uint64_t> all(last);
-    for (std::uint64_t at = 0; at < last; ++at) all[at] = at + 1;
+    for (std::uint64_t index = 0; index < last; ++index) all[index] = index + 1;
     return all;
 }
 
@@ -69,12 +69,12 @@ class two_nodes_on_a_bad_network : public ::testing::Test {
     }
     /// Starts a fiber on n1 that sends 1 to `last`.
     void send_numbers(std::uint64_t last, std::size_t bytes, duration pause,
-                      const send_options& how) {
+                      const send_options& sending) {
         n1_->post([=, this](partita::node& here) {
             here.spawn_fiber("", [=, this](fiber_context& self) {
                 const blob content(std::string(bytes, 'p'));
                 for (std::uint64_t value = 1; value <= last; ++value) {
-                    self.send(test::at("n2", "taker"), data_message{value, content}, how);
+                    self.send(test::actor_at("n2", "taker"), data_message{value, content}, sending);
                     ++sent_;
                     if (pause > duration{0}) self.sleep(pause);
                 }

@@ -7,12 +7,12 @@
 #include <utility>
 #include <vector>
 
-#include "parity_stage.hpp"
+#include "test_cluster.hpp"
 
 namespace partita::parity {
 
 using namespace std::chrono_literals;
-using test::at;
+using test::actor_at;
 using test::is;
 using test::number;
 using test::on_number;
@@ -21,39 +21,41 @@ using test::starter;
 using test::word;
 using texts = std::vector<std::string>;
 
-enum class place { simulated, sockets };
-inline const auto both_places = ::testing::Values(place::simulated, place::sockets);
-[[nodiscard]] inline std::string place_name(const ::testing::TestParamInfo<place>& on) {
-    return on.param == place::simulated ? "simulated" : "sockets";
+enum class network_kind { simulated, sockets };
+inline const auto both_networks = ::testing::Values(network_kind::simulated, network_kind::sockets);
+[[nodiscard]] inline std::string network_name(const ::testing::TestParamInfo<network_kind>& info) {
+    return info.param == network_kind::simulated ? "simulated" : "sockets";
 }
 
 /// Each test runs once in a simulated world and once on sockets, and expects the same.
-class parity : public ::testing::TestWithParam<place> {
+class parity : public ::testing::TestWithParam<network_kind> {
    protected:
     parity() {
-        if (GetParam() == place::simulated) {
-            stage_ = std::make_unique<simulated_stage>();
+        if (GetParam() == network_kind::simulated) {
+            cluster_ = std::make_unique<simulated_cluster>();
         } else {
-            stage_ = std::make_unique<socket_stage>();
+            cluster_ = std::make_unique<loopback_cluster>();
         }
     }
-    void TearDown() override { EXPECT_EQ(stage_->seen().failures(), ""); }
+    void TearDown() override { EXPECT_EQ(cluster_->events().failures(), ""); }
 
-    [[nodiscard]] texts notes_on(std::string_view node) const { return stage_->seen().notes(node); }
+    [[nodiscard]] texts notes_on(std::string_view node) const {
+        return cluster_->events().notes(node);
+    }
     /// Waits until the node has recorded `count` notes, and returns its notes.
     [[nodiscard]] texts notes_on(const std::string& node, std::size_t count) {
-        (void)stage_->until([&] { return stage_->seen().notes(node).size() >= count; });
+        (void)cluster_->until([&] { return cluster_->events().notes(node).size() >= count; });
         return notes_on(node);
     }
     /// Starts a fiber on the node.
     void run_on(const std::string& node, std::function<void(fiber_context&)> body) {
-        stage_->on(node, [&](partita::node& here) { here.spawn_fiber("", std::move(body)); });
+        cluster_->on(node, [&](partita::node& here) { here.spawn_fiber("", std::move(body)); });
     }
 
-    std::unique_ptr<stage> stage_;
+    std::unique_ptr<test_cluster> cluster_;
 };
 
-inline void say(context& self, std::string what) { self.note(word{std::move(what)}); }
+inline void say(context& self, std::string text) { self.note(word{std::move(text)}); }
 
 /// Answers numbers with themselves.
 struct echo {

@@ -29,23 +29,23 @@ void PrintTo(const trial_summary& it, std::ostream* to) {
     *to << (it.met ? "" : "; site not met");
 }
 
-trial_summary summary(const outcome& of, bool met) {
-    trial_summary result{of.verdict, of.violation ? of.violation->kind : "", "", {}, met};
-    for (const operation& each : of.history) result.responses += to_text(each.response) + ", ";
-    for (const auto& each : of.trace.notes<delivered>()) {
+trial_summary summary(const outcome& trial, bool met) {
+    trial_summary result{trial.verdict, trial.violation ? trial.violation->kind : "", "", {}, met};
+    for (const operation& each : trial.history) result.responses += to_text(each.response) + ", ";
+    for (const auto& each : trial.trace.notes<delivered>()) {
         result.delivered.emplace(each.node.name(), each.value.value);
     }
     return result;
 }
 
 /// Runs the workload with this deviation, or none, in simulation and on sockets.
-void expect_the_same(const application& of, const std::string& deviation, verdict expected) {
-    const std::string text = "app " + of.name + " nodes=3\nn1 broadcast hello\n" + deviation;
-    const auto with = parse_schedule(text);
-    ASSERT_TRUE(with) << with.error().message;
-    const outcome simulated = run(of, *with);
-    socket_venue venue(of, *with);
-    const outcome real = drive(of, *with, venue);
+void expect_the_same(const application& app, const std::string& deviation, verdict expected) {
+    const std::string text = "app " + app.name + " nodes=3\nn1 broadcast hello\n" + deviation;
+    const auto parsed = parse_schedule(text);
+    ASSERT_TRUE(parsed) << parsed.error().message;
+    const outcome simulated = run(app, *parsed);
+    socket_venue venue(app, *parsed);
+    const outcome real = drive(app, *parsed, venue);
     const bool met = deviation.empty() || venue.met(0);
     const trial_summary one = summary(simulated, true);
     EXPECT_EQ(summary(real, met), one) << text;

@@ -12,8 +12,8 @@
 #include <partita/runtime/random_source.hpp>
 
 #include "causal_messages.hpp"
-#include "parity_stage.hpp"
 #include "tcp_proxy.hpp"
+#include "test_cluster.hpp"
 
 #include "program.hpp"
 
@@ -29,22 +29,22 @@ using test::tick;
 constexpr int nodes = 4;
 
 struct plain_number {
-    std::uint64_t life = 0;
+    std::uint64_t incarnation = 0;
     std::uint64_t value = 0;
 };
-PARTITA_MESSAGE(plain_number, life, value)
+PARTITA_MESSAGE(plain_number, incarnation, value)
 struct sure_number {
-    std::uint64_t life = 0;
+    std::uint64_t incarnation = 0;
     std::uint64_t value = 0;
 };
-PARTITA_MESSAGE(sure_number, life, value)
+PARTITA_MESSAGE(sure_number, incarnation, value)
 
 /// Collects violations. Thread-safe.
 class violation_log {
    public:
-    void add(const std::string& what) {
+    void add(const std::string& violation) {
         const std::lock_guard guard(mutex_);
-        if (++count_ <= 10) text_ += what + "\n";
+        if (++count_ <= 10) text_ += violation + "\n";
     }
     [[nodiscard]] std::string text() const {
         const std::lock_guard guard(mutex_);
@@ -116,15 +116,15 @@ class traffic_source {
     }
     void on_message(context& self, const plain_number& it) {
         node_state::numbered& last = state_->plain_received[self.sender().node];
-        const node_state::numbered now(it.life, it.value);
+        const node_state::numbered now(it.incarnation, it.value);
         if (now <= last) report(self, "a plain message came twice, or out of order", last, now);
         last = now;
     }
     void on_message(context& self, const sure_number& it) {
         node_state::numbered& last = state_->reliable_received[self.sender().node];
         node_state::numbered& whole = state_->reliable_complete[self.sender().node];
-        const node_state::numbered now(it.life, it.value);
-        if (whole.first < it.life) whole = {it.life, 0};
+        const node_state::numbered now(it.incarnation, it.value);
+        if (whole.first < it.incarnation) whole = {it.incarnation, 0};
         // Values that an earlier incarnation acknowledged may be skipped.
         if (now <= last) report(self, "a reliable message came twice, or late", last, now);
         if (it.value > whole.second + 1) report(self, "a reliable one is lost", whole, now);
@@ -151,19 +151,19 @@ class traffic_source {
         self.send(self.peer(to), sure_number{incarnation_, ++state_->reliable_sent[to]},
                   {.reliable = true});
     }
-    void report(context& self, const char* what, const node_state::numbered& last,
+    void report(context& self, const char* problem, const node_state::numbered& last,
                 const node_state::numbered& now) {
         const auto text = [](const node_state::numbered& it) {
             return std::to_string(it.second) + " of life " + std::to_string(it.first);
         };
-        wrong_->add(self.node().name() + ", from " + self.sender().node.name() + ": " + what +
+        wrong_->add(self.node().name() + ", from " + self.sender().node.name() + ": " + problem +
                     ": after " + text(last) + " came " + text(now));
     }
 
     std::uint64_t incarnation_;
     std::shared_ptr<node_state> state_;
     violation_log* wrong_;
-    correspondence checker_;
+    causal_order_checker checker_;
     std::uint64_t turns_ = 0;
 };
 
@@ -177,36 +177,36 @@ class disturbed_nodes {
     }
 
     void start(int number) {
-        const std::size_t place = at(number);
+        const std::size_t index = index_of(number);
         auto options = testing::node_called(name_of(number), unused_);
         options.log = [this](const std::string& line) { log_.add(line); };
         options.listen = own_address(number);
         options.advertise = own_address(10 + number);
-        options.incarnation = ++incarnations_[place];
+        options.incarnation = ++incarnations_[index];
         options.overlay_with = [](const peer_spec& self, std::uint64_t) {
             std::vector<node_id> all;
             for (int each = 1; each <= nodes; ++each) all.emplace_back(name_of(each));
             return std::make_unique<preset_overlay>(self.id, std::move(all));
         };
-        const auto former = std::exchange(states_[place], std::make_shared<node_state>());
-        if (former) states_[place]->reliable_complete = former->reliable_complete;
-        nodes_[place] = testing::opened(options, [&](node& here) {
-            here.spawn<traffic_source>("talker", here.id(), incarnations_[place], states_[place],
+        const auto former = std::exchange(states_[index], std::make_shared<node_state>());
+        if (former) states_[index]->reliable_complete = former->reliable_complete;
+        nodes_[index] = testing::opened(options, [&](node& here) {
+            here.spawn<traffic_source>("talker", here.id(), incarnations_[index], states_[index],
                                        &wrong);
         });
         for (int other = 1; other <= nodes; ++other) {
             if (other == number) continue;
             const peer_spec peer{node_id(name_of(other)), name_of(other), own_address(10 + other),
                                  ""};
-            nodes_[place]->connect(peer);
+            nodes_[index]->connect(peer);
         }
     }
-    void stop(int number) { nodes_[at(number)].reset(); }
-    void reset(int number) { proxies_[at(number)]->reset_all(); }
+    void stop(int number) { nodes_[index_of(number)].reset(); }
+    void reset(int number) { proxies_[index_of(number)]->reset_all(); }
     /// Starts or stops dropping the messages between these two nodes.
     void cut(int one, int other, bool off) {
         for (const auto& [here, there] : {std::pair(one, other), std::pair(other, one)}) {
-            nodes_[at(here)]->run([off, to = node_id(name_of(there))](node& it) {
+            nodes_[index_of(here)]->run([off, to = node_id(name_of(there))](node& it) {
                 if (!off) return (void)it.hooks().remove("cut");
                 it.hooks().install("cut", [to](direction way, const envelope& message) {
                     const bool lost = way == direction::send && message.link_to == to;
@@ -219,7 +219,7 @@ class disturbed_nodes {
     std::array<node_state, nodes> stop_sending() {
         std::array<node_state, nodes> all;
         each_state([](node_state& it) { it.quiet = true; });
-        for (int number = 1; number <= nodes; ++number) all[at(number)] = copy_of(number);
+        for (int number = 1; number <= nodes; ++number) all[index_of(number)] = copy_of(number);
         return all;
     }
     void resume_sending() {
@@ -227,18 +227,19 @@ class disturbed_nodes {
     }
     [[nodiscard]] node_state copy_of(int number) {
         node_state copy;
-        nodes_[at(number)]->run([&](node&) { copy = *states_[at(number)]; });
+        nodes_[index_of(number)]->run([&](node&) { copy = *states_[index_of(number)]; });
         return copy;
     }
     /// Whether each node has all reliable messages from the current incarnations of its peers.
     [[nodiscard]] bool all_arrived() {
         const std::array<node_state, nodes> now = stop_sending();
         for (int from = 1; from <= nodes; ++from) {
-            for (const auto& [to, last] : now[at(from)].reliable_sent) {
-                const auto& received = now[at(std::stoi(to.name().substr(1)))].reliable_complete;
+            for (const auto& [to, last] : now[index_of(from)].reliable_sent) {
+                const auto& received =
+                    now[index_of(std::stoi(to.name().substr(1)))].reliable_complete;
                 const auto found = received.find(node_id(name_of(from)));
                 if (found == received.end() ||
-                    found->second != node_state::numbered(incarnations_[at(from)], last)) {
+                    found->second != node_state::numbered(incarnations_[index_of(from)], last)) {
                     return false;
                 }
             }
@@ -258,12 +259,12 @@ class disturbed_nodes {
     violation_log wrong;
 
    private:
-    static std::size_t at(int number) { return static_cast<std::size_t>(number - 1); }
+    static std::size_t index_of(int number) { return static_cast<std::size_t>(number - 1); }
 
     template <typename Change>
     void each_state(const Change& change) {
-        for (std::size_t place = 0; place < nodes; ++place) {
-            nodes_[place]->run([&](node&) { change(*states_[place]); });
+        for (std::size_t index = 0; index < nodes; ++index) {
+            nodes_[index]->run([&](node&) { change(*states_[index]); });
         }
     }
     static std::unique_ptr<tcp_proxy> proxy(int number) {

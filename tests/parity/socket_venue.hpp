@@ -15,7 +15,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/venue.hpp>
 
-#include "parity_stage.hpp"
+#include "test_cluster.hpp"
 
 namespace partita::parity {
 
@@ -24,23 +24,23 @@ namespace partita::parity {
 class socket_venue final : public venue, private node_control_port {
    public:
     /// Requires: check_schedule. Both must outlive this.
-    socket_venue(const application& of, const schedule& from)
-        : of_(of), settings_(*settings_of(of, from.application)), nodes_(nodes_of(settings_)) {
-        for (const deviation& each : from.deviations) {
+    socket_venue(const application& app, const schedule& input)
+        : app_(app), settings_(*settings_of(app, input.application)), nodes_(nodes_of(settings_)) {
+        for (const deviation& each : input.deviations) {
             decisions_.push_back(actions_.add(*parse_action(each), each.site));
         }
         for (const node_id id : nodes_) {
-            nemeses_[id] = std::make_unique<nemesis>(environment(), of.rewrites, actions_);
+            nemeses_[id] = std::make_unique<nemesis>(environment(), app.rewrites, actions_);
             choices_[id] = std::make_unique<scripted_chooser>(decisions_);
             nemeses_[id]->ask(*choices_[id], asked_sites::of(decisions_, actions_));
         }
-        stage_.start({.nodes = static_cast<int>(nodes_.size()),
-                      .boot =
-                          [this](node& here) {
-                              nemeses_.at(here.id())->attach(here);
-                              of_.start(here, settings_);
-                          },
-                      .channels = of.channels});
+        cluster_.start({.nodes = static_cast<int>(nodes_.size()),
+                        .boot =
+                            [this](node& here) {
+                                nemeses_.at(here.id())->attach(here);
+                                app_.start(here, settings_);
+                            },
+                        .channels = app.channels});
     }
 
     void wait(duration time) override { std::this_thread::sleep_for(time); }
@@ -53,7 +53,7 @@ class socket_venue final : public venue, private node_control_port {
         mine->done.invoked = now();
         mine->done.invoked_position = ++position_;
         clients_.push_back(mine);
-        stage_.on(where.name(), [&](node& here) {
+        cluster_.on(where.name(), [&](node& here) {
             here.spawn_fiber("command " + std::to_string(clients_.size()),
                              [this, mine, it, definition](fiber_context& self) {
                                  response answer = definition.run(self, it);
@@ -70,28 +70,28 @@ class socket_venue final : public venue, private node_control_port {
         return clients_[begun]->done.responded_position != 0;
     }
     std::optional<operation> finish(std::size_t begun) override {
-        if (!stage_.until([&] { return is_finished(begun); })) return std::nullopt;
+        if (!cluster_.until([&] { return is_finished(begun); })) return std::nullopt;
         const std::lock_guard guard(clients_[begun]->mutex);
         return clients_[begun]->done;
     }
     void settle() override {
         for (const node_id id : nodes_) {
-            stage_.on(id.name(), [&](node&) { nemeses_.at(id)->settle(); });
+            cluster_.on(id.name(), [&](node&) { nemeses_.at(id)->settle(); });
         }
-        quiescent_ = stage_.until([this] { return is_idle(); });
+        quiescent_ = cluster_.until([this] { return is_idle(); });
     }
     bool quiescent() override { return quiescent_; }
     std::optional<trial_end> end() override {
-        const std::string failures = stage_.seen().failures();
+        const std::string failures = cluster_.events().failures();
         if (failures.empty()) return std::nullopt;
         return trial_end{verdict::violated, {"no failures", "failure", failures}};
     }
-    const partita::trace& trace() override { return stage_.seen().kept(); }
+    const partita::trace& trace() override { return cluster_.events().recorded_trace(); }
     /// Whether some node met the site of that deviation.
     [[nodiscard]] bool met(std::size_t deviation) {
         bool any = false;
         for (const node_id id : nodes_) {
-            stage_.on(id.name(), [&](node&) { any = any || choices_.at(id)->met()[deviation]; });
+            cluster_.on(id.name(), [&](node&) { any = any || choices_.at(id)->met()[deviation]; });
         }
         return any;
     }
@@ -112,7 +112,7 @@ class socket_venue final : public venue, private node_control_port {
     [[nodiscard]] nemesis_environment environment() {
         nemesis_environment outside;
         outside.control = this;
-        outside.events = &stage_.book();
+        outside.events = &cluster_.events();
         outside.now = &now;
         outside.find = [](node_id) -> node* {
             return nullptr;
@@ -128,8 +128,8 @@ class socket_venue final : public venue, private node_control_port {
         socket_node::counters all;
         bool busy = false;
         for (const node_id id : nodes_) {
-            const auto left = stage_.at(id.name()).pending();
-            const auto counted = stage_.at(id.name()).count();
+            const auto left = cluster_.socket_node_of(id.name()).pending();
+            const auto counted = cluster_.socket_node_of(id.name()).count();
             busy = busy || left.timers != 0 || left.messages != 0;
             all.messages_sent += counted.messages_sent;
             all.messages_received += counted.messages_received + counted.messages_shed;
@@ -140,14 +140,14 @@ class socket_venue final : public venue, private node_control_port {
         return still;
     }
 
-    const application& of_;
+    const application& app_;
     settings settings_;
     std::vector<node_id> nodes_;
     action_table actions_;
     decision_set decisions_;
     std::map<node_id, std::unique_ptr<scripted_chooser>> choices_;
     std::map<node_id, std::unique_ptr<nemesis>> nemeses_;
-    socket_stage stage_;
+    loopback_cluster cluster_;
     std::vector<std::shared_ptr<client>> clients_;
     std::atomic<std::uint64_t> position_{0};  // of the last invocation or response
     std::optional<std::uint64_t> last_sent_;

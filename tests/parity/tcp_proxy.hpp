@@ -109,20 +109,20 @@ class tcp_proxy {
     }
 
     void wait() {
-        std::vector<pollfd> places;
+        std::vector<pollfd> descriptors;
         if (!frozen_) {
-            places.push_back({listener_, POLLIN, 0});
+            descriptors.push_back({listener_, POLLIN, 0});
             for (const pair& each : pairs_) {
                 for (const flow& one : each.flows) {
                     if (limit_ != 0) continue;  // rate-limited flows wait for the poll timeout
                     if (!one.waiting.empty())
-                        places.push_back({one.to, POLLOUT, 0});
+                        descriptors.push_back({one.to, POLLOUT, 0});
                     else if (!one.ended)
-                        places.push_back({one.from, POLLIN, 0});
+                        descriptors.push_back({one.from, POLLIN, 0});
                 }
             }
         }
-        ::poll(places.data(), places.size(), poll_timeout_ms);
+        ::poll(descriptors.data(), descriptors.size(), poll_timeout_ms);
     }
 
     void accept_all() {
@@ -139,7 +139,7 @@ class tcp_proxy {
     }
 
     /// Reads and writes as many bytes as the rate limit allows now.
-    void move(flow& one, pair& of, double seconds) const {
+    void move(flow& one, pair& connection, double seconds) const {
         const std::size_t rate = limit_;
         const std::size_t most = rate == 0 ? 256 * 1024 : std::size_t{16} * 1024;
         one.allowance += static_cast<std::size_t>(static_cast<double>(rate) * seconds);
@@ -147,24 +147,24 @@ class tcp_proxy {
         if (one.waiting.empty() && !one.ended) {
             std::vector<char> fresh(rate == 0 ? most : one.allowance);
             if (fresh.empty()) return;
-            const ssize_t got = ::recv(one.from, fresh.data(), fresh.size(), 0);
-            if (got > 0) {
-                fresh.resize(static_cast<std::size_t>(got));
+            const ssize_t received = ::recv(one.from, fresh.data(), fresh.size(), 0);
+            if (received > 0) {
+                fresh.resize(static_cast<std::size_t>(received));
                 one.allowance -= std::min(one.allowance, fresh.size());
                 one.waiting = std::move(fresh);
-            } else if (got == 0) {
+            } else if (received == 0) {
                 one.ended = true;
                 ::shutdown(one.to, SHUT_WR);
-                of.broken = of.flows[0].ended && of.flows[1].ended;
+                connection.broken = connection.flows[0].ended && connection.flows[1].ended;
             } else if (errno != EAGAIN && errno != ENOTCONN) {
-                of.broken = true;
+                connection.broken = true;
             }
         }
         if (one.waiting.empty()) return;
         const ssize_t sent =
             ::send(one.to, one.waiting.data(), one.waiting.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
         if (sent > 0) one.waiting.erase(one.waiting.begin(), one.waiting.begin() + sent);
-        if (sent < 0 && errno != EAGAIN && errno != ENOTCONN) of.broken = true;
+        if (sent < 0 && errno != EAGAIN && errno != ENOTCONN) connection.broken = true;
     }
 
     static void end(const pair& ended, bool by_reset) {

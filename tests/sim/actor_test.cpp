@@ -49,10 +49,11 @@ void on_n1(node& here, const fiber_function& body) {
 TEST(handler_actor, receives_only_accepted_types_in_order) {
     small_world it(2, [](node& here) {
         on_n1(here, [](fiber_context& self) {
-            for (int value = 1; value <= 3; ++value) self.send(at("n2", "recorder"), number{value});
-            self.send(at("n2", "recorder"), tick{});
-            self.send(at("n2", "nobody"), tick{});
-            self.send(at("n9", "recorder"), tick{});
+            for (int value = 1; value <= 3; ++value)
+                self.send(actor_at("n2", "recorder"), number{value});
+            self.send(actor_at("n2", "recorder"), tick{});
+            self.send(actor_at("n2", "nobody"), tick{});
+            self.send(actor_at("n9", "recorder"), tick{});
         });
     });
     it.finish();
@@ -230,9 +231,10 @@ TEST(call, receives_only_its_own_reply) {
         on_n1(here, [](fiber_context& self) {
             self.send(self.self(), number{99});
             self.sleep(1ms);
-            const auto first = self.call<number>(at("n2", "answerer"), question{10}, 1s);
+            const auto first = self.call<number>(actor_at("n2", "answerer"), question{10}, 1s);
             self.note(*first);
-            const auto second = self.call<word, number>(at("n2", "answerer"), question{10}, 1s);
+            const auto second =
+                self.call<word, number>(actor_at("n2", "answerer"), question{10}, 1s);
             self.note(std::get<number>(*second));
             self.note(*self.receive<number>());
         });
@@ -244,10 +246,10 @@ TEST(call, receives_only_its_own_reply) {
 TEST(call, that_timed_out_drops_the_late_reply) {
     small_world it(2, [](node& here) {
         on_n1(here, [](fiber_context& self) {
-            const auto none = self.call<number>(at("n2", "answerer"), question{1}, 500us);
+            const auto none = self.call<number>(actor_at("n2", "answerer"), question{1}, 500us);
             EXPECT_EQ(none.error(), call_error::timeout);
             EXPECT_FALSE(self.receive<number>(1s).has_value());
-            self.note(*self.call<number>(at("n2", "answerer"), question{1}, 5ms));
+            self.note(*self.call<number>(actor_at("n2", "answerer"), question{1}, 5ms));
         });
     });
     it.finish();
@@ -260,7 +262,7 @@ TEST(call, may_be_answered_later_by_a_handler) {
         if (is(here, "n4")) here.spawn<late_answerer>("late");
         if (is(here, "n4")) return;
         here.spawn_fiber("main", [](fiber_context& self) {
-            self.note(*self.call<number>(at("n4", "late"), question{}, 1s));
+            self.note(*self.call<number>(actor_at("n4", "late"), question{}, 1s));
         });
     });
     it.finish();
@@ -270,7 +272,7 @@ TEST(call, may_be_answered_later_by_a_handler) {
 TEST(call, a_reply_to_a_plain_message_is_a_plain_message) {
     small_world it(2, [](node& here) {
         on_n1(here, [](fiber_context& self) {
-            self.send(at("n2", "answerer"), question{5});
+            self.send(actor_at("n2", "answerer"), question{5});
             self.note(*self.receive<number>(1s));
         });
     });
@@ -297,7 +299,8 @@ TEST(name, belongs_to_the_last_actor_that_registers_it) {
 
 TEST(name, peers_are_actors_of_the_same_name) {
     small_world it(3, [](node& here) {
-        here.spawn<on_number>("kv", [](context& self, const number& got) { self.note(got); });
+        here.spawn<on_number>("kv",
+                              [](context& self, const number& message) { self.note(message); });
         if (is(here, "n1")) {
             here.spawn<starter>("kv", [](context& self) {
                 EXPECT_EQ(self.members().size(), 3U);
@@ -319,16 +322,16 @@ small_world watching(const std::function<void(context&, const number&)>& watched
             return;
         }
         here.spawn_fiber("watcher", [=](fiber_context& self) {
-            self.monitor(at("n2", "watched"));
+            self.monitor(actor_at("n2", "watched"));
             if (extra_step) extra_step(self);
-            while (const auto told = self.receive<down>(10s)) self.note(word{told->reason});
+            while (const auto notice = self.receive<down>(10s)) self.note(word{notice->reason});
         });
     });
 }
 
 TEST(monitor, reports_an_exit_once) {
     auto it = watching([](context& self, const number&) { self.exit(); },
-                       [](fiber_context& self) { self.send(at("n2", "watched"), number{}); });
+                       [](fiber_context& self) { self.send(actor_at("n2", "watched"), number{}); });
     it.finish();
     EXPECT_EQ(it.words(), (std::vector<std::string>{"exit"}));
 }
@@ -337,20 +340,20 @@ TEST(monitor, reports_a_missing_actor_or_node) {
     small_world it(2, [](node& here) {
         if (!is(here, "n1")) return;
         here.spawn_fiber("w", [](fiber_context& self) {
-            self.monitor(at("n2", "nobody"));
-            self.monitor(at("n1", "nobody"));
-            self.monitor(at("n7", "nobody"));
+            self.monitor(actor_at("n2", "nobody"));
+            self.monitor(actor_at("n1", "nobody"));
+            self.monitor(actor_at("n7", "nobody"));
             self.monitor(actor_id{});
-            while (const auto told = self.receive<down>(1s)) {
-                self.note(word{told->actor.node.name() + " " + told->reason});
+            while (const auto notice = self.receive<down>(1s)) {
+                self.note(word{notice->actor.node.name() + " " + notice->reason});
             }
         });
     });
     it.finish();
-    auto told = it.words();
-    std::sort(told.begin(), told.end());
-    EXPECT_EQ(told, (std::vector<std::string>{" node down", "n1 no such actor", "n2 no such actor",
-                                              "n7 node down"}));
+    auto reasons = it.words();
+    std::sort(reasons.begin(), reasons.end());
+    EXPECT_EQ(reasons, (std::vector<std::string>{" node down", "n1 no such actor",
+                                                 "n2 no such actor", "n7 node down"}));
 }
 
 TEST(monitor, reports_a_node_crash_once) {
@@ -364,9 +367,9 @@ TEST(monitor, reports_a_node_crash_once) {
 TEST(monitor, reports_a_node_that_is_already_down) {
     auto it = watching([](context&, const number&) {},
                        [](fiber_context& self) {
-                           self.demonitor(at("n2", "watched"));
+                           self.demonitor(actor_at("n2", "watched"));
                            self.sleep(1s);
-                           self.monitor(at("n2", "watched"));
+                           self.monitor(actor_at("n2", "watched"));
                        });
     it->run_for(500ms);
     it.crash("n2");
@@ -377,9 +380,9 @@ TEST(monitor, reports_a_node_that_is_already_down) {
 TEST(monitor, reports_nothing_after_demonitor) {
     auto it = watching([](context& self, const number&) { self.exit(); },
                        [](fiber_context& self) {
-                           self.send(at("n2", "watched"), number{});
+                           self.send(actor_at("n2", "watched"), number{});
                            self.sleep(1ms);  // the down message is in flight
-                           self.demonitor(at("n2", "watched"));
+                           self.demonitor(actor_at("n2", "watched"));
                        });
     it.finish();
     EXPECT_TRUE(it.words().empty());
@@ -395,8 +398,8 @@ TEST(monitor, of_a_reassigned_name_ignores_the_exit_of_the_old_owner) {
             self.monitor(old);
             self.sleep(1ms);
             self.send(old, number{});
-            while (const auto told = self.receive<down>(1s)) {
-                self.note(word{told->actor == old ? "old" : "name"});
+            while (const auto notice = self.receive<down>(1s)) {
+                self.note(word{notice->actor == old ? "old" : "name"});
             }
         });
     });
@@ -409,7 +412,7 @@ TEST(interposition, applies_to_sends_and_receives_while_the_node_runs) {
         on_n1(here, [&here](fiber_context& self) {
             const auto send_all = [&] {
                 for (int value = 1; value <= 2; ++value)
-                    self.send(at("n2", "recorder"), number{value});
+                    self.send(actor_at("n2", "recorder"), number{value});
                 self.sleep(5ms);
             };
             send_all();
@@ -444,7 +447,7 @@ TEST(interposition, a_message_held_by_a_receive_hook_keeps_its_lane_in_order) {
         [](node& here) {
             on_n1(here, [](fiber_context& self) {
                 for (int value = 1; value <= 5; ++value) {
-                    self.send(at("n2", "recorder"), number{value});
+                    self.send(actor_at("n2", "recorder"), number{value});
                     self.sleep(value == 3 ? 2ms : 1ms);
                 }
             });

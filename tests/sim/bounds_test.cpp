@@ -25,7 +25,7 @@ TEST(bounds, endless_ping_pong_hits_the_step_bound) {
         1,
         [](node& here) {
             here.spawn<on_number>(
-                "x", [](context& self, const number& got) { self.send(self.self(), got); });
+                "x", [](context& self, const number& message) { self.send(self.self(), message); });
             here.spawn<starter>("", [](context& self) { self.send(self.local("x"), number{}); });
         },
         options);
@@ -45,7 +45,7 @@ TEST(bounds, endless_send_in_one_handler_hits_the_pending_bound) {
             2,
             [remote](node& here) {
                 here.spawn<starter>("x", [remote](context& self) {
-                    for (;;) self.send(at(remote ? "n2" : "n1", "x"), number{});
+                    for (;;) self.send(actor_at(remote ? "n2" : "n1", "x"), number{});
                 });
             },
             options);
@@ -79,7 +79,8 @@ TEST(bounds, a_fiber_whose_exit_hits_a_bound_does_not_crash_the_simulator) {
         [](node& here) {
             const actor_id busy = here.spawn_fiber("busy", [](fiber_context& self) {
                 self.sleep(1ms);
-                for (int count = 0; count < 100; ++count) self.send(at("n1", "nobody"), number{});
+                for (int count = 0; count < 100; ++count)
+                    self.send(actor_at("n1", "nobody"), number{});
             });
             here.spawn<starter>("", [busy](context& self) { self.monitor(busy); });
         },
@@ -143,8 +144,8 @@ TEST(failure, an_exception_in_a_monitored_actor_is_its_exit_reason) {
                 "x", [](context&, const number&) { throw std::runtime_error("oops"); });
         if (is(here, "n2")) return;
         here.spawn_fiber("w", [](fiber_context& self) {
-            self.monitor(at("n2", "x"));
-            self.send(at("n2", "x"), number{});
+            self.monitor(actor_at("n2", "x"));
+            self.send(actor_at("n2", "x"), number{});
             (void)self.receive<down>();
         });
     });

@@ -121,7 +121,7 @@ void records(node& here) { here.spawn<recorder>("recorder"); }
 
 void send_numbers(small_world& it, std::string_view from, std::string_view to,
                   const numbers& values) {
-    on(it, from, [to = at(to, "recorder"), values](fiber_context& self) {
+    on(it, from, [to = actor_at(to, "recorder"), values](fiber_context& self) {
         for (const std::int64_t each : values) self.send(to, number{each});
     });
 }
@@ -180,8 +180,8 @@ TEST(way, carries_reliable_messages_calls_and_monitors) {
     small_world it(5, records, line_of(5));
     it->run_for(1s);
     on(it, "n1", [](fiber_context& self) {
-        self.send(at("n5", "recorder"), number{1}, {.reliable = true, .causal = true});
-        (void)self.monitor(at("n5", "recorder"));
+        self.send(actor_at("n5", "recorder"), number{1}, {.reliable = true, .causal = true});
+        (void)self.monitor(actor_at("n5", "recorder"));
         const down notice = *self.receive<down>();
         self.note(word{notice.actor.node.name() + " " + notice.reason});
     });

@@ -15,11 +15,11 @@ using numbers = std::vector<std::int64_t>;
 struct counter {
     using accepts = messages<number>;
     std::int64_t memory = 0;
-    void on_message(context& self, const number& got) {
+    void on_message(context& self, const number& message) {
         ++memory;
         const std::int64_t on_disk = std::stoll(self.storage().value_of("count").value_or("0")) + 1;
         self.storage().put("count", std::to_string(on_disk));
-        if (got.value == 1) self.storage().sync();
+        if (message.value == 1) self.storage().sync();
         self.note(number{memory * 100 + on_disk});
     }
 };
@@ -32,9 +32,9 @@ small_world counting() {
         }
         here.spawn_fiber("feeder", [](fiber_context& self) {
             for (;;) {
-                self.send(at("n2", "counter"), number{1});
+                self.send(actor_at("n2", "counter"), number{1});
                 self.sleep(1s);
-                self.send(at("n2", "counter"), number{0});
+                self.send(actor_at("n2", "counter"), number{0});
                 self.sleep(1s);
             }
         });
@@ -101,7 +101,7 @@ TEST(crash, invalidates_spawned_addresses_but_not_names) {
             here.spawn_fiber("f", [&](fiber_context& self) {
                 self.sleep(1s);
                 self.send(first, number{1});
-                self.send(at("n2", "r"), number{2});
+                self.send(actor_at("n2", "r"), number{2});
             });
         }
     });
@@ -131,15 +131,15 @@ small_world crashing_at_send(bool restarts) {
             disk.put("key", "old");
             disk.sync();
             self.sleep(1s);
-            self.send(at("n2", "r"), number{1});
+            self.send(actor_at("n2", "r"), number{1});
             self.note(word{"after"});
-            self.send(at("n2", "r"), number{2});
+            self.send(actor_at("n2", "r"), number{2});
             (void)self.send_after(1s, tick{});
             disk.put("key", "new");
             disk.sync();
             self.storage().put("key", "newer");
             self.storage().sync();
-            self.monitor(at("n2", "r"));
+            self.monitor(actor_at("n2", "r"));
             self.spawn<recorder>("ghost");
             self.sleep(1s);
             self.note(word{"never"});
@@ -187,7 +187,7 @@ TEST(pause, a_message_that_arrives_at_the_resume_follows_the_held_ones) {
         }
         here.spawn_fiber("f", [](fiber_context& self) {
             for (int value = 1; value <= 6; ++value) {
-                self.send(at("n2", "r"), number{value});
+                self.send(actor_at("n2", "r"), number{value});
                 self.sleep(1ms);
             }
         });
@@ -204,7 +204,7 @@ TEST(pause, a_timer_that_is_cancelled_afterwards_does_not_fire) {
         if (is(here, "n1")) {
             here.spawn_fiber("f", [](fiber_context& self) {
                 self.sleep(1s);
-                self.send(at("n2", "w"), number{1});
+                self.send(actor_at("n2", "w"), number{1});
             });
             return;
         }
@@ -242,7 +242,8 @@ TEST(pause, can_be_repeated_while_the_node_catches_up) {
     small_world it(2, [](node& here) {
         if (is(here, "n1")) {
             here.spawn<starter>("", [](context& self) {
-                for (int value = 1; value <= 4; ++value) self.send(at("n2", "r"), number{value});
+                for (int value = 1; value <= 4; ++value)
+                    self.send(actor_at("n2", "r"), number{value});
             });
             return;
         }

@@ -42,7 +42,7 @@ std::size_t count(small_world& it, event_kind kind, std::string_view text) {
 }
 
 /// n1 sends 1, 2, 3 to the recorder of n2.
-small_world three_numbers(const send_options& how, const world::start_function& disturb,
+small_world three_numbers(const send_options& sending, const world::start_function& disturb,
                           world_options options = known_incarnations()) {
     return small_world(
         2,
@@ -52,7 +52,7 @@ small_world three_numbers(const send_options& how, const world::start_function& 
             if (is(here, "n1")) {
                 here.spawn<starter>("main", [=](context& self) {
                     for (int value = 1; value <= 3; ++value)
-                        self.send(at("n2", "recorder"), number{value}, how);
+                        self.send(actor_at("n2", "recorder"), number{value}, sending);
                 });
             }
         },
@@ -94,11 +94,11 @@ TEST(reliable, delivers_once_although_acknowledgements_are_lost) {
             },
             options);
         it.finish();
-        numbers got = it.numbers("n2");
-        EXPECT_EQ(got.size(), deduplicate ? 3U : 5U);
-        std::sort(got.begin(), got.end());
-        got.erase(std::unique(got.begin(), got.end()), got.end());
-        EXPECT_EQ(got, (numbers{1, 2, 3}));
+        numbers received = it.numbers("n2");
+        EXPECT_EQ(received.size(), deduplicate ? 3U : 5U);
+        std::sort(received.begin(), received.end());
+        received.erase(std::unique(received.begin(), received.end()), received.end());
+        EXPECT_EQ(received, (numbers{1, 2, 3}));
     }
 }
 
@@ -141,7 +141,7 @@ TEST(reliable, gives_up_after_the_last_try_and_records_the_drop) {
 
 struct reporting_sender {
     using accepts = messages<undelivered>;
-    void on_start(context& self) { self.send(at("n2", "recorder"), number{1}, reliably); }
+    void on_start(context& self) { self.send(actor_at("n2", "recorder"), number{1}, reliably); }
     void on_message(context& self, const undelivered& report) {
         self.note(
             word{report.type + " to " + report.destination.node.name() + ": " + report.reason});
@@ -159,7 +159,7 @@ TEST(reliable, reports_undelivered_messages_to_actors_that_accept_the_report) {
             if (!is(here, "n1")) return;
             here.spawn<reporting_sender>("wants");
             here.spawn<starter>("does not", [](context& self) {
-                self.send(at("n2", "recorder"), number{2}, reliably);
+                self.send(actor_at("n2", "recorder"), number{2}, reliably);
             });
         },
         options);
@@ -180,8 +180,9 @@ TEST(reliable, limits_the_number_of_unacknowledged_messages) {
 TEST(reliable, does_not_retry_a_message_to_a_missing_actor) {
     small_world it(2, [](node& here) {
         if (!is(here, "n1")) return;
-        here.spawn<starter>(
-            "main", [](context& self) { self.send(at("n2", "nobody"), number{1}, reliably); });
+        here.spawn<starter>("main", [](context& self) {
+            self.send(actor_at("n2", "nobody"), number{1}, reliably);
+        });
     });
     it.finish();
     EXPECT_EQ(it.texts(event_kind::drop), (texts{"no such actor"}));
@@ -227,22 +228,22 @@ TEST(reliable, ends_with_the_incarnation_of_its_sender) {
 /// The classic triangle: n1 sends 1 to n3, then 2 to n2, which makes n2 send 3 to n3. The first
 /// message is delayed, or lost at its first try.
 struct triangle {
-    send_options how;
+    send_options sending;
     bool lost = false;
     world_options options = known_incarnations();
 
     [[nodiscard]] small_world operator()() const {
-        const triangle with = *this;
+        const triangle setup = *this;
         return small_world(
             3,
-            [with](node& here) {
+            [setup](node& here) {
                 if (is(here, "n3")) here.spawn<recorder>("last");
                 if (is(here, "n2")) {
-                    here.spawn<on_number>("middle", [with](context& self, const number&) {
-                        self.send(at("n3", "last"), number{3}, with.how);
+                    here.spawn<on_number>("middle", [setup](context& self, const number&) {
+                        self.send(actor_at("n3", "last"), number{3}, setup.sending);
                     });
                 }
-                if (is(here, "n1")) with.begin(here);
+                if (is(here, "n1")) setup.begin(here);
             },
             options);
     }
@@ -256,10 +257,10 @@ struct triangle {
             if (!first) return disposition::pass();
             return loses ? disposition::drop("omitted") : disposition::hold(400ms, "slow");
         });
-        const send_options with = how;
-        here.spawn<starter>("first", [with](context& self) {
-            self.send(at("n3", "last"), number{1}, with);
-            self.send(at("n2", "middle"), number{2}, with);
+        const send_options first_options = sending;
+        here.spawn<starter>("first", [first_options](context& self) {
+            self.send(actor_at("n3", "last"), number{1}, first_options);
+            self.send(actor_at("n2", "middle"), number{2}, first_options);
         });
     }
 };

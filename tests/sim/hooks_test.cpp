@@ -22,7 +22,7 @@ void count_to(node& here, int last) {
     if (!is(here, "n1")) return;
     here.spawn_fiber("counter", [last](fiber_context& self) {
         for (int value = 1; value <= last; ++value) {
-            self.send(at("n2", "recorder"), number{value});
+            self.send(actor_at("n2", "recorder"), number{value});
             self.sleep(1ms);
         }
     });
@@ -68,8 +68,8 @@ TEST(wait, does_not_block_other_lanes_or_overtakable_messages) {
     small_world it(3, [](node& here) {
         count_to(here, 3);
         if (is(here, "n3")) {
-            here.spawn<starter>("",
-                                [](context& self) { self.send(at("n2", "recorder"), number{30}); });
+            here.spawn<starter>(
+                "", [](context& self) { self.send(actor_at("n2", "recorder"), number{30}); });
         }
         if (!is(here, "n2")) return;
         here.hooks().install("hook", [](direction, const envelope& message) {
@@ -212,7 +212,7 @@ TEST(clock, applies_to_actors_while_the_trace_uses_the_real_clock) {
             times.push_back(self.now().time_since_epoch());
             self.sleep(10ms);
             times.push_back(self.now().time_since_epoch());
-            (void)self.call<word>(at("n1", "nobody"), word{"?"}, 10ms);
+            (void)self.call<word>(actor_at("n1", "nobody"), word{"?"}, 10ms);
             times.push_back(self.now().time_since_epoch());
             (void)self.receive<word>(10ms);
             times.push_back(self.now().time_since_epoch());
@@ -232,7 +232,7 @@ TEST(clock, drives_timers_and_requests_of_handler_actors) {
         if (!is(here, "n1")) return;
         here.spawn<recorder>("recorder");
         here.spawn<starter>("", [](context& self) {
-            (void)self.request(at("n2", "nobody"), number{1}, 1s, {.monitored = false});
+            (void)self.request(actor_at("n2", "nobody"), number{1}, 1s, {.monitored = false});
             self.cancel(self.send_after(1s, tick{}));
         });
     });
@@ -246,8 +246,8 @@ TEST(clock, does_not_affect_the_delays_of_hooks) {
         if (is(here, "n2")) here.spawn<recorder>("recorder");
         receive_on_n2(here, "hook", [](std::uint64_t) { return disposition::hold(1s, "late"); });
         if (is(here, "n1")) {
-            here.spawn<starter>("",
-                                [](context& self) { self.send(at("n2", "recorder"), number{1}); });
+            here.spawn<starter>(
+                "", [](context& self) { self.send(actor_at("n2", "recorder"), number{1}); });
         }
     });
     it.finish();

@@ -26,7 +26,7 @@ PARTITA_MESSAGE(load, value, ballast)
 /// Records the value of each load it receives.
 struct load_recorder {
     using accepts = messages<load>;
-    void on_message(context& self, const load& got) { self.note(number{got.value}); }
+    void on_message(context& self, const load& message) { self.note(number{message.value}); }
 };
 
 /// Returns a load that takes `bytes` on the wire, including the frame.
@@ -69,7 +69,7 @@ std::vector<std::pair<std::int64_t, duration>> arrivals(small_world& it) {
 }
 using arrival_list = std::vector<std::pair<std::int64_t, duration>>;
 
-const auto receiver = at("n2", "u");
+const auto receiver = actor_at("n2", "u");
 
 // ---- bandwidth and window ----------------------------------------------------------------------
 
@@ -240,10 +240,10 @@ RC_GTEST_PROP(lanes, order_holds_for_each_sender_under_parallelism, ()) {
     auto it = loading(options, [sizes](context& self) {
         for (std::int64_t sender = 0; sender < 5; ++sender) {
             self.spawn_fiber("", [sender, sizes](fiber_context& fiber) {
-                for (std::size_t at = 0; at < sizes.size(); ++at) {
-                    const auto value = sender * 1'000 + static_cast<std::int64_t>(at);
-                    fiber.send(receiver, of_wire_bytes(value, sizes[at]), {channel("bulk")});
-                    if (at % 7 == 0) fiber.sleep(1ms);
+                for (std::size_t index = 0; index < sizes.size(); ++index) {
+                    const auto value = sender * 1'000 + static_cast<std::int64_t>(index);
+                    fiber.send(receiver, of_wire_bytes(value, sizes[index]), {channel("bulk")});
+                    if (index % 7 == 0) fiber.sleep(1ms);
                 }
             });
         }
@@ -358,9 +358,9 @@ TEST(lanes, fibers_wait_for_a_congested_lane_and_nothing_is_dropped) {
                     fiber.note(word{fiber.now() > time_point(90ms) ? "waited" : "did not wait"});
                 });
             });
-        std::vector<std::int64_t> got;
-        for (const auto& [value, when] : arrivals(it)) got.push_back(value);
-        EXPECT_EQ(got, expected);
+        std::vector<std::int64_t> values;
+        for (const auto& [value, when] : arrivals(it)) values.push_back(value);
+        EXPECT_EQ(values, expected);
         EXPECT_EQ(it.texts(event_kind::drop), std::vector<std::string>{});
         EXPECT_EQ(it.words(), std::vector<std::string>{limited_queue ? "waited" : "did not wait"});
     }
@@ -372,7 +372,7 @@ TEST(lanes, a_fiber_waits_for_its_own_lane_only) {
         [](context& self) {
             for (int each = 0; each < 4; ++each) self.send(receiver, of_wire_bytes(1, 1'000));
             self.spawn_fiber("f", [](fiber_context& fiber) {
-                fiber.send(at("n3", "u"), of_wire_bytes(2, 1'000));
+                fiber.send(actor_at("n3", "u"), of_wire_bytes(2, 1'000));
                 fiber.send(receiver, of_wire_bytes(3, 1'000), {channel("other")});
                 fiber.note(word{fiber.now() == time_point{} ? "at once" : "late"});
             });
@@ -506,7 +506,7 @@ small_world two_ways(bool swapped, const latency_model& latency) {
             const auto stream = [](const char* to) {
                 return [to](fiber_context& fiber) {
                     for (std::int64_t value = 0; value < 60; ++value) {
-                        fiber.send(at(to, "u"),
+                        fiber.send(actor_at(to, "u"),
                                    of_wire_bytes(value, 3'000 + 50 * std::size_t(value)),
                                    {channel(value % 3 == 0 ? "bulk" : "state")});
                         if (value % 4 == 0) fiber.sleep(200us);

@@ -145,7 +145,7 @@ small_world streaming(const latency_model& latency, int count, duration gap) {
             }
             here.spawn_fiber("f", [=](fiber_context& self) {
                 for (int value = 1; value <= count; ++value) {
-                    self.send(at("n2", "r"), number{value},
+                    self.send(actor_at("n2", "r"), number{value},
                               {channel(value % 2 == 0 ? "even" : "odd")});
                     if (gap > 0s) self.sleep(gap);
                 }
@@ -161,12 +161,13 @@ TEST(network, order_holds_on_each_channel_and_only_there) {
         for (const duration gap : {duration(0s), duration(1ms)}) {
             auto it = streaming(model, 200, gap);
             it.finish();
-            const auto got = it.numbers("n2");
-            ASSERT_EQ(got.size(), 200U);
-            EXPECT_FALSE(std::is_sorted(got.begin(), got.end())) << "the channels are apart";
+            const auto received = it.numbers("n2");
+            ASSERT_EQ(received.size(), 200U);
+            EXPECT_FALSE(std::is_sorted(received.begin(), received.end()))
+                << "the channels are apart";
             std::vector<std::int64_t> even;
             std::vector<std::int64_t> odd;
-            for (const std::int64_t each : got) (each % 2 == 0 ? even : odd).push_back(each);
+            for (const std::int64_t each : received) (each % 2 == 0 ? even : odd).push_back(each);
             EXPECT_TRUE(std::is_sorted(even.begin(), even.end()));
             EXPECT_TRUE(std::is_sorted(odd.begin(), odd.end()));
         }

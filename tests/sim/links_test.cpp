@@ -18,9 +18,9 @@ using texts = std::vector<std::string>;
 /// Exits with the word it receives as the reason.
 struct exiting_actor {
     using accepts = messages<word>;
-    void on_message(context& self, const word& how) {
-        if (how.text == "exit") return self.exit();
-        self.exit(how.text);
+    void on_message(context& self, const word& request) {
+        if (request.text == "exit") return self.exit();
+        self.exit(request.text);
     }
 };
 
@@ -36,28 +36,28 @@ struct trapper {
         self.note(word{notice.actor.node.name() + " " + (notice.asked ? "asks: " : "ended: ") +
                        notice.reason});
     }
-    void on_message(context& self, const word& how) { self.exit(how.text); }
+    void on_message(context& self, const word& request) { self.exit(request.text); }
 };
 
 /// The reasons for which actors ended, in order.
 texts ends(const small_world& it) { return it.texts(event_kind::exit); }
 
-void send_later(node& here, actor_id to, std::string how, duration after = 10ms) {
+void send_later(node& here, actor_id to, std::string exit_text, duration after = 10ms) {
     here.spawn_fiber("", [=](fiber_context& self) {
         self.sleep(after);
-        self.send(to, word{how});
+        self.send(to, word{exit_text});
     });
 }
 
 /// n2 has an exiting actor "m". n1 runs `on_n1`, and then "m" receives its instruction.
-small_world with_exiting_actor(std::string how, const std::function<void(node&)>& on_n1,
+small_world with_exiting_actor(std::string exit_text, const std::function<void(node&)>& on_n1,
                                const world_options& options = {}) {
     return small_world(
         2,
         [=](node& here) {
             if (is(here, "n2")) {
                 here.spawn<exiting_actor>("m");
-                send_later(here, at("n2", "m"), how);
+                send_later(here, actor_at("n2", "m"), exit_text);
             } else {
                 on_n1(here);
             }
@@ -70,11 +70,11 @@ void note_downs(fiber_context& self) {
 }
 
 TEST(monitor, reports_why_the_actor_ended) {
-    for (const auto& [how, reason] : std::vector<std::pair<std::string, std::string>>{
+    for (const auto& [exit_text, reason] : std::vector<std::pair<std::string, std::string>>{
              {"exit", "exit"}, {"tired", "exit: tired"}}) {
-        auto it = with_exiting_actor(how, [](node& here) {
+        auto it = with_exiting_actor(exit_text, [](node& here) {
             here.spawn_fiber("", [](fiber_context& self) {
-                (void)self.monitor(at("n2", "m"));
+                (void)self.monitor(actor_at("n2", "m"));
                 note_downs(self);
             });
         });
@@ -86,9 +86,9 @@ TEST(monitor, reports_why_the_actor_ended) {
 TEST(monitor, removed_by_handle_leaves_the_others) {
     auto it = with_exiting_actor("tired", [](node& here) {
         here.spawn_fiber("", [](fiber_context& self) {
-            const monitor_handle first = self.monitor(at("n2", "m"));
-            const monitor_handle second = self.monitor(at("n2", "m"));
-            (void)self.monitor(at("n2", "m"));
+            const monitor_handle first = self.monitor(actor_at("n2", "m"));
+            const monitor_handle second = self.monitor(actor_at("n2", "m"));
+            (void)self.monitor(actor_at("n2", "m"));
             EXPECT_NE(first, second);
             self.demonitor(first);
             self.demonitor(first);
@@ -102,9 +102,9 @@ TEST(monitor, removed_by_handle_leaves_the_others) {
 TEST(monitor, removed_by_actor_leaves_none) {
     auto it = with_exiting_actor("tired", [](node& here) {
         here.spawn_fiber("", [](fiber_context& self) {
-            (void)self.monitor(at("n2", "m"));
-            (void)self.monitor(at("n2", "m"));
-            self.demonitor(at("n2", "m"));
+            (void)self.monitor(actor_at("n2", "m"));
+            (void)self.monitor(actor_at("n2", "m"));
+            self.demonitor(actor_at("n2", "m"));
             note_downs(self);
         });
     });
@@ -120,7 +120,7 @@ TEST(monitor, by_name_can_be_set_again_after_each_restart) {
         }
         here.spawn_fiber("", [](fiber_context& self) {
             for (int incarnation = 1; incarnation <= 3; ++incarnation) {
-                (void)self.monitor(at("n2", "m"));
+                (void)self.monitor(actor_at("n2", "m"));
                 self.note(word{self.receive<down>()->reason});
                 self.sleep(100ms);
             }
@@ -139,58 +139,59 @@ TEST(monitor, by_name_can_be_set_again_after_each_restart) {
 TEST(monitor, is_removed_when_its_owner_ends) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return (void)here.spawn<exiting_actor>("m");
-        here.spawn_fiber("", [](fiber_context& self) { (void)self.monitor(at("n2", "m")); });
-        send_later(here, at("n2", "m"), "tired");
+        here.spawn_fiber("", [](fiber_context& self) { (void)self.monitor(actor_at("n2", "m")); });
+        send_later(here, actor_at("n2", "m"), "tired");
     });
     it.finish();
     EXPECT_TRUE(it.texts(event_kind::drop).empty()) << "nobody is told any more";
 }
 
 /// n1 monitors "m" on n2, and the first `down` or monitor request is lost.
-small_world monitor_losing(const char* what, bool reliable) {
+small_world monitor_losing(const char* type_name, bool reliable) {
     return with_exiting_actor("tired", [=](node& here) {
         here.hooks().install("lose", [=](direction, const envelope& message) {
-            return message.type->name == what && message.ordinal == 1 ? disposition::drop("lost")
-                                                                      : disposition::pass();
+            return message.type->name == type_name && message.ordinal == 1
+                       ? disposition::drop("lost")
+                       : disposition::pass();
         });
         here.spawn_fiber("", [=](fiber_context& self) {
-            (void)self.monitor(at("n2", "m"), {.reliable = reliable});
+            (void)self.monitor(actor_at("n2", "m"), {.reliable = reliable});
             note_downs(self);
         });
     });
 }
 
 TEST(monitor, misses_an_exit_when_its_request_or_notification_is_lost) {
-    for (const char* what : {"down", "monitor_request"}) {
-        auto it = monitor_losing(what, false);
+    for (const char* type_name : {"down", "monitor_request"}) {
+        auto it = monitor_losing(type_name, false);
         it.finish();
-        EXPECT_TRUE(it.words().empty()) << what;
+        EXPECT_TRUE(it.words().empty()) << type_name;
     }
 }
 
 TEST(monitor, reports_a_node_crash_even_after_a_lost_message) {
-    for (const char* what : {"down", "monitor_request"}) {
-        auto it = monitor_losing(what, false);
+    for (const char* type_name : {"down", "monitor_request"}) {
+        auto it = monitor_losing(type_name, false);
         it->run_for(1s);
         it.crash("n2");
         it.finish();
-        EXPECT_EQ(it.words(), texts{"node down"}) << what;
+        EXPECT_EQ(it.words(), texts{"node down"}) << type_name;
     }
 }
 
 TEST(monitor, that_is_reliable_reports_the_exit_despite_losses) {
-    for (const char* what : {"down", "monitor_request"}) {
-        auto it = monitor_losing(what, true);
+    for (const char* type_name : {"down", "monitor_request"}) {
+        auto it = monitor_losing(type_name, true);
         it.finish();
-        const std::string late = std::string(what) == "down" ? "exit: tired" : "no such actor";
-        EXPECT_EQ(it.words(), texts{late}) << what;
+        const std::string late = std::string(type_name) == "down" ? "exit: tired" : "no such actor";
+        EXPECT_EQ(it.words(), texts{late}) << type_name;
     }
 }
 
 TEST(link, spreads_an_abnormal_end_over_nodes_with_one_prefix) {
     auto it = with_exiting_actor("tired", [](node& here) {
         const actor_id near =
-            here.spawn<starter>("near", [](context& self) { self.link(at("n2", "m")); });
+            here.spawn<starter>("near", [](context& self) { self.link(actor_at("n2", "m")); });
         here.spawn<starter>("far", [near](context& self) { self.link(near); });
     });
     it.finish();
@@ -200,7 +201,7 @@ TEST(link, spreads_an_abnormal_end_over_nodes_with_one_prefix) {
 
 TEST(link, does_not_spread_a_normal_end) {
     auto it = with_exiting_actor("exit", [](node& here) {
-        here.spawn<starter>("near", [](context& self) { self.link(at("n2", "m")); });
+        here.spawn<starter>("near", [](context& self) { self.link(actor_at("n2", "m")); });
     });
     it.finish();
     EXPECT_EQ(ends(it), (texts{"exit", "exit"}));
@@ -209,7 +210,8 @@ TEST(link, does_not_spread_a_normal_end) {
 
 TEST(link, also_ends_the_target_when_its_creator_ends) {
     auto it = with_exiting_actor("nothing", [](node& here) {
-        const actor_id near = here.spawn<trapper>("near", std::vector<actor_id>{at("n2", "m")});
+        const actor_id near =
+            here.spawn<trapper>("near", std::vector<actor_id>{actor_at("n2", "m")});
         send_later(here, near, "first", 5ms);
     });
     it.finish();
@@ -221,7 +223,7 @@ TEST(link, ends_a_fiber_where_it_waits_and_unwinds_it) {
     auto it = with_exiting_actor("tired", [alive](node& here) {
         here.spawn_fiber("", [alive](fiber_context& self) {
             const auto mine = alive;
-            self.link(at("n2", "m"));
+            self.link(actor_at("n2", "m"));
             self.sleep(1h);
             self.note(word{"never"});
         });
@@ -236,9 +238,9 @@ TEST(link, ends_a_fiber_where_it_waits_and_unwinds_it) {
 TEST(link, that_was_removed_or_never_created_ends_no_actor) {
     auto it = with_exiting_actor("tired", [](node& here) {
         here.spawn<starter>("", [](context& self) {
-            self.link(at("n2", "m"));
-            self.unlink(at("n2", "m"));
-            self.unlink(at("n2", "other"));
+            self.link(actor_at("n2", "m"));
+            self.unlink(actor_at("n2", "m"));
+            self.unlink(actor_at("n2", "other"));
             self.link(self.self());
         });
     });
@@ -249,7 +251,8 @@ TEST(link, that_was_removed_or_never_created_ends_no_actor) {
 TEST(link, to_a_missing_actor_or_node_ends_the_actor_at_once) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return;
-        for (const actor_id other : {at("n1", "nobody"), at("n2", "nobody"), at("n9", "x")}) {
+        for (const actor_id other :
+             {actor_at("n1", "nobody"), actor_at("n2", "nobody"), actor_at("n9", "x")}) {
             here.spawn<starter>("", [other](context& self) { self.link(other); });
         }
     });
@@ -264,7 +267,7 @@ TEST(link, ends_either_actor_when_the_node_of_the_other_crashes) {
     for (const char* crashed : {"n1", "n2"}) {
         small_world it(2, [](node& here) {
             if (is(here, "n2")) return (void)here.spawn<exiting_actor>("m");
-            here.spawn<starter>("", [](context& self) { self.link(at("n2", "m")); });
+            here.spawn<starter>("", [](context& self) { self.link(actor_at("n2", "m")); });
         });
         it->run_for(1s);
         it.crash(crashed);
@@ -279,7 +282,7 @@ TEST(link, whose_request_is_lost_is_one_sided_until_the_node_crashes) {
             return message.type->name == "actor_link_request" ? disposition::drop("lost")
                                                               : disposition::pass();
         });
-        here.spawn<starter>("", [](context& self) { self.link(at("n2", "m")); });
+        here.spawn<starter>("", [](context& self) { self.link(actor_at("n2", "m")); });
     });
     it->run_for(1s);
     EXPECT_EQ(ends(it), (texts{"exit", "exit: tired"}));
@@ -289,22 +292,22 @@ TEST(link, whose_request_is_lost_is_one_sided_until_the_node_crashes) {
 }
 
 TEST(link, that_is_reliable_survives_the_loss_of_its_messages) {
-    for (const char* what : {"actor_link_request", "actor_exit_signal"}) {
+    for (const char* type_name : {"actor_link_request", "actor_exit_signal"}) {
         small_world it(2, [=](node& here) {
             here.hooks().install("lose", [=](direction, const envelope& message) {
-                return message.type->name == what && message.ordinal == 1
+                return message.type->name == type_name && message.ordinal == 1
                            ? disposition::drop("lost")
                            : disposition::pass();
             });
             if (is(here, "n2")) {
                 here.spawn<exiting_actor>("m");
-                return send_later(here, at("n2", "m"), "tired", 3s);
+                return send_later(here, actor_at("n2", "m"), "tired", 3s);
             }
             here.spawn<starter>(
-                "", [](context& self) { self.link(at("n2", "m"), {.reliable = true}); });
+                "", [](context& self) { self.link(actor_at("n2", "m"), {.reliable = true}); });
         });
         it->run_for(20s);
-        EXPECT_EQ(ends(it), (texts{"exit", "exit: tired", "linked: exit: tired"})) << what;
+        EXPECT_EQ(ends(it), (texts{"exit", "exit: tired", "linked: exit: tired"})) << type_name;
     }
 }
 
@@ -312,13 +315,13 @@ TEST(link, and_monitor_detect_a_connection_that_only_the_other_side_lost) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return (void)here.spawn<exiting_actor>("m");
         here.spawn_fiber("", [](fiber_context& self) {
-            (void)self.monitor(at("n2", "m"));
-            self.link(at("n2", "m"));
+            (void)self.monitor(actor_at("n2", "m"));
+            self.link(actor_at("n2", "m"));
             self.trap_exits(true);
             note_downs(self);
         });
         here.spawn_fiber("", [](fiber_context& self) {
-            self.link(at("n2", "m"));
+            self.link(actor_at("n2", "m"));
             (void)self.receive<tick>();
         });
     });
@@ -332,7 +335,8 @@ TEST(link, and_monitor_detect_a_connection_that_only_the_other_side_lost) {
 TEST(trap, reports_every_linked_exit_instead_of_ending_the_actor) {
     auto it = with_exiting_actor("exit", [](node& here) {
         const actor_id near = here.spawn<exiting_actor>("near");
-        here.spawn<trapper>("", std::vector<actor_id>{near, at("n2", "m"), at("n9", "x")});
+        here.spawn<trapper>("",
+                            std::vector<actor_id>{near, actor_at("n2", "m"), actor_at("n9", "x")});
         send_later(here, near, "tired", 1s);
     });
     it.finish();
@@ -344,7 +348,7 @@ TEST(trap, can_be_turned_off) {
     auto it = with_exiting_actor("tired", [](node& here) {
         here.spawn<starter>("", [](context& self) {
             self.trap_exits(true);
-            self.link(at("n2", "m"));
+            self.link(actor_at("n2", "m"));
             self.trap_exits(false);
         });
     });
@@ -360,11 +364,11 @@ TEST(stop_actor, ends_a_remote_actor_with_the_given_reason) {
             return;
         }
         here.spawn_fiber("", [](fiber_context& self) {
-            (void)self.monitor(at("n2", "m"));
-            (void)self.monitor(at("n2", "f"));
-            self.stop_actor(at("n2", "m"));
-            self.stop_actor(at("n2", "f"), "enough");
-            self.stop_actor(at("n2", "nobody"));
+            (void)self.monitor(actor_at("n2", "m"));
+            (void)self.monitor(actor_at("n2", "f"));
+            self.stop_actor(actor_at("n2", "m"));
+            self.stop_actor(actor_at("n2", "f"), "enough");
+            self.stop_actor(actor_at("n2", "nobody"));
             note_downs(self);
         });
     });
@@ -426,9 +430,9 @@ TEST(name, of_a_remote_actor_is_registered_while_it_runs) {
             return;
         }
         here.spawn_fiber("", [](fiber_context& self) {
-            self.send(at("n2", "late"), number{1});
+            self.send(actor_at("n2", "late"), number{1});
             self.sleep(2s);
-            self.send(at("n2", "late"), number{2});
+            self.send(actor_at("n2", "late"), number{2});
         });
     });
     it.finish();
@@ -437,12 +441,12 @@ TEST(name, of_a_remote_actor_is_registered_while_it_runs) {
 
 TEST(address, round_trips_as_text) {
     for (const actor_id each :
-         {actor_id{node_id("n2"), (3ULL << 40) | 17}, at("n2", "kv"),
-          at("a node of a long name", "kv"), actor_id{node_id("n1"), (1ULL << 63) - 1}}) {
+         {actor_id{node_id("n2"), (3ULL << 40) | 17}, actor_at("n2", "kv"),
+          actor_at("a node of a long name", "kv"), actor_id{node_id("n1"), (1ULL << 63) - 1}}) {
         EXPECT_EQ(parse_actor(to_text(each)), each) << to_text(each);
     }
     EXPECT_EQ(to_text(actor_id{node_id("n2"), (3ULL << 40) | 17}), "n2/3.17");
-    EXPECT_EQ(parse_actor("n2/kv"), at("n2", "kv"));
+    EXPECT_EQ(parse_actor("n2/kv"), actor_at("n2", "kv"));
     for (const char* bad : {"", "n2", "n2/", "/kv", "n2/3", "n2/3.", "n2/3.0", "n2/9999999999.1",
                             "n2/@", "n2/@xyz", "#xyz/kv", "n2/1.99999999999999"}) {
         EXPECT_FALSE(parse_actor(bad).has_value()) << bad;
@@ -452,7 +456,7 @@ TEST(address, round_trips_as_text) {
 TEST(link, worlds_with_the_same_exits_have_the_same_hash) {
     const auto hash = [] {
         auto it = with_exiting_actor("tired", [](node& here) {
-            here.spawn<trapper>("near", std::vector<actor_id>{at("n2", "m")});
+            here.spawn<trapper>("near", std::vector<actor_id>{actor_at("n2", "m")});
             here.spawn<starter>("", [](context& self) { self.link(self.local("near")); });
         });
         it->run_for(1s);

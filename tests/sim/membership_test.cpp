@@ -31,7 +31,8 @@ std::string connected(small_world& it, std::string_view id) {
 }
 
 /// All nodes use this overlay. If it has servers, they are the first `servers` nodes.
-world_options with(overlay_kind kind, std::vector<peer_spec> contacts = {}, int servers = 0) {
+world_options options_for(overlay_kind kind, std::vector<peer_spec> contacts = {},
+                          int servers = 0) {
     world_options options;
     options.overlay = [=](const peer_spec& self, std::uint64_t incarnation) {
         const bool serves = self.name[1] - '0' <= servers;
@@ -41,7 +42,7 @@ world_options with(overlay_kind kind, std::vector<peer_spec> contacts = {}, int 
     return options;
 }
 world_options mesh(std::vector<peer_spec> contacts = {}) {
-    return with(overlay_kind::full_mesh, std::move(contacts));
+    return options_for(overlay_kind::full_mesh, std::move(contacts));
 }
 
 void nothing(node&) {}
@@ -124,7 +125,7 @@ TEST(membership, runs_on_a_channel_of_its_own_under_its_own_name) {
     for (const traced_event& each : it->trace().events()) {
         if (each.kind != event_kind::send) continue;
         EXPECT_EQ(each.channel, membership_channel);
-        EXPECT_EQ(each.destination, at(each.destination.node.name(), membership_name));
+        EXPECT_EQ(each.destination, actor_at(each.destination.node.name(), membership_name));
         news += each.type->name == "membership_news" ? 1 : 0;
     }
     EXPECT_EQ(news, 3) << "both tell, one answers, and the other agrees";
@@ -290,14 +291,14 @@ TEST(sync_join, times_out_for_an_unknown_node_and_succeeds_for_self_or_a_static_
 }
 
 TEST(sync_join, of_a_client_by_a_client_is_refused) {
-    auto it = joining(contact_named("n1"), with(overlay_kind::client_server));
+    auto it = joining(contact_named("n1"), options_for(overlay_kind::client_server));
     it.finish();
     EXPECT_EQ(it.words(), (words{"refused"}));
     EXPECT_EQ(connected(it, "n2"), "");
 }
 
 TEST(sync_join, of_a_static_overlay_makes_a_link) {
-    auto it = joining(contact_named("n1"), with(overlay_kind::static_links));
+    auto it = joining(contact_named("n1"), options_for(overlay_kind::static_links));
     it.finish();
     EXPECT_EQ(it.words(), (words{"joined"}));
     EXPECT_EQ(members(it, "n1"), "n1 n2");
@@ -324,7 +325,7 @@ TEST(membership, a_leave_request_from_another_node_is_rejected) {
             if (!is(here, "n2")) return;
             here.spawn_fiber("intruder", [](fiber_context& self) {
                 self.sleep(5s);
-                self.send(at("n1", membership_name), membership_leave{node_id("n1")});
+                self.send(actor_at("n1", membership_name), membership_leave{node_id("n1")});
             });
         },
         mesh({contact_named("n1")}));
@@ -453,12 +454,12 @@ small_world served(int count, const world::start_function& extra_start = nothing
             here.spawn_fiber("sender", [count](fiber_context& self) {
                 self.sleep(5s);
                 for (int value = 1; value <= count; ++value) {
-                    self.send(at("n4", "recorder"), number{value});
+                    self.send(actor_at("n4", "recorder"), number{value});
                     self.sleep(1s);
                 }
             });
         },
-        with(overlay_kind::client_server, {contact_named("n1"), contact_named("n2")}, 2));
+        options_for(overlay_kind::client_server, {contact_named("n1"), contact_named("n2")}, 2));
 }
 
 TEST(relay, takes_a_message_from_client_to_client_over_one_server) {
@@ -535,7 +536,8 @@ TEST(relay, drops_a_message_in_a_routing_loop) {
                 passed += way == direction::receive ? 1 : 0;
             });
             if (!is(here, "n1")) return;
-            here.spawn<starter>("", [](context& self) { self.send(at("n3", "x"), number{1}); });
+            here.spawn<starter>("",
+                                [](context& self) { self.send(actor_at("n3", "x"), number{1}); });
         },
         options);
     it.finish();
@@ -552,7 +554,7 @@ TEST(relay, drops_a_message_to_a_node_that_is_not_connected) {
                 self.sleep(5s);
                 EXPECT_EQ(self.members().size(), 2U);
                 self.sleep(10s);
-                self.send(at("n1", "x"), number{1});
+                self.send(actor_at("n1", "x"), number{1});
             });
         },
         mesh({contact_named("n1")}));
@@ -567,11 +569,11 @@ TEST(relay, drops_a_message_to_a_node_that_is_not_connected) {
 TEST(ring, forwards_messages_around_the_ring_and_skips_crashed_nodes) {
     small_world it(
         4, [](node& here) { here.spawn<recorder>("recorder"); },
-        with(overlay_kind::ring,
-             {contact_named("n1"), contact_named("n2"), contact_named("n3"), contact_named("n4")}));
+        options_for(overlay_kind::ring, {contact_named("n1"), contact_named("n2"),
+                                         contact_named("n3"), contact_named("n4")}));
     const auto send = [&](const char* to, std::int64_t value) {
         it->find(node_id("n1"))->spawn_fiber("", [to, value](fiber_context& self) {
-            self.send(at(to, "recorder"), number{value});
+            self.send(actor_at(to, "recorder"), number{value});
         });
         it->run_for(100ms);
     };

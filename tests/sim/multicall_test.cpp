@@ -67,12 +67,13 @@ void note_all(fiber_context& self, const std::vector<call_result<number>>& resul
         self.note(word{each.actor.node.name() + " " + text_of(each.answer)});
     }
 }
-const std::vector<actor_id> all_answerers{at("n2", "a"), at("n3", "a"), at("n4", "a")};
+const std::vector<actor_id> all_answerers{actor_at("n2", "a"), actor_at("n3", "a"),
+                                          actor_at("n4", "a")};
 
 TEST(call_monitored, gets_the_reply_and_leaves_no_monitor) {
     auto it = asking(2, [](fiber_context& self) {
-        self.note(word{text_of(self.call_monitored<number>(at("n2", "a"), question{1}, 1s))});
-        self.stop_actor(at("n2", "a"));
+        self.note(word{text_of(self.call_monitored<number>(actor_at("n2", "a"), question{1}, 1s))});
+        self.stop_actor(actor_at("n2", "a"));
         EXPECT_FALSE(self.receive<down>(1s).has_value());
     });
     it.finish();
@@ -83,7 +84,7 @@ TEST(call_monitored, gets_the_reply_and_leaves_no_monitor) {
 TEST(call_monitored, fails_early_when_the_actor_is_not_there_or_ends) {
     auto it = asking(2, [](fiber_context& self) {
         for (const char* name : {"nobody", "a", "a"}) {
-            const auto none = self.call_monitored<number>(at("n2", name), question{13}, 1h);
+            const auto none = self.call_monitored<number>(actor_at("n2", name), question{13}, 1h);
             self.note(word{text_of(none)});
         }
         self.note(word{text_of(self.call_monitored<number>(self.local("x"), question{}, 1h))});
@@ -96,10 +97,10 @@ TEST(call_monitored, fails_early_when_the_actor_is_not_there_or_ends) {
 TEST(call_monitored, fails_early_when_the_node_is_down_or_goes_down) {
     auto it = asking(2, [](fiber_context& self) {
         for (int times = 0; times < 2; ++times) {
-            const auto none = self.call_monitored<number>(at("n2", "a"), question{7}, 1h);
+            const auto none = self.call_monitored<number>(actor_at("n2", "a"), question{7}, 1h);
             self.note(word{text_of(none)});
         }
-        const auto none = self.call_monitored<number>(at("n9", "a"), question{7}, 1h);
+        const auto none = self.call_monitored<number>(actor_at("n9", "a"), question{7}, 1h);
         self.note(word{text_of(none)});
     });
     it->run_for(1s);
@@ -110,10 +111,10 @@ TEST(call_monitored, fails_early_when_the_node_is_down_or_goes_down) {
 
 TEST(call_monitored, times_out_like_a_call_and_drops_the_late_reply) {
     auto it = asking(2, [](fiber_context& self) {
-        const auto none = self.call_monitored<number>(at("n2", "a"), question{99}, 500ms);
+        const auto none = self.call_monitored<number>(actor_at("n2", "a"), question{99}, 500ms);
         EXPECT_EQ(none.error(), call_error::timeout);
         self.sleep(2s);
-        self.note(word{text_of(self.call_monitored<number>(at("n2", "a"), question{1}, 1s))});
+        self.note(word{text_of(self.call_monitored<number>(actor_at("n2", "a"), question{1}, 1s))});
     });
     it.finish();
     EXPECT_EQ(it.words(), texts{"21"});
@@ -122,8 +123,8 @@ TEST(call_monitored, times_out_like_a_call_and_drops_the_late_reply) {
 
 TEST(multicall, returns_each_result_in_request_order) {
     auto it = asking(4, [](fiber_context& self) {
-        const std::vector<actor_id> targets{at("n4", "a"), at("n2", "nobody"), at("n9", "a"),
-                                            at("n3", "a")};
+        const std::vector<actor_id> targets{actor_at("n4", "a"), actor_at("n2", "nobody"),
+                                            actor_at("n9", "a"), actor_at("n3", "a")};
         note_all(self, self.multicall<number>(targets, question{1}, 1h));
         EXPECT_LT(self.now().time_since_epoch(), 1s);
         EXPECT_TRUE(self.multicall<number>(std::vector<actor_id>{}, question{}, 1h).empty());
@@ -148,8 +149,8 @@ TEST(multicall, returns_as_soon_as_a_quorum_replied) {
     auto it = asking(
         4,
         [](fiber_context& self) {
-            const std::vector<actor_id> targets{at("n1", "nobody"), at("n3", "a"), at("n3", "a"),
-                                                at("n4", "a")};
+            const std::vector<actor_id> targets{actor_at("n1", "nobody"), actor_at("n3", "a"),
+                                                actor_at("n3", "a"), actor_at("n4", "a")};
             note_all(self, self.multicall<number>(targets, question{1}, 1h, {.quorum = 2}));
             note_time(self);
             note_all(self, self.multicall<number>(all_answerers, question{1}, 1h, {.quorum = 0}));
@@ -203,11 +204,11 @@ struct requester {
     duration timeout = 1s;
     std::vector<request_id> ids{};
     void on_start(context& self) {
-        for (const auto& [to, what] : asks) ids.push_back(self.request(to, what, timeout));
+        for (const auto& [to, message] : asks) ids.push_back(self.request(to, message, timeout));
     }
     [[nodiscard]] std::string which(request_id id) const {
-        for (std::size_t at = 0; at < ids.size(); ++at) {
-            if (ids[at] == id) return "#" + std::to_string(at) + " ";
+        for (std::size_t index = 0; index < ids.size(); ++index) {
+            if (ids[index] == id) return "#" + std::to_string(index) + " ";
         }
         return "none ";
     }
@@ -232,12 +233,12 @@ small_world requesting(const std::vector<std::pair<actor_id, question>>& asks,
 }
 
 TEST(request, delivers_its_reply_or_failure_as_a_message_with_its_id) {
-    auto it = requesting({{at("n2", "a"), {99}},
-                          {at("n3", "a"), {1}},
-                          {at("n2", "nobody"), {1}},
-                          {at("n9", "a"), {1}},
-                          {at("n2", "a"), {7}},
-                          {at("n1", "x"), {1}}},
+    auto it = requesting({{actor_at("n2", "a"), {99}},
+                          {actor_at("n3", "a"), {1}},
+                          {actor_at("n2", "nobody"), {1}},
+                          {actor_at("n9", "a"), {1}},
+                          {actor_at("n2", "a"), {7}},
+                          {actor_at("n1", "x"), {1}}},
                          5s);
     it.finish();
     auto found = it.words();
@@ -248,14 +249,14 @@ TEST(request, delivers_its_reply_or_failure_as_a_message_with_its_id) {
 }
 
 TEST(request, that_timed_out_drops_the_late_reply) {
-    auto it = requesting({{at("n2", "a"), {99}}}, 500ms);
+    auto it = requesting({{actor_at("n2", "a"), {99}}}, 500ms);
     it.finish();
     EXPECT_EQ(it.words(), texts{"#0 timeout"});
     EXPECT_EQ(it.texts(event_kind::drop), texts{"late reply"});
 }
 
 TEST(request, fails_when_the_actor_ends_or_its_node_crashes) {
-    auto it = requesting({{at("n2", "a"), {7}}, {at("n3", "a"), {13}}}, 1h);
+    auto it = requesting({{actor_at("n2", "a"), {7}}, {actor_at("n3", "a"), {13}}}, 1h);
     it->run_for(1s);
     EXPECT_EQ(it.words(), texts{"#1 no actor"});
     it.crash("n2");
@@ -265,9 +266,9 @@ TEST(request, fails_when_the_actor_ends_or_its_node_crashes) {
 
 TEST(request, of_a_fiber_is_received_like_any_message) {
     auto it = asking(2, [](fiber_context& self) {
-        const request_id first = self.request(at("n2", "a"), question{99}, 5s);
-        const request_id second = self.request(at("n2", "a"), question{1}, 5s);
-        self.note(word{text_of(self.call<number>(at("n2", "a"), question{5}, 1s))});
+        const request_id first = self.request(actor_at("n2", "a"), question{99}, 5s);
+        const request_id second = self.request(actor_at("n2", "a"), question{1}, 5s);
+        self.note(word{text_of(self.call<number>(actor_at("n2", "a"), question{5}, 1s))});
         self.note(*self.receive<number>());
         EXPECT_EQ(self.answered(), second);
         self.note(*self.receive<number>());

@@ -103,16 +103,16 @@ struct changes {
     std::string after;
     bool reliable = true;
 };
-void PrintTo(const changes& what, std::ostream* to) {
-    *to << what.before << " -> " << what.after << (what.reliable ? "" : " plain");
+void PrintTo(const changes& transition, std::ostream* to) {
+    *to << transition.before << " -> " << transition.after << (transition.reliable ? "" : " plain");
 }
 class from_one_to_the_next : public testing::TestWithParam<changes> {};
 
 TEST_P(from_one_to_the_next, no_message_is_lost_and_no_node_is_reported_down) {
-    const changes& what = GetParam();
-    small_world it(nodes, workload(what.reliable), starting_with(what.before));
+    const changes& transition = GetParam();
+    small_world it(nodes, workload(transition.reliable), starting_with(transition.before));
     it->run_for(12s);
-    const auto switched = switch_overlay(*it->find(node_id("n1")), what.after);
+    const auto switched = switch_overlay(*it->find(node_id("n1")), transition.after);
     ASSERT_TRUE(switched) << switched.error();
     it->run_for(50s);
     for (const node_id each : all_nodes())
@@ -142,8 +142,8 @@ std::vector<changes> all_changes() {
 
 INSTANTIATE_TEST_SUITE_P(overlays, from_one_to_the_next, testing::ValuesIn(all_changes()));
 
-void change(small_world& it, std::string_view on, std::string_view to) {
-    const auto switched = switch_overlay(*it->find(node_id(on)), to);
+void change(small_world& it, std::string_view node_name, std::string_view to) {
+    const auto switched = switch_overlay(*it->find(node_id(node_name)), to);
     ASSERT_TRUE(switched) << switched.error();
 }
 

@@ -62,7 +62,7 @@ TEST(server, replies_with_the_return_values_of_its_functions) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return (void)here.spawn<server<counter>>("counter", 40);
         here.spawn_fiber("", [](fiber_context& self) {
-            const actor_id to = at("n2", "counter");
+            const actor_id to = actor_at("n2", "counter");
             EXPECT_EQ(self.call<number>(to, add{2}, 1s)->value, 42);
             const auto half = self.call<number, refused>(to, halve{}, 1s);
             EXPECT_EQ(std::get<number>(*half).value, 21);
@@ -83,12 +83,12 @@ TEST(server, may_reply_later_to_a_stored_caller) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return (void)here.spawn<server<counter>>("counter");
         here.spawn_fiber("", [](fiber_context& self) {
-            self.note(*self.call<number>(at("n2", "counter"), wait_for_total{3}, 10s));
+            self.note(*self.call<number>(actor_at("n2", "counter"), wait_for_total{3}, 10s));
         });
         here.spawn_fiber("", [](fiber_context& self) {
             for (int times = 0; times < 3; ++times) {
                 self.sleep(1s);
-                (void)self.call<number>(at("n2", "counter"), add{1}, 1s);
+                (void)self.call<number>(actor_at("n2", "counter"), add{1}, 1s);
             }
         });
     });
@@ -99,7 +99,7 @@ TEST(server, may_reply_later_to_a_stored_caller) {
 struct stop_recorder {
     using casts = messages<word>;
     void on_start(context& self) { self.note(word{"begins"}); }
-    void on_cast(context& self, const word& how) { self.exit(how.text); }
+    void on_cast(context& self, const word& reason) { self.exit(reason.text); }
     void on_stop(context& self, std::string_view why) {
         self.note(word{"stops: " + std::string(why)});
     }
@@ -149,8 +149,8 @@ struct door {
         if (now == state::open) return postpone;
         return state::locked;
     }
-    next on_event(context&, state now, const unlock& with) {
-        if (now != state::locked || with.code != 1234) return stay;
+    next on_event(context&, state now, const unlock& request) {
+        if (now != state::locked || request.code != 1234) return stay;
         return state::closed;
     }
     next on_timeout(context&, state) { return state::closed; }

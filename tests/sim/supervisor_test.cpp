@@ -19,10 +19,10 @@ struct worker {
     using accepts = messages<word>;
     std::string name;
     void on_start(context& self) { self.note(word{"+" + name}); }
-    void on_message(context& self, const word& how) {
-        if (how.text == "throw") throw std::runtime_error("broken");
-        if (how.text == "exit") return self.exit();
-        self.exit(how.text);
+    void on_message(context& self, const word& request) {
+        if (request.text == "throw") throw std::runtime_error("broken");
+        if (request.text == "exit") return self.exit();
+        self.exit(request.text);
     }
 };
 
@@ -49,16 +49,16 @@ child_spec slow_called(std::string name, duration needs) {
 }
 
 /// n1 runs this supervision, which tolerates exceptions, under the name "top".
-small_world supervising(supervision what) {
-    what.tolerates_exceptions = true;
-    return small_world(2, [what](node& here) {
-        if (is(here, "n1")) here.spawn<supervisor>("top", what);
+small_world supervising(supervision options) {
+    options.tolerates_exceptions = true;
+    return small_world(2, [options](node& here) {
+        if (is(here, "n1")) here.spawn<supervisor>("top", options);
     });
 }
 /// Sends a word to a child on n1 and runs the world briefly.
-void send_to_child(small_world& it, std::string child, std::string how) {
+void send_to_child(small_world& it, std::string child, std::string exit_text) {
     it->find(node_id("n1"))->spawn<starter>("", [&](context& self) {
-        self.send(self.local(child), word{how});
+        self.send(self.local(child), word{exit_text});
         self.exit();
     });
     it->run_for(10ms);
@@ -80,9 +80,9 @@ texts ends(const small_world& it) {
 }
 const supervision three{.children = {worker_called("a"), worker_called("b"), worker_called("c")}};
 supervision three_as(restart_strategy strategy) {
-    supervision what = three;
-    what.strategy = strategy;
-    return what;
+    supervision options = three;
+    options.strategy = strategy;
+    return options;
 }
 
 struct strategy_case {
@@ -112,7 +112,8 @@ TEST(supervisor, restarts_the_children_of_its_strategy_in_start_order) {
 
 TEST(supervisor, restarts_permanent_children_always_transient_on_failure_temporary_never) {
     const child_spec a = worker_called("a");
-    for (const auto& [spec, how, again] : std::vector<std::tuple<child_spec, std::string, bool>>{
+    for (const auto& [spec, exit_text, again] :
+         std::vector<std::tuple<child_spec, std::string, bool>>{
              {a, "exit", true},
              {a, "tired", true},
              {a.transient(), "exit", false},
@@ -123,8 +124,8 @@ TEST(supervisor, restarts_permanent_children_always_transient_on_failure_tempora
          }) {
         auto it = supervising({.children = {spec}});
         it->run_for(10ms);
-        send_to_child(it, "a", how);
-        EXPECT_EQ(it.words(), again ? (texts{"+a", "+a"}) : texts{"+a"}) << how;
+        send_to_child(it, "a", exit_text);
+        EXPECT_EQ(it.words(), again ? (texts{"+a", "+a"}) : texts{"+a"}) << exit_text;
     }
 }
 
@@ -148,11 +149,11 @@ TEST(supervisor, supervises_fibers_even_if_they_end_before_they_wait) {
 }
 
 TEST(supervisor, gives_up_after_too_many_restarts_and_stops_children_in_reverse_order) {
-    supervision what = three;
-    what.restarts_max = 2;
-    what.children[0] = slow_called("a", 1ms);
-    what.children[2] = slow_called("c", 1ms);
-    auto it = supervising(what);
+    supervision options = three;
+    options.restarts_max = 2;
+    options.children[0] = slow_called("a", 1ms);
+    options.children[2] = slow_called("c", 1ms);
+    auto it = supervising(options);
     it->run_for(10ms);
     (void)new_words(it);
     send_to_child(it, "b", "throw");
@@ -165,10 +166,10 @@ TEST(supervisor, gives_up_after_too_many_restarts_and_stops_children_in_reverse_
 }
 
 TEST(supervisor, tolerates_restarts_that_are_spread_over_time) {
-    supervision what = three;
-    what.restarts_max = 2;
-    what.period = 1s;
-    auto it = supervising(what);
+    supervision options = three;
+    options.restarts_max = 2;
+    options.period = 1s;
+    auto it = supervising(options);
     for (int times = 0; times < 20; ++times) {
         it->run_for(501ms);
         send_to_child(it, "b", "throw");
@@ -250,9 +251,9 @@ TEST(supervisor, stops_a_whole_tree_when_asked) {
 }
 
 TEST(supervisor, handles_exits_that_arrive_while_it_waits_for_a_child) {
-    supervision what = three_as(restart_strategy::rest_for_one);
-    what.children[2] = slow_called("c", 1s);
-    auto it = supervising(what);
+    supervision options = three_as(restart_strategy::rest_for_one);
+    options.children[2] = slow_called("c", 1s);
+    auto it = supervising(options);
     it->run_for(1ms);
     send_to_child(it, "b", "throw");  // c has to stop, which takes a second
     send_to_child(it, "a", "throw");
@@ -262,12 +263,12 @@ TEST(supervisor, handles_exits_that_arrive_while_it_waits_for_a_child) {
 }
 
 TEST(supervisor, handles_a_thousand_exits_at_one_instant) {
-    supervision what{.restarts_max = 1'000'000};
-    what.children.push_back(slow_called("slow", 1s));
+    supervision options{.restarts_max = 1'000'000};
+    options.children.push_back(slow_called("slow", 1s));
     for (int number_of = 0; number_of < 1'000; ++number_of) {
-        what.children.push_back(worker_called("w" + std::to_string(number_of)));
+        options.children.push_back(worker_called("w" + std::to_string(number_of)));
     }
-    auto it = supervising(what);
+    auto it = supervising(options);
     it->run_for(1ms);
     it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
         self.send(self.local("top"), terminate_child{"slow"});
@@ -296,8 +297,8 @@ std::string answer_text(const tl::expected<std::variant<Good, child_refused>, ca
 }
 
 TEST(supervisor, starts_stops_and_lists_children_on_request_from_any_node) {
-    supervision what{.children = {worker_called("a")}};
-    what.make_child = [](const start_child& request) -> std::optional<child_spec> {
+    supervision options{.children = {worker_called("a")}};
+    options.make_child = [](const start_child& request) -> std::optional<child_spec> {
         if (request.kind == "worker") return worker_called(request.id);
         if (request.kind == "helper") return worker_called(request.id).temporary();
         if (request.kind == "broken")
@@ -305,10 +306,10 @@ TEST(supervisor, starts_stops_and_lists_children_on_request_from_any_node) {
                               [](context&) -> actor_id { throw std::runtime_error("no"); }};
         return std::nullopt;
     };
-    small_world it(2, [what](node& here) {
-        if (is(here, "n1")) return (void)here.spawn<supervisor>("top", what);
+    small_world it(2, [options](node& here) {
+        if (is(here, "n1")) return (void)here.spawn<supervisor>("top", options);
         here.spawn_fiber("", [](fiber_context& self) {
-            const actor_id top = at("n1", "top");
+            const actor_id top = actor_at("n1", "top");
             const auto list = [&] {
                 const auto answer = self.call<child_list>(top, which_children{}, 1s);
                 return answer ? show(*answer) : "nothing";

@@ -50,10 +50,10 @@ struct gossip_options {
     trace_detail detail = trace_detail::full;
 };
 
-summary gossip(const gossip_options& with, workspace& space) {
+summary gossip(const gossip_options& setup, workspace& space) {
     world_options options;
-    options.seed = with.seed;
-    options.detail = with.detail;
+    options.seed = setup.seed;
+    options.detail = setup.detail;
     options.latency = pareto_latency{1ms, 15, 10s};
     world it(options, space);
     std::vector<node_id> names;
@@ -76,9 +76,9 @@ summary gossip(const gossip_options& with, workspace& space) {
     it.run_until([] { return false; }, time_point::max());
     return {it.trace().hash(), it.trace().size()};
 }
-summary gossip(const gossip_options& with = {}) {
+summary gossip(const gossip_options& setup = {}) {
     workspace space;
-    return gossip(with, space);
+    return gossip(setup, space);
 }
 
 TEST(trace_hash, is_a_function_of_seed_and_actions) {
@@ -139,7 +139,8 @@ TEST(trace, numbers_events_and_links_each_to_its_cause) {
     small_world it(2, [](node& here) {
         here.spawn<recorder>("r");
         if (is(here, "n1"))
-            here.spawn<starter>("s", [](context& self) { self.send(at("n2", "r"), number{1}); });
+            here.spawn<starter>("s",
+                                [](context& self) { self.send(actor_at("n2", "r"), number{1}); });
     });
     it.finish();
     const auto events = it->trace().events();
@@ -168,8 +169,8 @@ TEST(trace, stores_events_according_to_its_detail) {
             [](node& here) {
                 here.spawn<recorder>("r");
                 if (is(here, "n1"))
-                    here.spawn<starter>("s",
-                                        [](context& self) { self.send(at("n2", "r"), number{1}); });
+                    here.spawn<starter>(
+                        "s", [](context& self) { self.send(actor_at("n2", "r"), number{1}); });
             },
             options);
         it.finish();

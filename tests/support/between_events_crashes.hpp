@@ -33,10 +33,10 @@ using namespace std::chrono_literals;
 /// The first value that was noted twice.
 template <described Note>
 [[nodiscard]] std::optional<Note> repeated_note(const trace& events) {
-    std::vector<Note> known;
+    std::vector<Note> distinct;
     for (const auto& each : events.notes<Note>()) {
-        if (std::ranges::find(known, each.value) != known.end()) return each.value;
-        known.push_back(each.value);
+        if (std::ranges::find(distinct, each.value) != distinct.end()) return each.value;
+        distinct.push_back(each.value);
     }
     return std::nullopt;
 }
@@ -88,8 +88,8 @@ class subscriber_list {
     bool fixed_;
 };
 
-[[nodiscard]] inline response run_subscribe(fiber_context& self, const command& asked) {
-    const std::string& name = asked.arguments[0];
+[[nodiscard]] inline response run_subscribe(fiber_context& self, const command& request) {
+    const std::string& name = request.arguments[0];
     const actor_id list = on_node("n2", "list");
     if (!self.call<subscriber_added>(list, add_subscriber{name}, 1s))
         return response::unknown("timeout");
@@ -259,9 +259,9 @@ class folders {
         })
         .command({.usage = "archive FILE",
                   .run =
-                      [](fiber_context& self, const command& asked) {
+                      [](fiber_context& self, const command& request) {
                           const auto result = self.call<file_archived>(
-                              on_node("n2", "folders"), archive_file{asked.arguments[0]}, 1s);
+                              on_node("n2", "folders"), archive_file{request.arguments[0]}, 1s);
                           return result ? response::ok() : response::unknown("timeout");
                       },
                   .arguments = one_of({"report", "letter"})})

@@ -19,7 +19,7 @@ namespace partita::test {
 
 /// Hashes what actors and clients observe. Faults and undelivered messages are excluded, because
 /// schedules that differ only in those are one execution.
-class life final : public observer {
+class execution_hasher final : public observer {
    public:
     event_id record(const trace_event& event) override {
         switch (event.kind) {
@@ -32,20 +32,20 @@ class life final : public observer {
             case event_kind::restart:
             case event_kind::failure:
             case event_kind::bound: {
-                trace_event lived = event;
-                lived.cause = {};
-                return seen_.append(lived);
+                trace_event copy = event;
+                copy.cause = {};
+                return trace_.append(copy);
             }
             default:
                 return {};
         }
     }
     [[nodiscard]] std::uint64_t hash(verdict ending) const {
-        return seen_.hash() ^ static_cast<std::uint64_t>(ending);
+        return trace_.hash() ^ static_cast<std::uint64_t>(ending);
     }
 
    private:
-    trace seen_{trace_detail::notes};
+    trace trace_{trace_detail::notes};
 };
 
 /// The executions by hash, each with the deviations that produce it.
@@ -81,7 +81,7 @@ inline bool may_join(const deviation& added, const std::vector<deviation>& other
 }
 
 /// Every set of up to `most` deviations at the sites that any trial shows.
-inline executions by_brute_force(const application& of, const schedule& base,
+inline executions by_brute_force(const application& app, const schedule& base,
                                  const std::vector<site_action>& actions, std::size_t most) {
     executions all;
     std::set<std::string> tried;
@@ -91,12 +91,12 @@ inline executions by_brute_force(const application& of, const schedule& base,
         const schedule next = canonical(std::move(open.back()));
         open.pop_back();
         if (!tried.insert(text_of(next.deviations)).second) continue;
-        life lived;
-        const outcome seen =
-            run(of, next, {.detail = trace_detail::notes, .listener = &lived}, space);
-        all.emplace(lived.hash(seen.verdict), text_of(next.deviations));
+        execution_hasher hasher;
+        const outcome trial =
+            run(app, next, {.detail = trace_detail::notes, .listener = &hasher}, space);
+        all.emplace(hasher.hash(trial.verdict), text_of(next.deviations));
         if (next.deviations.size() == most) continue;
-        std::set<std::string> labels(seen.sites.begin(), seen.sites.end());
+        std::set<std::string> labels(trial.sites.begin(), trial.sites.end());
         for (const std::string& label : labels) {
             for (const site_action& action : actions) {
                 if (!is_offered_at(*action.form, label)) continue;
@@ -111,16 +111,16 @@ inline executions by_brute_force(const application& of, const schedule& base,
 }
 
 /// The executions that exhaust_dynamic runs before it reports "all explored".
-inline executions by_search(const application& of, const schedule& base, const fault_plan& plan,
+inline executions by_search(const application& app, const schedule& base, const fault_plan& plan,
                             std::uint32_t most) {
     executions all;
-    local_runner trials(of, plan);
+    local_runner trials(app, plan);
     trials.prepare(base);
-    function_runner listening([&](const trial_request& asked) {
-        life lived;
-        trial_report report = trials.run_prepared(asked.decisions, asked.what, &lived);
-        const auto [known, is_new] = all.try_emplace(lived.hash(report.verdict));
-        if (is_new) known->second = text_of(trials.describe(asked).deviations);
+    function_runner listening([&](const trial_request& request) {
+        execution_hasher hasher;
+        trial_report report = trials.run_prepared(request.decisions, request.what, &hasher);
+        const auto [entry, is_new] = all.try_emplace(hasher.hash(report.verdict));
+        if (is_new) entry->second = text_of(trials.describe(request).deviations);
         return report;
     });
     (void)exhaust_dynamic(listening, base, {.decisions_max = most});

@@ -33,16 +33,16 @@ using outcome_map = std::map<std::string, example>;
 
 /// `steps` with `inserted` at that time: after all events up to then, or, with `before_steps`,
 /// before the steps of the same instant. Requires: only `wait` steps take time.
-[[nodiscard]] inline std::vector<step> insert_at(duration at, bool before_steps,
+[[nodiscard]] inline std::vector<step> insert_at(duration moment, bool before_steps,
                                                  const std::vector<step>& steps,
                                                  const std::vector<step>& inserted) {
     std::vector<step> result;
     duration elapsed{0};
     bool done = false;
     const auto insert = [&] {
-        result.emplace_back(wait_step{at - elapsed});
+        result.emplace_back(wait_step{moment - elapsed});
         result.insert(result.end(), inserted.begin(), inserted.end());
-        elapsed = at;
+        elapsed = moment;
         done = true;
     };
     for (const step& each : steps) {
@@ -52,7 +52,7 @@ using outcome_map = std::map<std::string, example>;
             continue;
         }
         const duration end = elapsed + wait->duration;
-        if (!done && (end > at || (before_steps && end == at))) insert();
+        if (!done && (end > moment || (before_steps && end == moment))) insert();
         if (end > elapsed) result.emplace_back(wait_step{end - elapsed});
         elapsed = end;
     }
@@ -70,11 +70,11 @@ class crash_moments {
         const outcome undisturbed = partita::run(target, base);
         undisturbed_ = text_(undisturbed);
         for (const traced_event& each : undisturbed.trace.events()) {
-            const duration at = each.at.time_since_epoch();
-            active_nodes_[at].insert(each.node);
-            if (each.kind == event_kind::invoke) command_times_.insert(at);
+            const duration moment = each.at.time_since_epoch();
+            active_nodes_[moment].insert(each.node);
+            if (each.kind == event_kind::invoke) command_times_.insert(moment);
             if (each.kind == event_kind::deliver && each.ordinal != 0)
-                arrivals_[{at, each.node}].push_back(message_label(each));
+                arrivals_[{moment, each.node}].push_back(message_label(each));
         }
     }
 
@@ -85,17 +85,17 @@ class crash_moments {
             nodes_of(settings_of(target_, base_.application).value());
         // An outcome is listed under the first kind that leads to it: the simplest comes first.
         for (const node_id node : nodes) {
-            for (const auto& [at, active] : active_nodes_) {
-                if (active.contains(node)) crash_after_own_event(node, at);
+            for (const auto& [moment, active] : active_nodes_) {
+                if (active.contains(node)) crash_after_own_event(node, moment);
             }
         }
         for (const node_id node : nodes) {
-            for (const auto& [at, active] : active_nodes_) {
+            for (const auto& [moment, active] : active_nodes_) {
                 if (!active.contains(node))
-                    crash("crash after an event of another node", node, at, false, {});
+                    crash("crash after an event of another node", node, moment, false, {});
             }
-            for (const duration at : command_times_)
-                crash("crash just before a command", node, at, true, {});
+            for (const duration moment : command_times_)
+                crash("crash just before a command", node, moment, true, {});
         }
         return std::move(outcomes_);
     }
@@ -105,11 +105,11 @@ class crash_moments {
     [[nodiscard]] const std::vector<schedule>& unfaithful() const { return unfaithful_; }
 
    private:
-    void crash_after_own_event(node_id node, duration at) {
-        const bool starts = at == duration{0};
-        crash(starts ? "crash after the start" : "crash after an event of the node", node, at,
+    void crash_after_own_event(node_id node, duration moment) {
+        const bool starts = moment == duration{0};
+        crash(starts ? "crash after the start" : "crash after an event of the node", node, moment,
               false, {});
-        const auto together = arrivals_.find({at, node});
+        const auto together = arrivals_.find({moment, node});
         if (together == arrivals_.end()) return;
         // Between messages of one instant: the later ones arrive 1 ns later.
         const std::vector<std::string>& labels = together->second;
@@ -117,22 +117,22 @@ class crash_moments {
             std::vector<deviation> delays;
             for (std::size_t each = first; each < labels.size(); ++each)
                 delays.push_back({"reorder", site_label(labels[each]), {"by", "1ns"}});
-            crash("crash between messages of one instant", node, at, false, delays);
+            crash("crash between messages of one instant", node, moment, false, delays);
         }
     }
 
-    void crash(const char* kind, node_id node, duration at, bool before_steps,
+    void crash(const char* kind, node_id node, duration moment, bool before_steps,
                const std::vector<deviation>& delays) {
         schedule attempt = base_;
         attempt.deviations.insert(attempt.deviations.end(), delays.begin(), delays.end());
-        attempt.steps = insert_at(at, before_steps, base_.steps, {});
+        attempt.steps = insert_at(moment, before_steps, base_.steps, {});
         if (outcome_of(attempt) != undisturbed_) {
             // Two causes that meet in one instant may swap when one of them is 1 ns late.
             if (delays.empty()) unfaithful_.push_back(attempt);
             return;
         }
         attempt.steps =
-            insert_at(at, before_steps, base_.steps,
+            insert_at(moment, before_steps, base_.steps,
                       {fault_step{"crash", {node.name()}}, fault_step{"restart", {node.name()}}});
         outcomes_.try_emplace(outcome_of(attempt), example{kind, attempt});
     }

@@ -108,7 +108,7 @@ class commit_run {
     struct event {
         int at_ms = 0;
         int order = 0;
-        action what = action::receive;
+        action task = action::receive;
         message type = message::prepare;
         std::uint8_t source = 0;
         std::uint8_t destination = 0;
@@ -123,7 +123,7 @@ class commit_run {
     };
 
     [[nodiscard]] node_set everyone() const { return ((1u << nodes_) - 1) << 1; }
-    [[nodiscard]] participant& at(int node) {
+    [[nodiscard]] participant& participant_of(int node) {
         return participants_[static_cast<std::size_t>(node)];
     }
 
@@ -132,8 +132,8 @@ class commit_run {
         next.order = order_++;
         events_.push(next);
     }
-    void set_timer(action what, int node, int delay_ms) {
-        schedule_event({.what = what, .destination = static_cast<std::uint8_t>(node)}, delay_ms);
+    void set_timer(action task, int node, int delay_ms) {
+        schedule_event({.task = task, .destination = static_cast<std::uint8_t>(node)}, delay_ms);
     }
 
     void send(message type, int source, int destination, status value = status::no_record) {
@@ -189,10 +189,10 @@ class commit_run {
         hash_ ^= hash_ >> 29;
     }
 
-    void answer(reply given) {
+    void answer(reply response) {
         if (reply_ == reply::none) {
-            reply_ = given;
-            remember(1'000 + static_cast<std::uint64_t>(given));
+            reply_ = response;
+            remember(1'000 + static_cast<std::uint64_t>(response));
         }
     }
     void deliver(int node) {
@@ -206,7 +206,7 @@ class commit_run {
     }
 
     void handle(const event& next) {
-        switch (next.what) {
+        switch (next.task) {
             case action::receive:
                 return receive(next);
             case action::coordinator_timer:
@@ -283,7 +283,7 @@ class commit_run {
 
     // A participant.
     void prepare(int self) {
-        at(self).state = status::prepared;
+        participant_of(self).state = status::prepared;
         if (kind_ != protocol::two_phase) {
             const int delay_ms = kind_ == protocol::three_phase_february ? 1'000 : 2'000;
             set_timer(action::participant_timer, self, delay_ms);
@@ -291,16 +291,16 @@ class commit_run {
         send(message::prepared, self, 1);
     }
     void precommit(int self) {
-        at(self).state = status::precommit;
+        participant_of(self).state = status::precommit;
         send(message::precommit_ack, self, 1);
     }
     void commit(int self) {
-        at(self).state = status::commit;
+        participant_of(self).state = status::commit;
         deliver(self);
         send(message::commit_ack, self, 1);
     }
     void abort(int self) {
-        at(self).state = status::no_record;
+        participant_of(self).state = status::no_record;
         send(message::abort_ack, self, 1);
     }
 
@@ -322,25 +322,25 @@ class commit_run {
         }
     }
     void ask_when_in_doubt(int self) {
-        if (at(self).state == status::prepared) {
+        if (participant_of(self).state == status::prepared) {
             send_to(everyone(), message::decision_request, self);
         }
     }
     void decide_alone(int self) {
-        if (at(self).state == status::prepared) {
-            at(self).state = status::abort;
-        } else if (at(self).state == status::precommit) {
-            at(self).state = status::commit;
+        if (participant_of(self).state == status::prepared) {
+            participant_of(self).state = status::abort;
+        } else if (participant_of(self).state == status::precommit) {
+            participant_of(self).state = status::commit;
             deliver(self);
         }
     }
     void decision_request(int self, int from) {
-        const status state = at(self).state;
+        const status state = participant_of(self).state;
         const bool decided = state == status::commit || state == status::abort;
         send(message::decision, self, from, decided ? state : status::no_record);
     }
     void decide(int self, int from, status value) {
-        participant& record = at(self);
+        participant& record = participant_of(self);
         if (kind_ != protocol::cooperative || record.state != status::prepared) {
             return;
         }
@@ -360,21 +360,21 @@ class commit_run {
     }
     static std::uint64_t name_hash(int node) {
         static const std::array<std::uint64_t, nodes_max> hashes = [] {
-            std::array<std::uint64_t, nodes_max> made{};
+            std::array<std::uint64_t, nodes_max> table{};
             for (int number = 0; number < nodes_max; ++number) {
-                made[static_cast<std::size_t>(number)] = site_hasher::hash_of(node_name(number));
+                table[static_cast<std::size_t>(number)] = site_hasher::hash_of(node_name(number));
             }
-            return made;
+            return table;
         }();
         return hashes[static_cast<std::size_t>(node)];
     }
     static constexpr std::uint64_t arrow_ = site_hasher::hash_of("->");
     static constexpr std::array<std::uint64_t, 10> type_hashes_ = [] {
-        std::array<std::uint64_t, 10> made{};
-        for (std::size_t kind = 0; kind < made.size(); ++kind) {
-            made[kind] = site_hasher::hash_of(message_names[kind]);
+        std::array<std::uint64_t, 10> table{};
+        for (std::size_t kind = 0; kind < table.size(); ++kind) {
+            table[kind] = site_hasher::hash_of(message_names[kind]);
         }
-        return made;
+        return table;
     }();
 
     protocol kind_;

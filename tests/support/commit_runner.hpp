@@ -18,8 +18,8 @@ class commit_runner final : public runner {
 
     void run(std::span<const trial_request> requests, const sink& done) override {
         for (std::size_t index = 0; index < requests.size(); ++index) {
-            const trial_request& asked = requests[index];
-            omissions_.assign(asked.decisions.begin(), asked.decisions.end());
+            const trial_request& request = requests[index];
+            omissions_.assign(request.decisions.begin(), request.decisions.end());
             const commit_run trial(kind_, nodes_, omissions_);
             report_.verdict = trial.verdict();
             report_.trace_hash = trial.trace_hash();
@@ -30,7 +30,7 @@ class commit_runner final : public runner {
                 report_.offers.push_back({trial.lines()[line].site, action_id{1}});
             }
             report_.sites = {};
-            if (asked.what == wanted::sites) {
+            if (request.what == wanted::sites) {
                 ran.push_back(omissions_);
                 for (const sent_line& line : trial.lines()) {
                     report_.sites.push_back(label_of(line));
@@ -41,9 +41,9 @@ class commit_runner final : public runner {
         }
     }
 
-    schedule describe(const trial_request& asked) const override {
+    schedule describe(const trial_request& request) const override {
         schedule described{.application = {"oracle", {}}, .steps = {}, .deviations = {}};
-        const decision_set omissions(asked.decisions.begin(), asked.decisions.end());
+        const decision_set omissions(request.decisions.begin(), request.decisions.end());
         const commit_run trial(kind_, nodes_, omissions);
         for (const sent_line& line : trial.lines()) {
             if (line.omitted) {

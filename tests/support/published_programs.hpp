@@ -30,7 +30,7 @@ struct router {
         if (route.empty()) return;
         const std::string next = route.front();
         route.erase(route.begin());
-        self.send(at(next, "router"), routed{std::move(route)});
+        self.send(actor_at(next, "router"), routed{std::move(route)});
     }
     void on_message(context& self, const routed& message) { pass_on(self, message.route); }
 };
@@ -91,7 +91,7 @@ class voting_participant {
             vote_ = yes;
             return;
         }
-        self.send(at("n1", "coordinator"), vote_result{*vote_});
+        self.send(actor_at("n1", "coordinator"), vote_result{*vote_});
     }
     std::optional<bool> vote_;
 };
@@ -101,8 +101,8 @@ class voting_coordinator {
     using accepts = messages<begin_vote, vote_result>;
     void on_message(context& self, const begin_vote&) {
         for (const node_id& each : participants(self)) {
-            self.send(at(each.name(), "participant"), vote_yes{}, {.channel = yes_lane});
-            self.send(at(each.name(), "participant"), vote_no{}, {.channel = no_lane});
+            self.send(actor_at(each.name(), "participant"), vote_yes{}, {.channel = yes_lane});
+            self.send(actor_at(each.name(), "participant"), vote_no{}, {.channel = no_lane});
         }
     }
     void on_message(context& self, const vote_result& message) {
@@ -110,7 +110,7 @@ class voting_coordinator {
         commit_ = commit_ && message.yes;
         if (votes_ != participants(self).size()) return;
         for (const node_id& each : participants(self))
-            self.send(at(each.name(), "participant"), decision_made{commit_});
+            self.send(actor_at(each.name(), "participant"), decision_made{commit_});
     }
 
    private:
@@ -188,7 +188,7 @@ class resource {
         if (state_.phase != resource_phase::working) return;
         state_ = {resource_phase::prepared, true, false};
         self.note(state_);
-        self.send(at("n1", "manager"), resource_prepared{});
+        self.send(actor_at("n1", "manager"), resource_prepared{});
     }
     void on_message(context& self, const work_failed&) {
         if (state_.phase != resource_phase::working) return;
@@ -227,7 +227,7 @@ class transaction_manager {
         state_.decision = commit ? manager_decision::commit : manager_decision::abort;
         self.note(state_);
         for (std::size_t index = 1; index + 1 < self.members().size(); ++index)
-            self.send(at(self.members()[index].name(), "resource"), decision_made{commit});
+            self.send(actor_at(self.members()[index].name(), "resource"), decision_made{commit});
     }
     manager_state state_;
 };
@@ -248,11 +248,12 @@ class transaction_manager {
         .command({.usage = "begin",
                   .run =
                       [](fiber_context& self, const command&) {
-                          const actor_id manager = at("n1", "manager");
+                          const actor_id manager = actor_at("n1", "manager");
                           self.send(manager, try_commit{}, {.channel = yes_lane});
                           self.send(manager, give_up{}, {.channel = no_lane});
                           for (std::size_t index = 1; index + 1 < self.members().size(); ++index) {
-                              const actor_id to = at(self.members()[index].name(), "resource");
+                              const actor_id to =
+                                  actor_at(self.members()[index].name(), "resource");
                               self.send(to, work_done{}, {.channel = yes_lane});
                               self.send(to, work_failed{}, {.channel = no_lane});
                           }

@@ -243,8 +243,8 @@ class machine {
 
 /// `n1 ask VALUE` calls the machine of the next node twice, the second time a while after the
 /// answer, or at once after a timeout. These times depend on the value.
-[[nodiscard]] inline response run_ask(fiber_context& self, const command& asked) {
-    const std::int32_t value = std::stoi(asked.arguments[0]);
+[[nodiscard]] inline response run_ask(fiber_context& self, const command& request) {
+    const std::int32_t value = std::stoi(request.arguments[0]);
     random_source random(mix_bits(static_cast<std::uint64_t>(value)));
     const std::size_t timeout = 1 + random.below(3);
     const std::size_t pause = random.below(4);
@@ -296,7 +296,7 @@ class machine {
 /// is its final state, and the responses of the commands.
 [[nodiscard]] inline std::string outcome_of(const outcome& trial) {
     std::map<node_id, std::string> observations;
-    for (const auto& [node, at, value] : trial.trace.notes<observation>()) {
+    for (const auto& [node, time, value] : trial.trace.notes<observation>()) {
         observations[node] += " " + std::to_string(value.state) + "/" +
                               std::to_string(value.memory) + "/" + value.disk;
     }

@@ -25,9 +25,9 @@ PARTITA_MESSAGE(stored, value)
 /// Notes each put that it receives, and replies to the sender.
 struct store {
     using accepts = messages<put>;
-    void on_message(context& self, const put& got) {
-        self.note(number{got.value});
-        self.reply(self.caller(), stored{got.value});
+    void on_message(context& self, const put& request) {
+        self.note(number{request.value});
+        self.reply(self.caller(), stored{request.value});
     }
 };
 
@@ -37,16 +37,16 @@ struct store {
     command_definition puts;
     puts.usage = "put VALUE";
     puts.run = [](fiber_context& self, const command& it) {
-        const auto told =
-            self.call<stored>(at("n2", "store"), put{std::stoll(it.arguments[0])}, 1s);
-        return told ? response::ok(std::to_string(told->value)) : response::unknown("timeout");
+        const auto reply =
+            self.call<stored>(actor_at("n2", "store"), put{std::stoll(it.arguments[0])}, 1s);
+        return reply ? response::ok(std::to_string(reply->value)) : response::unknown("timeout");
     };
     puts.arguments = one_of({"7"});
     command_definition tells = puts;
     tells.usage = "tell VALUE";
     tells.arguments = {};
     tells.run = [](fiber_context& self, const command& it) {
-        self.send(at("n2", "store"), put{std::stoll(it.arguments[0])});
+        self.send(actor_at("n2", "store"), put{std::stoll(it.arguments[0])});
         return response::ok();
     };
     return define_application("relay")
@@ -65,9 +65,9 @@ struct store {
 
 /// The numbers that n2 stored, with the virtual milliseconds at which it did.
 [[nodiscard]] inline std::vector<std::pair<std::int64_t, std::int64_t>> stored_at(
-    const outcome& of) {
+    const outcome& trial) {
     std::vector<std::pair<std::int64_t, std::int64_t>> all;
-    for (const auto& each : of.trace.notes<number>()) {
+    for (const auto& each : trial.trace.notes<number>()) {
         all.emplace_back(each.value.value, each.at.time_since_epoch() / 1ms);
     }
     return all;

@@ -85,7 +85,7 @@ class small_world {
 /// Notes the value of each number it gets.
 struct recorder {
     using accepts = messages<number>;
-    void on_message(context& self, const number& got) { self.note(got); }
+    void on_message(context& self, const number& message) { self.note(message); }
 };
 
 /// Runs a function once at its start.
@@ -99,11 +99,11 @@ struct starter {
 struct on_number {
     using accepts = messages<number>;
     std::function<void(context&, const number&)> body;
-    void on_message(context& self, const number& got) { body(self, got); }
+    void on_message(context& self, const number& message) { body(self, message); }
 };
 
 /// The address of a name on a node.
-[[nodiscard]] inline actor_id at(std::string_view node, std::string_view name) {
+[[nodiscard]] inline actor_id actor_at(std::string_view node, std::string_view name) {
     return actor_id::named(node_id(node), name);
 }
 [[nodiscard]] inline bool is(const node& here, std::string_view name) {

@@ -49,9 +49,9 @@ outcome outcome_of(const std::string& steps) {
     return run(napping(), parse_schedule("app napping\n" + steps).value());
 }
 
-std::string history_text(const outcome& of) {
+std::string history_text(const outcome& trial) {
     std::string text;
-    for (const operation& each : of.history) {
+    for (const operation& each : trial.history) {
         text += std::to_string(each.step) + ":" + std::to_string(each.invoked_position) + "-" +
                 std::to_string(each.responded_position) + " " + each.shown + "; ";
     }
@@ -108,21 +108,21 @@ TEST(check_steps, of_an_undeclared_property_are_refused) {
 }
 
 TEST(background_commands, of_random_workloads_reach_the_client_limit_of_the_application) {
-    const application of = kv::store();
-    ASSERT_EQ(of.clients_most, 3U);
+    const application app = kv::store();
+    ASSERT_EQ(app.clients_most, 3U);
     std::size_t most = 0;
     function_runner look([&](const schedule& drawn) {
         std::size_t open = 0;
         for (const step& it : drawn.steps) {
             if (std::holds_alternative<await_step>(it)) open = 0;
-            const auto* what = std::get_if<command>(&it);
-            if (what == nullptr) continue;
+            const auto* request = std::get_if<command>(&it);
+            if (request == nullptr) continue;
             most = std::max(most, open + 1);
-            open += what->background ? 1 : 0;
+            open += request->background ? 1 : 0;
         }
         return trial_report();
     });
-    (void)explore(of, undisturbed(of).application, fault_plan::of(fault_kind::omission),
+    (void)explore(app, undisturbed(app).application, fault_plan::of(fault_kind::omission),
                   {.seed = 1, .trials_max = 500}, look);
     EXPECT_EQ(most, 3U);
 }

@@ -19,7 +19,7 @@ PARTITA_MESSAGE(image, value, pixels)
 /// Records the value of each image it receives.
 struct gallery {
     using accepts = messages<image>;
-    void on_message(context& self, const image& got) { self.note(number{got.value}); }
+    void on_message(context& self, const image& message) { self.note(number{message.value}); }
 };
 
 /// `n1 show VALUE BYTES [CHANNEL [KEY]]` sends an image to n2.
@@ -34,7 +34,7 @@ application_builder gallery_application() {
                                                           : channel()};
         if (it.arguments.size() > 3) options.partition_key = std::stoull(it.arguments[3]);
         self.send(
-            at("n2", "gallery"),
+            actor_at("n2", "gallery"),
             image{std::stoll(it.arguments[0]), std::string(std::stoull(it.arguments[1]) - 96, 'x')},
             options);
         return response::ok();
@@ -49,17 +49,17 @@ application_builder gallery_application() {
 }
 
 outcome run_lines(const std::string& parameters, const std::string& lines) {
-    const application of = gallery_application();
-    outcome trial = run(of, schedule_of("app gallery " + parameters + "\n" + lines));
+    const application app = gallery_application();
+    outcome trial = run(app, schedule_of("app gallery " + parameters + "\n" + lines));
     EXPECT_EQ(trial.verdict, verdict::holds)
         << (trial.violation ? trial.violation->explanation : "");
     return trial;
 }
 
-std::vector<std::string> drops(const outcome& of) {
+std::vector<std::string> drops(const outcome& trial) {
     std::vector<std::string> all;
-    for (const traced_event& each : of.trace.events()) {
-        if (each.kind == event_kind::drop) all.emplace_back(of.trace.text(each));
+    for (const traced_event& each : trial.trace.events()) {
+        if (each.kind == event_kind::drop) all.emplace_back(trial.trace.text(each));
     }
     return all;
 }

@@ -63,16 +63,16 @@ application greeting() {
 
 /// No code of a node runs after its crash, at any crash site. A violation can raise a signal.
 TEST(claims, a_node_may_crash_at_any_event_of_any_message_of_the_runtime) {
-    const application of = greeting();
+    const application app = greeting();
     for (const char* overlay : {"none", "full-mesh", "client-server"}) {
         schedule base = schedule_of("app greeting overlay=" + std::string(overlay) + "\nwait 3s");
         std::size_t crashes = 0;
-        for (const std::string_view label : run(of, base).sites) {
+        for (const std::string_view label : run(app, base).sites) {
             if (label.find(" at ") == std::string::npos) continue;
             for (const char* back : {"", "1ms"}) {
                 base.deviations = {{"crash", site_label(label), {}}};
                 if (*back != 0) base.deviations[0].arguments = {"for", back};
-                const outcome observed = run(of, base);
+                const outcome observed = run(app, base);
                 EXPECT_NE(observed.verdict, verdict::inconclusive) << label;
                 if (observed.violation) {
                     EXPECT_EQ(observed.violation->property, "no node is wrongly suspected")
@@ -86,9 +86,9 @@ TEST(claims, a_node_may_crash_at_any_event_of_any_message_of_the_runtime) {
 }
 
 TEST(claims, a_node_partitioned_or_paused_for_long_is_reported_down) {
-    const application of = greeting();
+    const application app = greeting();
     const auto after = [&](const std::string& lines) {
-        const outcome observed = run(of, schedule_of("app greeting\n" + lines));
+        const outcome observed = run(app, schedule_of("app greeting\n" + lines));
         return observed.violation ? observed.violation->kind
                                   : std::string(to_text(observed.verdict));
     };
@@ -118,10 +118,10 @@ TEST(claims, both_deviations_at_one_message_happen) {
 }
 
 TEST(claims, a_fault_between_two_nodes_affects_relayed_messages) {
-    const application of = relay_application();
+    const application app = relay_application();
     const auto answer = [&](const std::string& fault) {
         const outcome observed =
-            run(of, schedule_of("app relay nodes=3 overlay=client-server\n" + fault + "n3 put 7"));
+            run(app, schedule_of("app relay nodes=3 overlay=client-server\n" + fault + "n3 put 7"));
         return shown(observed.history.at(0).response);
     };
     EXPECT_EQ(answer(""), "7");
@@ -148,7 +148,7 @@ TEST(claims, the_trace_shows_errors_of_a_custom_fault) {
 }
 
 TEST(claims, an_exhaustive_search_tries_the_faults_of_the_application) {
-    const application of = relay_application().custom_fault(
+    const application app = relay_application().custom_fault(
         {.usage = "deaf NODE HOW",
          .strike = [](node& here, const auto&, bool ends) -> result<void> {
              if (ends) {
@@ -161,24 +161,24 @@ TEST(claims, an_exhaustive_search_tries_the_faults_of_the_application) {
              return {};
          },
          .words = one_of({"left", "right"})});
-    local_runner trials(of, fault_plan::of(fault_kind::custom, 1));
-    const schedule base = undisturbed(of);
+    local_runner trials(app, fault_plan::of(fault_kind::custom, 1));
+    const schedule base = undisturbed(app);
     std::vector<std::string> tried;
     const certificate observed = exhaust_dynamic(trials, base, {});
     // Two messages, each with two ends, and two variants of the fault.
     EXPECT_EQ(observed.schedules, 9U);
     const outcome deaf = run(
-        of,
+        app,
         schedule_of(
             "app relay\nn1 put 7\nn1 put 8\nstrike n2 at receive n1 -> n2 put #1 with deaf left"));
     EXPECT_EQ(deaf.met, (std::vector{true}));
     EXPECT_EQ(shown(deaf.history.at(0).response), "7") << "from then on";
     EXPECT_EQ(shown(deaf.history.at(1).response), "TIMEOUT");
-    EXPECT_FALSE(check_schedule(of, schedule_of("app relay\nstrike n2 at receive n1 -> n2 put #1 "
-                                                "with mute left"))
+    EXPECT_FALSE(check_schedule(app, schedule_of("app relay\nstrike n2 at receive n1 -> n2 put #1 "
+                                                 "with mute left"))
                      .has_value());
     const auto built_in = check_schedule(
-        of, schedule_of("app relay\nstrike n2 at receive n1 -> n2 put #1 with heal"));
+        app, schedule_of("app relay\nstrike n2 at receive n1 -> n2 put #1 with heal"));
     ASSERT_FALSE(built_in.has_value());
     EXPECT_EQ(built_in.error().code, error_code::unknown_name);
 }

@@ -23,8 +23,8 @@ application sleepers() {
 }
 
 std::string naps(const std::string& lines) {
-    const application of = sleepers();
-    const outcome observed = run(of, schedule_of("app sleepers\n" + lines));
+    const application app = sleepers();
+    const outcome observed = run(app, schedule_of("app sleepers\n" + lines));
     std::string all = observed.violation ? observed.violation->explanation : "";
     for (const operation& each : observed.history) all += each.response.value + " ";
     return all;
@@ -65,7 +65,7 @@ application lease() {
     command_definition lends{.usage = "lend"};
     lends.run = [](fiber_context& self, const command&) {
         const time_point until = self.now() + 1s;
-        self.send(at("n2", "borrower"), put{until.time_since_epoch().count()});
+        self.send(actor_at("n2", "borrower"), put{until.time_since_epoch().count()});
         self.sleep(until + 100ms - self.now());
         self.note(stored{});
         return response::ok();
@@ -93,11 +93,11 @@ application lease() {
 }
 
 TEST(clock_fault, can_be_injected_at_an_event_of_a_node) {
-    const application of = lease();
+    const application app = lease();
     const auto verdict_of = [&](const std::string& shift) {
-        return run(of, schedule_of(
-                           "app lease\nwait 1s\nn1 lend\nskew n2 at receive n1 -> n2 put #1 by " +
-                           shift + "\n"))
+        return run(app, schedule_of(
+                            "app lease\nwait 1s\nn1 lend\nskew n2 at receive n1 -> n2 put #1 by " +
+                            shift + "\n"))
             .verdict;
     };
     EXPECT_EQ(verdict_of("-200ms"), verdict::violated);
@@ -106,13 +106,13 @@ TEST(clock_fault, can_be_injected_at_an_event_of_a_node) {
 }
 
 TEST(clock_fault, is_found_and_shrinks_to_the_least_shift_that_matters) {
-    const application of = lease();
+    const application app = lease();
     const explore_outcome observed =
-        explore(of, {"lease", {}}, fault_plan::of(fault_kind::clock), {.seed = 1});
+        explore(app, {"lease", {}}, fault_plan::of(fault_kind::clock), {.seed = 1});
     ASSERT_TRUE(observed.found);
-    local_runner trials(of);
+    local_runner trials(app);
     const auto least = shrink(schedule_of("app lease\nfault clock n1 +3s\nn1 lend\n"), trials,
-                              {.weaken = weakenings(of)});
+                              {.weaken = weakenings(app)});
     EXPECT_EQ(to_text(least.smallest),
               "partita schedule 1\napp lease\nfault clock n1 +187ms\nn1 lend\n");
 }

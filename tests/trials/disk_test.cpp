@@ -101,10 +101,10 @@ application notebook() {
 
 /// Returns the response of the last command.
 std::string answer_to(const std::string& lines) {
-    const application of = notebook();
-    const outcome observed = run(of, schedule_of("app notebook\n" + lines + "\n"));
-    for (std::size_t at = 0; at < observed.met.size(); ++at) {
-        if (!observed.met[at]) return "not met";
+    const application app = notebook();
+    const outcome observed = run(app, schedule_of("app notebook\n" + lines + "\n"));
+    for (std::size_t index = 0; index < observed.met.size(); ++index) {
+        if (!observed.met[index]) return "not met";
     }
     return observed.history.empty() ? observed.violation->explanation
                                     : observed.history.back().response.value;
@@ -151,13 +151,13 @@ TEST(disk, has_a_label_of_its_own_for_each_file) {
 }
 
 TEST(disk, an_exhaustive_search_also_crashes_a_node_at_the_end) {
-    const application of = notebook();
+    const application app = notebook();
     const schedule base = schedule_of("app notebook\nn1 lazy a\ncrash n1 at end #1 for 1ms");
-    const outcome observed = run(of, base);
+    const outcome observed = run(app, base);
     EXPECT_EQ(observed.met, std::vector<bool>{true});
     const auto& events = observed.trace.events();
     EXPECT_EQ(events.back().kind, event_kind::restart);
-    local_runner trials(of, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
+    local_runner trials(app, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
     EXPECT_EQ(exhaust_dynamic(trials, schedule_of("app notebook\nn1 keys"), {}).executions, 3U)
         << "it does nothing to its disk, and crashes before the command or in the end";
 }
@@ -191,10 +191,10 @@ TEST(disk, fails_fills_or_corrupts_data_as_scheduled) {
 }
 
 TEST(disk, that_is_slow_blocks_one_fiber_and_not_its_node) {
-    const application of = notebook();
+    const application app = notebook();
     const auto ends = [&](const std::string& lines) {
         std::string all;
-        for (const operation& each : run(of, schedule_of("app notebook\n" + lines)).history)
+        for (const operation& each : run(app, schedule_of("app notebook\n" + lines)).history)
             all += std::to_string(each.responded.time_since_epoch() / 1ms) + " ";
         return all;
     };
@@ -220,8 +220,8 @@ TEST(disk, a_crash_loses_a_suffix_of_the_batches_despite_other_syncs) {
 
 TEST(disk, an_exhaustive_search_crashes_a_node_before_its_batch_is_durable) {
     EXPECT_EQ(answer_to("n1 hope\nwait 1s\nn1 keys\ncrash n1 at sync batch #1 for 1ms"), "");
-    const application of = notebook();
-    local_runner trials(of, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
+    const application app = notebook();
+    local_runner trials(app, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
     const certificate observed =
         exhaust_dynamic(trials, schedule_of("app notebook\nn1 hope\nwait 1s\nn1 keys"), {});
     EXPECT_TRUE(observed.complete);
@@ -230,17 +230,17 @@ TEST(disk, an_exhaustive_search_crashes_a_node_before_its_batch_is_durable) {
 
 /// Crashes are placed by time, not at sites, so that a missing site is detected.
 TEST(disk, an_exhaustive_search_finds_every_loss_that_a_timed_crash_causes) {
-    const application of = notebook();
+    const application app = notebook();
     const fault_plan plan = fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms);
     for (const std::string first : {"hope", "careful a", "batches"}) {
         bool is_lost = false;
-        for (int at = 0; at <= 3000; at += 250) {
-            const std::string crash = "wait " + std::to_string(at) + "us\nfault crash n1\n";
-            is_lost = is_lost || run(of, schedule_of("app notebook\nn1 " + first + " &\n" + crash +
-                                                     "fault restart n1\nn1 keys"))
+        for (int time_us = 0; time_us <= 3000; time_us += 250) {
+            const std::string crash = "wait " + std::to_string(time_us) + "us\nfault crash n1\n";
+            is_lost = is_lost || run(app, schedule_of("app notebook\nn1 " + first + " &\n" + crash +
+                                                      "fault restart n1\nn1 keys"))
                                      .violation;
         }
-        local_runner trials(of, plan);
+        local_runner trials(app, plan);
         const certificate observed =
             exhaust_dynamic(trials, schedule_of("app notebook\nn1 " + first + "\nn1 keys"), {});
         EXPECT_EQ(observed.failing != 0, is_lost) << first;
@@ -249,12 +249,12 @@ TEST(disk, an_exhaustive_search_finds_every_loss_that_a_timed_crash_causes) {
 }
 
 TEST(disk, an_exhaustive_search_finds_a_torn_note_only_in_the_unsafe_writer) {
-    const application of = notebook();
+    const application app = notebook();
     const fault_plan plan = fault_plan::of(fault_kind::crash, 1)
                                 .sized(fault_kind::crash, 1ms)
                                 .allow(fault_kind::writeback);
     const auto failing = [&](const std::string& lines) {
-        local_runner trials(of, plan);
+        local_runner trials(app, plan);
         const certificate observed = exhaust_dynamic(
             trials, schedule_of("app notebook\n" + lines + "\nwait 1s\nn1 read"), {});
         EXPECT_TRUE(observed.complete);
@@ -265,13 +265,13 @@ TEST(disk, an_exhaustive_search_finds_a_torn_note_only_in_the_unsafe_writer) {
 }
 
 TEST(disk, a_random_search_finds_the_torn_note_and_shrinks_it) {
-    const application of = notebook();
+    const application app = notebook();
     const fault_plan plan = fault_plan::of(fault_kind::crash).allow(fault_kind::writeback);
-    const explore_outcome observed = explore(of, {"notebook", {}}, plan, {.seed = 2});
+    const explore_outcome observed = explore(app, {"notebook", {}}, plan, {.seed = 2});
     ASSERT_TRUE(observed.found);
-    local_runner trials(of);
+    local_runner trials(app);
     const auto least =
-        shrink(steadied(*observed.found, trials), trials, {.weaken = weakenings(of)});
+        shrink(steadied(*observed.found, trials), trials, {.weaken = weakenings(app)});
     EXPECT_EQ(to_text(least.smallest),
               "partita schedule 1\napp notebook\nn1 lazy x\nn1 read\nrestart n1 at command #2\n"
               "keep n1 at write db #2\n");

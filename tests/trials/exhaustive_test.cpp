@@ -20,17 +20,17 @@ fault_plan plan_of(std::initializer_list<fault_kind> kinds,
     return plan;
 }
 
-certificate search(const application& of, const schedule& base, const fault_plan& plan,
+certificate search(const application& app, const schedule& base, const fault_plan& plan,
                    const exhaust_options& options = {}) {
-    local_runner trials(of, plan);
+    local_runner trials(app, plan);
     return exhaust_dynamic(trials, base, options);
 }
 
 /// Finds all executions by brute force. Runs every set of deviations over all labels of any trial
 /// through the text form, and keeps it if all its sites were met and the plan allows it.
-std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
+std::set<std::uint64_t> brute_force(const application& app, const schedule& base,
                                     const fault_plan& plan) {
-    const std::vector<node_id> nodes = nodes_of(settings_of(of, base.application).value());
+    const std::vector<node_id> nodes = nodes_of(settings_of(app, base.application).value());
     std::set<std::uint64_t> hashes;
     std::set<std::string> tried;
     std::vector<schedule> open{base};
@@ -38,12 +38,12 @@ std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
         const schedule next = canonical(open.back());
         open.pop_back();
         if (!tried.insert(to_text(next)).second) continue;
-        const outcome observed = run(of, next, {.detail = trace_detail::notes});
+        const outcome observed = run(app, next, {.detail = trace_detail::notes});
         if (!std::all_of(observed.met.begin(), observed.met.end(), [](bool met) { return met; }))
             continue;
         hashes.insert(observed.trace_hash);
         for (const std::string_view label : observed.sites) {
-            for (const site_action& action : actions_of({plan, of.rewrites, nodes, {}})) {
+            for (const site_action& action : actions_of({plan, app.rewrites, nodes, {}})) {
                 if (!is_offered_at(*action.form, std::string(label))) continue;
                 schedule more = next;
                 more.deviations.push_back(
@@ -53,11 +53,11 @@ std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
                 std::set<std::string> cut;  // permanently, so never cut twice
                 bool allowed = may_join(more.deviations.back(), next.deviations);
                 for (const deviation& each : more.deviations) {
-                    const site_action what = parse_action(each).value();
-                    allowed = allowed && ++used[what.kind] <= plan.most_of(what.kind);
+                    const site_action parsed = parse_action(each).value();
+                    allowed = allowed && ++used[parsed.kind] <= plan.most_of(parsed.kind);
                     const std::string node = each.site.text().substr(0, 2);
-                    if (what.form->at_node()) affected.insert(node);
-                    if (what.kind == fault_kind::partition)
+                    if (parsed.form->at_node()) affected.insert(node);
+                    if (parsed.kind == fault_kind::partition)
                         allowed = allowed && cut.insert(node).second;
                 }
                 if (allowed && affected.size() <= plan.tolerance) open.push_back(std::move(more));
@@ -69,12 +69,12 @@ std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
 
 void expect_each_execution_once(const fault_plan& plan, const std::string& lines = "n1 put 7",
                                 const std::string& nodes = "2") {
-    const application of = relay_application();
+    const application app = relay_application();
     const schedule base = schedule_of("app relay nodes=" + nodes + "\n" + lines);
-    const certificate observed = search(of, base, plan);
+    const certificate observed = search(app, base, plan);
     EXPECT_TRUE(observed.complete);
     EXPECT_EQ(observed.executions, observed.trials) << "each distinct execution once";
-    EXPECT_EQ(observed.executions, brute_force(of, base, plan).size());
+    EXPECT_EQ(observed.executions, brute_force(app, base, plan).size());
     EXPECT_GT(observed.executions, 1U);
 }
 
@@ -114,37 +114,37 @@ TEST(exhaustive, crash_with_restart_matches_brute_force) {
 }
 
 TEST(exhaustive, a_second_partition_may_outlast_the_first) {
-    const application of = replication::primary_backup();
-    const schedule base = undisturbed(of, {{"nodes", "3"}});
+    const application app = replication::primary_backup();
+    const schedule base = undisturbed(app, {{"nodes", "3"}});
     fault_plan plan = plan_of({fault_kind::partition}).sized(fault_kind::partition, 5s);
     plan.tolerance = fault_plan::unbounded;
     const std::vector<node_id> nodes{node_id("n1"), node_id("n2"), node_id("n3")};
-    const executions all = by_brute_force(of, base, actions_of({plan, {}, nodes, {}}), 2);
-    const executions searched = by_search(of, base, plan, 2);
+    const executions all = by_brute_force(app, base, actions_of({plan, {}, nodes, {}}), 2);
+    const executions searched = by_search(app, base, plan, 2);
     for (const auto& [hash, deviations] : all) EXPECT_TRUE(searched.contains(hash)) << deviations;
     EXPECT_EQ(all.size(), searched.size());
 }
 
 TEST(exhaustive, deviations_of_the_base_cost_no_execution) {
-    const application of = relay_application();
+    const application app = relay_application();
     const schedule base =
         schedule_of("app relay\nn1 put 7\nn1 put 8\ndelay n1 -> n2 put #2 by 10ms");
     const fault_plan plan = plan_of({fault_kind::omission});
-    const certificate observed = search(of, base, plan);
+    const certificate observed = search(app, base, plan);
     // Four messages, one fixed by the base: the loss of its answer depends on nothing else.
     std::uint64_t wanted = 0;
     for (const auto& plain = base; const bool first : {false, true}) {
         for (const bool answer : {false, true}) {
             for (const bool second : {false, true}) {
                 if (first && answer) continue;  // never sent
-                schedule with = plain;
+                schedule with_omission = plain;
                 const auto omit = [&](const char* label) {
-                    with.deviations.push_back({"omit", site_label(label), {}});
+                    with_omission.deviations.push_back({"omit", site_label(label), {}});
                 };
                 if (first) omit("n1 -> n2 put #1");
                 if (answer) omit("n2 -> n1 stored #1");
                 if (second) omit(first ? "n2 -> n1 stored #1" : "n2 -> n1 stored #2");
-                const outcome trial = run(of, with);
+                const outcome trial = run(app, with_omission);
                 wanted +=
                     std::all_of(trial.met.begin(), trial.met.end(), [](bool met) { return met; })
                         ? 1
@@ -158,14 +158,14 @@ TEST(exhaustive, deviations_of_the_base_cost_no_execution) {
 }
 
 TEST(exhaustive, bounds_of_the_plan_hold) {
-    const application of = commit::lampson_2pc();
-    const schedule base = undisturbed(of, {{"nodes", "3"}});
+    const application app = commit::lampson_2pc();
+    const schedule base = undisturbed(app, {{"nodes", "3"}});
     fault_plan plan = plan_of({fault_kind::crash}, 2);
     plan.allow(fault_kind::omission, 1);
     plan.nodes = {node_id("n2"), node_id("n3")};
     for (const std::uint32_t tolerance : {1U, 2U}) {
         plan.tolerance = tolerance;
-        local_runner trials(of, plan);
+        local_runner trials(app, plan);
         std::vector<decision_set> open{{}};
         std::size_t most_affected = 0;
         while (!open.empty()) {
@@ -195,21 +195,22 @@ TEST(exhaustive, bounds_of_the_plan_hold) {
 }
 
 TEST(exhaustive, nodes_that_the_base_makes_faulty_count) {
-    const application of = relay_application();
+    const application app = relay_application();
     const schedule base = schedule_of("app relay nodes=3\nfault crash n3\nn1 put 7");
-    EXPECT_EQ(search(of, base, plan_of({fault_kind::crash})).executions, 1U) << "f = 1 is used up";
+    EXPECT_EQ(search(app, base, plan_of({fault_kind::crash})).executions, 1U) << "f = 1 is used up";
 }
 
 TEST(exhaustive, sees_the_same_executions_as_run) {
-    const application of = relay_application();
+    const application app = relay_application();
     const schedule base = schedule_of("app relay\nn1 put 7");
-    local_runner trials(of, plan_of({fault_kind::omission, fault_kind::duplication}, 1));
+    local_runner trials(app, plan_of({fault_kind::omission, fault_kind::duplication}, 1));
     const trial_report first = trials.run_one({&base, {}, wanted::offers});
     for (const decision& offer : first.offers) {
         const trial_request request{&base, {&offer, 1}};
-        EXPECT_EQ(trials.run_one(request).trace_hash, run(of, trials.describe(request)).trace_hash);
+        EXPECT_EQ(trials.run_one(request).trace_hash,
+                  run(app, trials.describe(request)).trace_hash);
     }
-    EXPECT_EQ(first.trace_hash, run(of, base).trace_hash);
+    EXPECT_EQ(first.trace_hash, run(app, base).trace_hash);
     EXPECT_EQ(first.offers.size(), 4U);
 }
 

@@ -13,16 +13,16 @@ using stored_list = std::vector<std::pair<std::int64_t, std::int64_t>>;
 
 /// Runs these lines over the relay; every deviation must meet its site.
 outcome run_lines(const std::string& lines, const std::string& parameters = "") {
-    const application of = relay_application();
-    outcome observed = run(of, schedule_of("app relay " + parameters + "\n" + lines));
+    const application app = relay_application();
+    outcome observed = run(app, schedule_of("app relay " + parameters + "\n" + lines));
     EXPECT_NE(observed.verdict, verdict::inconclusive)
         << (observed.violation ? observed.violation->explanation : "");
     for (const bool met : observed.met) EXPECT_TRUE(met) << lines;
     return observed;
 }
-std::string answers(const outcome& of) {
+std::string answers(const outcome& trial) {
     std::string all;
-    for (const operation& each : of.history)
+    for (const operation& each : trial.history)
         all += (all.empty() ? "" : "; ") + to_text(each.response);
     return all;
 }
@@ -70,10 +70,10 @@ TEST(faults, windows_of_delay_keep_lanes_in_order) {
 TEST(faults, windows_of_reordering_duplication_and_corruption) {
     std::string many = "fault reordering n1 10ms\n";
     for (int value = 1; value <= 9; ++value) many += "n1 tell " + std::to_string(value) + "\n";
-    const auto got = stored_at(run_lines(many));
-    ASSERT_EQ(got.size(), 9U);
+    const auto arrivals = stored_at(run_lines(many));
+    ASSERT_EQ(arrivals.size(), 9U);
     std::vector<std::int64_t> values;
-    for (const auto& [value, when] : got) {
+    for (const auto& [value, when] : arrivals) {
         values.push_back(value);
         EXPECT_LE(when, 11);
     }
@@ -128,13 +128,13 @@ TEST(faults, nodes_crash_restart_pause_and_resume) {
 TEST(faults, evidence_lists_crashed_and_down_nodes) {
     std::vector<node_id> crashed;
     std::vector<node_id> down;
-    const application of = relay_application().always("looks", "", [&](const evidence& observed) {
+    const application app = relay_application().always("looks", "", [&](const evidence& observed) {
         crashed = observed.crashed;
         down = observed.down;
         return std::optional<finding>{};
     });
-    (void)run(of, schedule_of("app relay nodes=4\nfault crash n2\nfault restart n2\nfault crash "
-                              "n3\nfault crash n2\nfault restart n2\nfault crash n4"));
+    (void)run(app, schedule_of("app relay nodes=4\nfault crash n2\nfault restart n2\nfault crash "
+                               "n3\nfault crash n2\nfault restart n2\nfault crash n4"));
     EXPECT_EQ(crashed, (std::vector{node_id("n2"), node_id("n3"), node_id("n4")}));
     EXPECT_EQ(down, (std::vector{node_id("n3"), node_id("n4")}));
 }
@@ -158,32 +158,33 @@ TEST(faults, the_settle_phase_ends_all_faults) {
 }
 
 TEST(faults, deviations_apply_to_single_messages) {
-    const auto with = [](const std::string& action) {
+    const auto run_with = [](const std::string& action) {
         return run_lines("n1 put 7\nn1 tell 8\n" + action);
     };
-    EXPECT_EQ(answers(with("omit n1 -> n2 put #1")), "unknown timeout; ok");
-    EXPECT_EQ(answers(with("omit n2 -> n1 stored #1")), "unknown timeout; ok");
-    EXPECT_EQ(stored_at(with("delay n1 -> n2 put #1 by 1500ms")),
+    EXPECT_EQ(answers(run_with("omit n1 -> n2 put #1")), "unknown timeout; ok");
+    EXPECT_EQ(answers(run_with("omit n2 -> n1 stored #1")), "unknown timeout; ok");
+    EXPECT_EQ(stored_at(run_with("delay n1 -> n2 put #1 by 1500ms")),
               (stored_list{{7, 1501}, {8, 1501}}));
-    EXPECT_EQ(stored_at(with("reorder n1 -> n2 put #1 by 1500ms")),
+    EXPECT_EQ(stored_at(run_with("reorder n1 -> n2 put #1 by 1500ms")),
               (stored_list{{8, 1001}, {7, 1501}}));
-    EXPECT_EQ(stored_at(with("duplicate n1 -> n2 put #1")), (stored_list{{7, 1}, {7, 1}, {8, 3}}));
-    EXPECT_EQ(stored_at(with("corrupt n1 -> n2 put #1 bit 3")), (stored_list{{15, 1}, {8, 3}}));
-    EXPECT_EQ(stored_at(with("rewrite n1 -> n2 put #1 as negative")),
+    EXPECT_EQ(stored_at(run_with("duplicate n1 -> n2 put #1")),
+              (stored_list{{7, 1}, {7, 1}, {8, 3}}));
+    EXPECT_EQ(stored_at(run_with("corrupt n1 -> n2 put #1 bit 3")), (stored_list{{15, 1}, {8, 3}}));
+    EXPECT_EQ(stored_at(run_with("rewrite n1 -> n2 put #1 as negative")),
               (stored_list{{-7, 1}, {8, 3}}));
 }
 
 TEST(faults, a_node_crashes_before_the_named_event) {
-    const auto with = [](const std::string& action) {
+    const auto run_with = [](const std::string& action) {
         return run_lines("n1 put 7\nn1 put 8\n" + action);
     };
-    EXPECT_EQ(stored_at(with("crash n2 at receive n1 -> n2 put #1")), (stored_list{}));
-    const outcome sent = with("crash n2 at send n2 -> n1 stored #1 for 200ms");
+    EXPECT_EQ(stored_at(run_with("crash n2 at receive n1 -> n2 put #1")), (stored_list{}));
+    const outcome sent = run_with("crash n2 at send n2 -> n1 stored #1 for 200ms");
     EXPECT_EQ(stored_at(sent), (stored_list{{7, 1}, {8, 1001}}));
     EXPECT_EQ(answers(sent), "unknown timeout; ok 8");
-    EXPECT_EQ(answers(with("crash n1 at receive n2 -> n1 stored #1 for 1s")),
+    EXPECT_EQ(answers(run_with("crash n1 at receive n2 -> n1 stored #1 for 1s")),
               "unknown node down; unknown node down");
-    EXPECT_EQ(answers(with("crash n1 at send n1 -> n2 put #1")),
+    EXPECT_EQ(answers(run_with("crash n1 at send n1 -> n2 put #1")),
               "unknown node down; unknown node down");
 }
 
@@ -219,12 +220,12 @@ TEST(faults, the_application_can_define_custom_faults) {
             return fail(error_code::bad_input, "no such trick");
         return {};
     };
-    const application of = relay_application()
-                               .custom_fault({.usage = "nasty NODE [HOW]", .strike = strike})
-                               .custom_fault({.usage = "flood", .strike = strike});
+    const application app = relay_application()
+                                .custom_fault({.usage = "nasty NODE [HOW]", .strike = strike})
+                                .custom_fault({.usage = "flood", .strike = strike});
     const auto after = [&](const std::string& lines) {
         injected.clear();
-        const outcome observed = run(of, schedule_of("app relay nodes=3\n" + lines));
+        const outcome observed = run(app, schedule_of("app relay nodes=3\n" + lines));
         return injected +
                (observed.verdict == verdict::holds ? "" : " " + observed.violation->kind);
     };
@@ -239,7 +240,7 @@ TEST(faults, the_application_can_define_custom_faults) {
 }
 
 TEST(faults, of_the_application_are_drawn_with_their_arguments) {
-    const application of =
+    const application app =
         relay_application()
             .custom_fault({.usage = "nasty NODE HOW",
                            .strike = [](node&, const auto&, bool) -> result<void> { return {}; },
@@ -252,9 +253,9 @@ TEST(faults, of_the_application_are_drawn_with_their_arguments) {
                 return nasty ? std::optional<finding>({"nasty", ""}) : std::nullopt;
             });
     const explore_outcome observed =
-        explore(of, {"relay", {}}, fault_plan::of(fault_kind::custom, 1), {.seed = 1});
+        explore(app, {"relay", {}}, fault_plan::of(fault_kind::custom, 1), {.seed = 1});
     ASSERT_TRUE(observed.found);
-    local_runner trials(of);
+    local_runner trials(app);
     const schedule smallest = shrink(*observed.found, trials).smallest;
     ASSERT_EQ(smallest.steps.size(), 1U) << to_text(smallest);
     const std::string text = to_text(smallest);

@@ -25,9 +25,9 @@ void diary_open(diary_io* io) {
 }
 
 struct says {
-    std::string what;
+    std::string text;
 };
-PARTITA_MESSAGE(says, what)
+PARTITA_MESSAGE(says, text)
 struct beat {
     int count = 0;
 };
@@ -83,7 +83,7 @@ TEST(foreign_actor, calls_back_once_the_library_has_returned_also_after_a_crash)
         run(diary(3s), *parse_schedule("app diary\nfault crash n1\nfault restart n1"));
     std::vector<std::string> notes;
     for (const auto& each : observed.trace.notes<says>())
-        notes.push_back(each.node.name() + each.value.what);
+        notes.push_back(each.node.name() + each.value.text);
     EXPECT_EQ(notes,
               (std::vector<std::string>{"n1way", "n1Day", "n2way", "n2Day", "n1way", "n1Day"}));
 }

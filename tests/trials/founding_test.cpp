@@ -69,7 +69,7 @@ application founding(std::size_t nodes) {
             [](const evidence& observed) { return !observed.trace.notes<founded>().empty(); })
         .always("one", "two sets are never the first", one_set_at_most)
         .always({{"known", "in the end all know", all_know,
-                  [](const settings& with) { return with.number("nodes") == 3; }}});
+                  [](const settings& parameters) { return parameters.number("nodes") == 3; }}});
 }
 
 /// Counts the trials, with all faults enabled, in which some node knew the initial nodes.

@@ -167,10 +167,10 @@ class collected_outcomes final : public runner {
     collected_outcomes(const application& target, const fault_plan& plan)
         : target_(target), trials_(target, plan) {}
     void run(std::span<const trial_request> requests, const sink& done) override {
-        trials_.run(requests, [&](std::size_t at, const trial_report& report) {
-            if (report.vain) return done(at, report);
+        trials_.run(requests, [&](std::size_t index, const trial_report& report) {
+            if (report.vain) return done(index, report);
             const outcome again =
-                partita::run(target_, trials_.describe(requests[at]),
+                partita::run(target_, trials_.describe(requests[index]),
                              {.detail = trace_detail::notes, .record_sites = false}, space_);
             std::multiset<std::string> lines;
             for (const traced_event& each : again.trace.events()) {
@@ -180,7 +180,7 @@ class collected_outcomes final : public runner {
             for (const operation& each : again.history) text += to_text(each.response) + ";";
             for (const std::string& each : lines) text += each + ";";
             outcomes.insert(text);
-            done(at, report);
+            done(index, report);
         });
     }
     [[nodiscard]] schedule describe(const trial_request& request) const override {

@@ -84,7 +84,7 @@ class served_world {
         here.spawn_fiber("sender", [count](fiber_context& self) {
             self.sleep(5s);
             for (int value = 1; value <= count; ++value) {
-                self.send(at("n4", "recorder"), number{value});
+                self.send(actor_at("n4", "recorder"), number{value});
                 self.sleep(1s);
             }
         });

@@ -46,9 +46,9 @@ std::string mismatch_of(std::string_view text) {
     const auto wrong = mismatch(it, run_scenario(it));
     return wrong ? std::to_string(wrong->line) + ": " + wrong->message : "none";
 }
-std::string replaced(std::string_view text, std::string_view what, std::string_view by) {
+std::string replaced(std::string_view text, std::string_view part, std::string_view replacement) {
     std::string result(text);
-    return result.replace(result.find(what), what.size(), by);
+    return result.replace(result.find(part), part.size(), replacement);
 }
 
 TEST(scenario, is_a_schedule_in_blocks_with_expected_output) {

@@ -27,33 +27,33 @@ const schedule no_steps = parsed("app lampson-2pc nodes=4\n");
 
 TEST(script, can_branch_on_responses) {
     std::vector<std::string> responses;
-    const application of = scripted([&](live_trial& trial) {
+    const application app = scripted([&](live_trial& trial) {
         const response first = trial.take("n1 broadcast 1");
         responses.push_back(to_text(first));
         if (first == response::ok()) responses.push_back(to_text(trial.take("n2 broadcast 2")));
     });
-    const outcome done = run(of, no_steps);
+    const outcome done = run(app, no_steps);
     EXPECT_EQ(done.verdict, verdict::holds);
     EXPECT_EQ(responses, (std::vector<std::string>{"ok", "ok"}));
     ASSERT_EQ(done.history.size(), 2U);
     EXPECT_EQ(done.history[1].command.node, "n2");
-    EXPECT_EQ(run(of, no_steps).trace_hash, done.trace_hash);
+    EXPECT_EQ(run(app, no_steps).trace_hash, done.trace_hash);
 }
 
 TEST(script, runs_after_the_steps_and_detects_faults) {
     std::vector<bool> disturbed;
-    const application of = scripted([&](live_trial& trial) {
+    const application app = scripted([&](live_trial& trial) {
         disturbed.push_back(trial.is_disturbed());
         EXPECT_EQ(trial.history().size(), 1U);
     });
     for (const char* rest : {"", "omit n1 -> n2 commit #1\n", "fault crash n3\n"}) {
-        (void)run(of, parsed("app lampson-2pc nodes=4\nn1 broadcast 1\n" + std::string(rest)));
+        (void)run(app, parsed("app lampson-2pc nodes=4\nn1 broadcast 1\n" + std::string(rest)));
     }
     EXPECT_EQ(disturbed, (std::vector<bool>{false, true, true}));
 }
 
 TEST(script, takes_faults_waits_and_commands_in_the_background) {
-    const application of = scripted([](live_trial& trial) {
+    const application app = scripted([](live_trial& trial) {
         EXPECT_EQ(trial.take("fault crash n4"), response::ok());
         EXPECT_EQ(trial.take("n1 broadcast 1 &"), response::ok());
         EXPECT_TRUE(trial.history().empty());
@@ -63,7 +63,7 @@ TEST(script, takes_faults_waits_and_commands_in_the_background) {
         EXPECT_EQ(trial.history()[0].response, response::fail("error"));
         trial.settle();
     });
-    EXPECT_EQ(run(of, no_steps).verdict, verdict::holds);
+    EXPECT_EQ(run(app, no_steps).verdict, verdict::holds);
 }
 
 TEST(script, with_an_invalid_step_is_a_violation_that_explains_the_error) {
@@ -85,33 +85,33 @@ TEST(script, with_an_invalid_step_is_a_violation_that_explains_the_error) {
 }
 
 TEST(script, that_fails_is_a_violation_of_its_assertions) {
-    const application of = scripted([](live_trial& trial) {
+    const application app = scripted([](live_trial& trial) {
         if (trial.take("n1 broadcast 1") != response::ok()) throw assertion_failed("not ok", "why");
     });
-    EXPECT_EQ(run(of, no_steps).verdict, verdict::holds);
-    const outcome done = run(of, parsed("app lampson-2pc nodes=4\nomit n1 -> n2 prepare #1\n"));
+    EXPECT_EQ(run(app, no_steps).verdict, verdict::holds);
+    const outcome done = run(app, parsed("app lampson-2pc nodes=4\nomit n1 -> n2 prepare #1\n"));
     EXPECT_EQ(done.verdict, verdict::violated);
     EXPECT_EQ(*done.violation, (violation{"assertions", "not ok", "why"}));
 }
 
 TEST(script, ends_where_the_trial_is_decided) {
     bool went_on = false;
-    application of = scripted([&](live_trial& trial) {
+    application app = scripted([&](live_trial& trial) {
         (void)trial.take("n1 broadcast 1");
         went_on = true;
     });
-    of.commands.front().postcondition = [](const std::any&, const command&, const response&) {
+    app.commands.front().postcondition = [](const std::any&, const command&, const response&) {
         return std::optional(finding{"never good", ""});
     };
-    EXPECT_EQ(run(of, no_steps).violation->kind, "never good");
+    EXPECT_EQ(run(app, no_steps).violation->kind, "never good");
     EXPECT_FALSE(went_on);
 }
 
 TEST(script, is_searched_with_the_deviations_of_its_messages) {
-    const application of = scripted([](live_trial& trial) {
+    const application app = scripted([](live_trial& trial) {
         if (trial.take("n1 broadcast 1") != response::ok()) throw assertion_failed("not ok", "");
     });
-    local_runner trials(of, fault_plan::of(fault_kind::omission));
+    local_runner trials(app, fault_plan::of(fault_kind::omission));
     const certificate all = exhaust_dynamic(trials, no_steps, {.decisions_max = 1});
     // Six prepares and votes make it fail, three commits break reliable broadcast.
     EXPECT_EQ(all.minimal, 9U);
@@ -119,9 +119,9 @@ TEST(script, is_searched_with_the_deviations_of_its_messages) {
 }
 
 TEST(script, of_a_random_search_gets_faults_only) {
-    const application of = scripted([](live_trial& trial) { (void)trial.take("n1 broadcast 1"); });
+    const application app = scripted([](live_trial& trial) { (void)trial.take("n1 broadcast 1"); });
     const explore_outcome done =
-        explore(of, no_steps.application, fault_plan::of(fault_kind::omission), {.seed = 1});
+        explore(app, no_steps.application, fault_plan::of(fault_kind::omission), {.seed = 1});
     ASSERT_TRUE(done.found);
     for (const step& each : done.found->steps)
         EXPECT_TRUE(std::holds_alternative<fault_step>(each)) << to_text(each);
@@ -159,21 +159,21 @@ application_builder marking() {
 }
 
 TEST(sometimes, records_which_conditions_occurred_in_a_trial) {
-    const application of = marking()
-                               .reachable("poked twice", "a second poke")
-                               .sometimes("empty", "no client pokes", [](const evidence& observed) {
-                                   return observed.history.empty();
-                               });
-    EXPECT_EQ(run(of, undisturbed(of)).occurred, 0b001U);
-    EXPECT_EQ(run(of, parsed("app marking\nn2 poke\nn2 poke\n")).occurred, 0b011U);
-    EXPECT_EQ(run(of, parsed("app marking\n")).occurred, 0b100U);
+    const application app =
+        marking()
+            .reachable("poked twice", "a second poke")
+            .sometimes("empty", "no client pokes",
+                       [](const evidence& observed) { return observed.history.empty(); });
+    EXPECT_EQ(run(app, undisturbed(app)).occurred, 0b001U);
+    EXPECT_EQ(run(app, parsed("app marking\nn2 poke\nn2 poke\n")).occurred, 0b011U);
+    EXPECT_EQ(run(app, parsed("app marking\n")).occurred, 0b100U);
 }
 
 TEST(sometimes, is_summed_over_a_search) {
-    const application of =
+    const application app =
         marking().commands_most(1).reachable("poked twice", "").reachable("never", "");
     const explore_outcome done =
-        explore(of, undisturbed(of).application, fault_plan::of(fault_kind::omission),
+        explore(app, undisturbed(app).application, fault_plan::of(fault_kind::omission),
                 {.seed = 3, .trials_max = 500});
     ASSERT_EQ(done.occurred.size(), 3U);
     EXPECT_GT(done.occurred[0], 0U);
@@ -183,8 +183,8 @@ TEST(sometimes, is_summed_over_a_search) {
 }
 
 TEST(sometimes, refuses_a_mark_that_is_not_declared) {
-    const application of = marking();
-    const outcome done = run(of, parsed("app marking\nn2 poke\nn2 poke\n"));
+    const application app = marking();
+    const outcome done = run(app, parsed("app marking\nn2 poke\nn2 poke\n"));
     ASSERT_TRUE(done.violation);
     EXPECT_EQ(done.violation->kind, "undeclared mark");
     EXPECT_NE(done.violation->explanation.find("'poked twice'"), std::string::npos);
@@ -192,7 +192,7 @@ TEST(sometimes, refuses_a_mark_that_is_not_declared) {
 
 TEST(sometimes, allows_at_most_64_conditions) {
     application_builder full = marking();
-    for (int at = 1; at < 64; ++at) full.reachable(std::to_string(at), "");
+    for (int index = 1; index < 64; ++index) full.reachable(std::to_string(index), "");
     EXPECT_THROW(full.reachable("64", ""), std::invalid_argument);
 }
 

@@ -24,7 +24,7 @@
 namespace partita::parity {
 
 /// Records the notes, drops and failures of all nodes. Thread-safe.
-class notebook final : public observer {
+class event_recorder final : public observer {
    public:
     event_id record(const trace_event& event) override {
         const std::lock_guard guard(mutex_);
@@ -42,9 +42,9 @@ class notebook final : public observer {
         return {};
     }
     /// Returns the notes of a node as text, in order, over all its incarnations.
-    [[nodiscard]] std::vector<std::string> notes(std::string_view of) const {
+    [[nodiscard]] std::vector<std::string> notes(std::string_view name) const {
         const std::lock_guard guard(mutex_);
-        const auto found = notes_.find(node_id(of));
+        const auto found = notes_.find(node_id(name));
         return found == notes_.end() ? std::vector<std::string>() : found->second;
     }
     /// How many messages were dropped for that reason.
@@ -59,7 +59,7 @@ class notebook final : public observer {
     }
 
     /// Notes, commands and failures. Requires: all nodes are stopped or quiescent.
-    [[nodiscard]] const trace& kept() const { return trace_; }
+    [[nodiscard]] const trace& recorded_trace() const { return trace_; }
 
    private:
     mutable std::mutex mutex_;
@@ -70,7 +70,7 @@ class notebook final : public observer {
 };
 
 /// The nodes of a program, and how each starts.
-struct cast {
+struct cluster_spec {
     int nodes = 2;                      ///< n1, n2, ...
     std::function<void(node&)> boot{};  ///< at the start of a node, and at each restart
     std::vector<channel_options> channels{};
@@ -81,51 +81,51 @@ struct cast {
     std::uint64_t simulated_bandwidth = link_model::unlimited;
 };
 
-/// Where a program runs.
-class stage {
+/// Runs the nodes of a cluster_spec, in a simulated world or on loopback sockets.
+class test_cluster {
    public:
-    virtual ~stage() = default;
-    virtual void start(const cast&) = 0;
+    virtual ~test_cluster() = default;
+    virtual void start(const cluster_spec&) = 0;
     /// The node loses its memory but keeps its storage.
     virtual void stop(const std::string& name) = 0;
     virtual void restart(const std::string& name) = 0;
-    /// Runs `action` with that node, now.
+    /// Runs `action` on that node and waits for it to return.
     virtual void on(const std::string& name, const std::function<void(node&)>& action) = 0;
-    /// Runs the program until the condition holds. Returns false at a bound only a hang reaches.
+    /// Runs the program until the condition holds. Returns false on a timeout.
     virtual bool until(const std::function<bool()>& holds) = 0;
-    /// How others join that node.
+    /// Returns the contact through which other nodes join that node.
     [[nodiscard]] virtual peer_spec contact(const std::string& name) const = 0;
 
-    [[nodiscard]] const notebook& seen() const { return seen_; }
-    [[nodiscard]] notebook& book() { return seen_; }
+    [[nodiscard]] const event_recorder& events() const { return events_; }
+    [[nodiscard]] event_recorder& events() { return events_; }
 
    protected:
-    notebook seen_;
+    event_recorder events_;
 };
 
-[[nodiscard]] inline std::vector<std::string> names_of(const cast& of) {
+[[nodiscard]] inline std::vector<std::string> names_of(const cluster_spec& spec) {
     std::vector<std::string> names;
-    for (int number = 1; number <= of.nodes; ++number)
+    for (int number = 1; number <= spec.nodes; ++number)
         names.push_back("n" + std::to_string(number));
     return names;
 }
 
-class simulated_stage final : public stage {
+class simulated_cluster final : public test_cluster {
    public:
-    void start(const cast& of) override {
+    void start(const cluster_spec& spec) override {
         world_options options;
-        options.listener = &seen_;
-        options.node.channels = std::make_shared<const channel_table>(of.channels);
-        options.link.bandwidth = of.simulated_bandwidth;
-        if (of.overlay) {
-            options.overlay = [of](const peer_spec& self, std::uint64_t incarnation) {
-                return make_overlay(of.overlay(self.name), self, incarnation);
+        options.listener = &events_;
+        options.node.channels = std::make_shared<const channel_table>(spec.channels);
+        options.link.bandwidth = spec.simulated_bandwidth;
+        if (spec.overlay) {
+            options.overlay = [spec](const peer_spec& self, std::uint64_t incarnation) {
+                return make_overlay(spec.overlay(self.name), self, incarnation);
             };
         }
         world_ = std::make_unique<world>(options, space_);
         std::vector<node_id> ids;
-        for (const std::string& name : names_of(of)) ids.emplace_back(name);
-        world_->start(ids, [boot = of.boot](node& here) {
+        for (const std::string& name : names_of(spec)) ids.emplace_back(name);
+        world_->start(ids, [boot = spec.boot](node& here) {
             if (boot) boot(here);
         });
     }
@@ -154,13 +154,13 @@ class simulated_stage final : public stage {
 }
 
 /// Nodes of this process on loopback, each with a thread of its own.
-class socket_stage final : public stage {
+class loopback_cluster final : public test_cluster {
    public:
-    void start(const cast& of) override {
-        cast_ = of;
-        const std::vector<std::string> names = names_of(of);
+    void start(const cluster_spec& spec) override {
+        spec_ = spec;
+        const std::vector<std::string> names = names_of(spec);
         for (const std::string& name : names) open(name);
-        if (of.overlay) return;
+        if (spec.overlay) return;
         for (const std::string& name : names) connect_all(name);
         const auto connected = [&] { return all_connected(names); };
         if (!testing::eventually(connected)) throw std::runtime_error(log_.text());
@@ -169,7 +169,7 @@ class socket_stage final : public stage {
     void stop(const std::string& name) override { nodes_.erase(name); }
     void restart(const std::string& name) override {
         open(name);
-        if (cast_.overlay) return;
+        if (spec_.overlay) return;
         connect_all(name);
         nodes_.at(name)->run([this](node& here) { boot(here); });
     }
@@ -180,7 +180,7 @@ class socket_stage final : public stage {
     [[nodiscard]] peer_spec contact(const std::string& name) const override {
         return {node_id(name), name, address_of(name), ""};
     }
-    [[nodiscard]] socket_node& at(const std::string& name) { return *nodes_.at(name); }
+    [[nodiscard]] socket_node& socket_node_of(const std::string& name) { return *nodes_.at(name); }
 
    private:
     [[nodiscard]] static std::string address_of(const std::string& name) {
@@ -188,43 +188,43 @@ class socket_stage final : public stage {
     }
 
     void boot(node& here) const {
-        if (cast_.boot) cast_.boot(here);
+        if (spec_.boot) spec_.boot(here);
     }
 
     void open(const std::string& name) {
         socket_node_options options = testing::node_called(name, log_);
         options.listen = address_of(name);
-        options.channels = cast_.channels;
+        options.channels = spec_.channels;
         options.incarnation = ++incarnations_[name];
         options.seed = 0;
         options.storage_directory = (storage_.path() / name).string();
-        if (cast_.overlay && cast_.overlay(name).kind == overlay_kind::client_server) {
-            const bool serves = cast_.overlay(name).role == overlay_role::server;
+        if (spec_.overlay && spec_.overlay(name).kind == overlay_kind::client_server) {
+            const bool serves = spec_.overlay(name).role == overlay_role::server;
             options.role = serves ? "server" : "client";
         }
-        options.events = &seen_;
+        options.events = &events_;
         options.overlay_with = [this](const peer_spec& self, std::uint64_t incarnation) {
             return overlay_of(self, incarnation);
         };
         nodes_[name] = testing::opened(options, [this](node& here) {
-            if (cast_.overlay) boot(here);
+            if (spec_.overlay) boot(here);
         });
     }
 
     [[nodiscard]] std::unique_ptr<overlay> overlay_of(const peer_spec& self,
                                                       std::uint64_t incarnation) const {
-        if (cast_.overlay) {
-            overlay_options options = cast_.overlay(self.name);
+        if (spec_.overlay) {
+            overlay_options options = spec_.overlay(self.name);
             for (peer_spec& each : options.contacts) each = contact(each.name);
             return make_overlay(options, self, incarnation);
         }
         std::vector<node_id> all;
-        for (const std::string& name : names_of(cast_)) all.emplace_back(name);
+        for (const std::string& name : names_of(spec_)) all.emplace_back(name);
         return std::make_unique<preset_overlay>(self.id, std::move(all));
     }
 
     void connect_all(const std::string& from) {
-        for (const std::string& other : names_of(cast_)) {
+        for (const std::string& other : names_of(spec_)) {
             if (other != from) nodes_.at(from)->connect(contact(other));
         }
     }
@@ -255,7 +255,7 @@ class socket_stage final : public stage {
 
     testing::log_lines log_;
     test::temporary_directory storage_;
-    cast cast_;
+    cluster_spec spec_;
     std::map<std::string, std::uint64_t> incarnations_;
     std::map<std::string, std::unique_ptr<socket_node>> nodes_;
 };
