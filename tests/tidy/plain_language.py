@@ -35,11 +35,19 @@ STORED_TEXTS = (
 )
 TEST_NAME = re.compile(r"^(?:TEST(?:_[FP])?|RC_GTEST_\w+|PARTITA_PROPERTY)\(\s*\w+,\s*(\w+)", re.M)
 QUOTED = re.compile(r"`[^`]*`|'\w+'")
-# Members are left out: their names are public or appear in traces.
-VAGUE_NAME = re.compile(
-    r"(?:\bauto[&*]*(?: const)?|[(,] ?const [\w:<>]+&) "
-    r"(made|given|told|known|seen|asked|kept|said|of|with|what|who)\b"
+VAGUE_NAMES = (
+    "made|given|told|known|seen|asked|kept|said|heard|got"  # participles
+    "|of|with|into|by|on|at|about|what|who|whom|how|them"  # prepositions and pronouns
+    "|letter|parcel|life"  # not in the glossary
 )
+# A type, then the name, then what can follow the name of a variable or parameter.
+DECLARATION = re.compile(
+    r"(?<![\w:])(?!(?:return|case|else|throw|delete|using|goto|new|struct|class|void) )"
+    r"[\w:]*[\w>][&*]* +"
+    rf"(?P<name>(?:{VAGUE_NAMES})_?)(?=\s*(?:[=;,)\[{{(]|:(?!:)))"
+)
+BINDING = re.compile(r"\bauto[&*]* \[([^\]]*)\]")
+CLASS_HEAD = re.compile(r"\b(?:struct|class|union)\b[^();]*$")
 
 
 def message_in(literal: str) -> str:
@@ -60,10 +68,31 @@ def test_name_findings(code: str) -> Iterator[tuple[int, str]]:
             yield code.count("\n", 0, match.start(1)) + 1, message
 
 
-def name_findings(code_lines: list[str]) -> Iterator[tuple[int, str]]:
-    for number, line in enumerate(code_lines, 1):
-        for name in VAGUE_NAME.findall(line):
-            yield number, f"'{name}' does not say what the value is; use a noun"
+def is_member(code: str, offset: int) -> bool:
+    """Whether the innermost open bracket at `offset` begins the body of a class."""
+    depth = 0
+    for index in range(offset - 1, -1, -1):
+        depth += (code[index] in ")}") - (code[index] in "({")
+        if depth < 0:
+            start = max(code.rfind(it, 0, index) for it in ";{}") + 1
+            return code[index] == "{" and CLASS_HEAD.search(code[start:index]) is not None
+    return False
+
+
+def name_findings(code_lines: list[str], has_public_members: bool) -> Iterator[tuple[int, str]]:
+    """Checks variables, parameters and members. Public members are in users' code and traces."""
+    code = "\n".join(code_lines)
+    names = [
+        (match.start("name"), match["name"])
+        for match in DECLARATION.finditer(code)
+        if match["name"].endswith("_")
+        or not (has_public_members and is_member(code, match.start("name")))
+    ]
+    for match in BINDING.finditer(code):
+        names += [(match.start(), it) for it in re.findall(rf"\b(?:{VAGUE_NAMES})\b", match[1])]
+    for offset, name in sorted(names):
+        line = code.count("\n", 0, offset) + 1
+        yield line, f"'{name}' does not say what the value is; use a noun"
 
 
 def page_findings(lines: list[str]) -> Iterator[tuple[int, str]]:
@@ -74,6 +103,6 @@ def page_findings(lines: list[str]) -> Iterator[tuple[int, str]]:
             fence = "" if fence else line
         is_code = fence.startswith(("```cpp", "```diff"))
         if is_code:
-            yield from ((number, message) for _, message in name_findings([line]))
+            yield from ((number, message) for _, message in name_findings([line], False))
         if is_code or not (fence or line.startswith("    ")):
             yield from ((number, message) for message in word_findings(line))
