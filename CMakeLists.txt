@@ -27,8 +27,8 @@ include(PartitaLibrary)
 include(PartitaRegression)
 if(PROJECT_IS_TOP_LEVEL)
     include(PartitaCache)
-    # g++ compiles faster with -Og than with -O0 or -O1. clang treats it as -O1.
-    set(PARTITA_COLD_OPTIMIZATION -Og CACHE STRING "For tests and the command line's libraries")
+    # -Og would compile faster, but searches run slower with it.
+    set(PARTITA_COLD_OPTIMIZATION -O1 CACHE STRING "For COLD libraries in a release build")
 elseif(NOT DEFINED CMAKE_UNITY_BUILD)
     # Inside another project, Partita is compiled once and not edited.
     set(CMAKE_UNITY_BUILD ON)

@@ -31,7 +31,8 @@ function(partita_add_library name)
         target_compile_definitions(${target} PRIVATE PARTITA_VERSION="${PROJECT_VERSION}")
         partita_set_build_options(${target} STRICT)
         if(arg_COLD AND PROJECT_IS_TOP_LEVEL AND NOT PARTITA_PRECOMPILE)
-            target_compile_options(${target} PRIVATE ${PARTITA_COLD_OPTIMIZATION})
+            target_compile_options(
+                ${target} PRIVATE $<$<CONFIG:Release>:${PARTITA_COLD_OPTIMIZATION}>)
         endif()
         if(arg_PRECOMPILED STREQUAL trials)
             partita_precompile(

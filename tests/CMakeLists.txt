@@ -7,7 +7,10 @@ include(GoogleTest)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 set(PARTITA_PRECOMPILE ON)
 
-add_compile_options(${PARTITA_COLD_OPTIMIZATION})
+# Tests need little optimisation. g++ compiles them fastest with -Og, which clang treats as -O1.
+set(PARTITA_TEST_OPTIMIZATION -Og CACHE STRING "For the tests in a release build")
+string(REGEX REPLACE "-O[12]" "${PARTITA_TEST_OPTIMIZATION}" CMAKE_CXX_FLAGS_RELEASE
+                     "${CMAKE_CXX_FLAGS_RELEASE}")
 # Lines for stack traces are enough here: the names of all locals take a quarter of the time.
 string(REPLACE "-g " "-g1 " CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
 

@@ -10,7 +10,6 @@ if(TARGET partita::libraft)
 endif()
 target_link_libraries(partita_program PRIVATE partita::commands partita::maelstrom)
 partita_set_build_options(partita_program STRICT)
-target_compile_options(partita_program PRIVATE ${PARTITA_COLD_OPTIMIZATION})
 add_dependencies(partita_product partita_program)
 if(PARTITA_INSTALL AND NOT CMAKE_CROSSCOMPILING)
     add_custom_command(

@@ -1,4 +1,4 @@
-partita_add_library(processes PUBLIC partita::actors)
+partita_add_library(processes COLD PUBLIC partita::actors)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     return()  # check_program() reports this
 endif()

@@ -28,8 +28,8 @@ def as_ours(command, ours, theirs):
 
 
 def comparable(words):
-    """Removes the optimisation levels that differ between a top-level build and a subproject."""
-    return [word for word in words if word not in ("-O1", "-Og")]
+    """Removes -O1, which only a top-level build adds to COLD libraries."""
+    return [word for word in words if word != "-O1"]
 
 
 def object_of(words, ours):
