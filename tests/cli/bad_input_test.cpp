@@ -29,6 +29,14 @@ TEST(bad_input, lists_the_available_applications) {
                    {"unknown application 'raftt'", "lampson-2pc, bernstein-ctp, skeen-3pc"});
 }
 
+TEST(bad_input, an_output_file_is_refused_before_the_work_starts) {
+    for (const std::string line : {"explore lampson-2pc --html ", "run lampson-2pc --html ",
+                                   "regress --junit ", "overlay --out "}) {
+        expect_refused(line + "missing/file", {"missing/file: cannot be written"});
+        expect_refused(line + ".", {".: cannot be written"});
+    }
+}
+
 TEST(bad_input, names_flag_value_and_range_of_a_number) {
     expect_refused("run lampson-2pc --nodes 0", {"--nodes 0", "a number from 2 to 16"});
     expect_refused("run lampson-2pc --nodes 17", {"--nodes 17", "2 to 16"});

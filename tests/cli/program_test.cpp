@@ -191,12 +191,22 @@ TEST(program, explore_with_a_seed_repeats_and_shrinks_its_finding) {
 
 TEST(program, results_fit_in_80_columns) {
     const test_directory here;
-    for (const char* command : {"explore skeen-3pc --seed 1", "exhaust lampson-2pc", "list",
-                                "list kv", "faults", "check --list"}) {
-        std::istringstream lines(here.call(words(command)).out);
+    const auto expect_narrow = [](const program_run& run) {
+        EXPECT_GT(run.out.size(), 80U) << run;
+        std::istringstream lines(run.out);
         for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
+    };
+    for (const char* command : {"explore skeen-3pc --seed 1", "exhaust lampson-2pc", "list",
+                                "list kv", "faults", "check --list", "zoo --list",
+                                "zoo T3 --overlays --trials 1", "tables cyclon --scale 1"}) {
+        expect_narrow(here.call(words(command)));
     }
-    // The exception: one line per counterexample, for scripts.
+    // These adapt to a terminal, which `script` provides.
+    for (const char* command : {"corpus list", "run lampson-2pc --trace --no-color"}) {
+        const std::string line = std::string("stty cols 80 -onlcr; '") + program + "' " + command;
+        expect_narrow(here.call_program("/usr/bin/script", {"-qec", line, "typescript"}));
+    }
+    // For scripts, a pipe gets one line per counterexample.
     EXPECT_EQ(std::ranges::count(here.call(words("corpus list")).out, '\n'), 4);
 }
 

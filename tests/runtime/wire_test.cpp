@@ -301,4 +301,39 @@ TEST(envelope_pool, a_copy_has_its_own_payload) {
     EXPECT_EQ(pool.in_use(), 2U);
 }
 
+namespace first {
+struct homonym {
+    std::uint64_t term = 0;
+};
+PARTITA_MESSAGE(homonym, term)
+}  // namespace first
+namespace second {
+struct homonym {
+    std::uint64_t epoch = 0;
+};
+PARTITA_MESSAGE(homonym, epoch)
+}  // namespace second
+namespace third {
+struct homonym {
+    std::string key;
+};
+PARTITA_MESSAGE(homonym, key)
+}  // namespace third
+
+TEST(message_type, that_is_known_only_by_a_shared_name_prints_each_way_that_decodes) {
+    using partita::detail::registered_type;
+    ASSERT_TRUE(registered_type<first::homonym>::done && registered_type<second::homonym>::done &&
+                registered_type<third::homonym>::done);
+    const partita::message_type& exact = partita::message_type_of<second::homonym>;
+    const partita::message_type& by_name = *partita::find_message_type(exact.hash);
+    payload number;
+    encode(number, second::homonym{7});
+    payload text;
+    encode(text, third::homonym{"x"});
+    EXPECT_EQ(print_payload(by_name, text.bytes()), R"(homonym{key: "x"})");
+    EXPECT_EQ(print_payload(by_name, number.bytes()), "homonym{epoch: 7} or homonym{term: 7}");
+    EXPECT_EQ(print_payload(by_name, {}), "homonym<0 bytes that do not decode>");
+    EXPECT_EQ(print_payload(exact, number.bytes()), "homonym{epoch: 7}");
+}
+
 }  // namespace wire_test

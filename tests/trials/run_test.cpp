@@ -120,6 +120,8 @@ TEST(verdict, names_the_violated_postcondition_or_property) {
     EXPECT_EQ(verdict_of(app), "holds");
     app.workload.push_back(app.workload[0]);
     EXPECT_EQ(verdict_of(app), "violated: postcondition of go: not 41");
+    const outcome failed = run(app, undisturbed(app));
+    EXPECT_EQ(failed.decided, failed.history.at(1).responded_position);
     EXPECT_EQ(verdict_of(go_application(respond_ok)
                              .always("never", "",
                                      [](const evidence& observed) -> std::optional<finding> {

@@ -155,7 +155,7 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
     const std::optional<time_point> deadline = deadline_after(timeout);
 
     std::vector<call_result<Replies...>> results;
-    results.reserve(actors.size());
+    // NOLINTNEXTLINE(performance-inefficient-vector-operation): the range may have no size
     for (const actor_id each : actors) results.push_back({each});
     const std::uint64_t first = next_correlation(results.size());
     for (std::size_t index = 0; index < results.size(); ++index) {
