@@ -338,7 +338,7 @@ def findings_of(path, text):
             prose = plain_language.message_in(prose) if path.startswith(TOPS) else ""
         for message in plain_language.word_findings(prose):
             yield text.count("\n", 0, match.start()) + 1, message
-    yield from plain_language.name_findings(code_lines, path.startswith(TOPS))
+    yield from plain_language.name_findings(code_lines, "/include/" in path)
     yield from plain_language.test_name_findings("\n".join(code_lines))
     if path.endswith(".hpp") and not any("#pragma once" in line for line in raw_lines):
         yield 1, "no #pragma once; begin the header with it"
@@ -426,8 +426,11 @@ def self_cases():
     yield "name", True, "bench/a.cpp", "for (auto& [key, what] : table) f(key);"
     yield "name", True, "sim/src/a.cpp", "struct s { void f(node_id who); };"
     yield "name", True, "sim/src/a.cpp", "class s { int asked_ = 0; };"
-    yield "name", True, "tests/sim/a_test.cpp", "struct s { node_id who; };"
-    yield "name", False, "sim/src/a.cpp", "struct s { node_id who; };"
+    yield "name", True, "sim/src/a.cpp", "struct s { node_id who; };"
+    yield "name", False, "sim/include/a.hpp", guard + "struct s { node_id who; };"
+    yield "name", False, "sim/src/a.cpp", "struct s { node_id who; };\nPARTITA_MESSAGE(s, who)"
+    yield "name", True, "sim/src/a.cpp", "std::vector<std::set<int>>\n    seen;"
+    yield "name", False, "sim/src/a.cpp", "const char* what() const; bool b = a > at(1);"
     yield "name", False, "sim/src/a.cpp", "struct s { int f() { return who; } };"
     yield "tab", True, "sim/src/a.cpp", "\tint x;"
     yield "blanks", True, "sim/src/a.cpp", "int x; "

@@ -40,12 +40,13 @@ VAGUE_NAMES = (
     "|of|with|into|by|on|at|about|what|who|whom|how|them"  # prepositions and pronouns
     "|letter|parcel|life"  # not in the glossary
 )
+NOT_TYPES = "return|co_return|case|else|throw|delete|using|goto|new|not|struct|class|void"
 # A type, then the name, then what can follow the name of a variable or parameter.
 DECLARATION = re.compile(
-    r"(?<![\w:])(?!(?:return|case|else|throw|delete|using|goto|new|struct|class|void) )"
-    r"[\w:]*[\w>][&*]* +"
-    rf"(?P<name>(?:{VAGUE_NAMES})_?)(?=\s*(?:[=;,)\[{{(]|:(?!:)))"
+    rf"(?<![\w:])(?!(?:{NOT_TYPES})\s)[\w:]*(?:\w|(?<=[\w:*&)])>+)[&*]*(?:\.\.\.)?\s+"
+    rf"(?!(?:what|at|on|of)\()(?P<name>(?:{VAGUE_NAMES})_?)(?=\s*(?:[=;,)\[{{(]|:(?!:)))"
 )
+MESSAGE_FIELDS = re.compile(r"PARTITA_\w*MESSAGE\(([^)]*)\)")
 BINDING = re.compile(r"\bauto[&*]* \[([^\]]*)\]")
 CLASS_HEAD = re.compile(r"\b(?:struct|class|union)\b[^();]*$")
 
@@ -79,20 +80,25 @@ def is_member(code: str, offset: int) -> bool:
     return False
 
 
-def name_findings(code_lines: list[str], has_public_members: bool) -> Iterator[tuple[int, str]]:
-    """Checks variables, parameters and members. Public members are in users' code and traces."""
+def name_findings(code_lines: list[str], is_public: bool) -> Iterator[tuple[int, str]]:
+    """Checks variables, parameters and members.
+
+    Exempts members that others depend on: those of a public header, and the fields of messages and
+    reports, which appear in traces and JSON.
+    """
     code = "\n".join(code_lines)
-    names = [
-        (match.start("name"), match["name"])
-        for match in DECLARATION.finditer(code)
-        if match["name"].endswith("_")
-        or not (has_public_members and is_member(code, match.start("name")))
-    ]
+    fields = set(re.findall(r"\w+", " ".join(MESSAGE_FIELDS.findall(code))))
+    names = []
+    for match in DECLARATION.finditer(code):
+        offset, name = match.start("name"), match["name"]
+        is_fixed = name in fields or (is_public and not name.endswith("_"))
+        if not (is_fixed and is_member(code, offset)):
+            names.append((offset, name))
     for match in BINDING.finditer(code):
         names += [(match.start(), it) for it in re.findall(rf"\b(?:{VAGUE_NAMES})\b", match[1])]
     for offset, name in sorted(names):
         line = code.count("\n", 0, offset) + 1
-        yield line, f"'{name}' does not say what the value is; use a noun"
+        yield line, f"'{name}' does not say what the value is; use a noun, such as its type's name"
 
 
 def page_findings(lines: list[str]) -> Iterator[tuple[int, str]]:
