@@ -111,7 +111,7 @@ std::vector<const counterexample*> campaign_report::news() const {
     for (const counterexample& each : all.found) {
         if (!fails(each)) continue;
         const std::string signature = signature_of(each.schedule, each.violation);
-        if (known.contains(signature)) continue;
+        if (baseline.contains(signature)) continue;
         const counterexample*& best = simplest[signature];
         if (best == nullptr || is_simpler(each, *best)) best = &each;
     }
@@ -171,7 +171,7 @@ std::string progress_in_words(const campaign_results& all) {
 
 std::string news_in_words(const session& invocation, const campaign_report& report) {
     const auto found = report.news();
-    const std::string qualifier = report.known.empty() ? "" : "new ";
+    const std::string qualifier = report.baseline.empty() ? "" : "new ";
     if (found.empty()) return "nothing " + qualifier + "found\n";
     std::string text = "found " + grouped(found.size()) + " " + qualifier +
                        (found.size() == 1 ? "signature:\n" : "signatures:\n");

@@ -14,7 +14,7 @@ struct campaign_report {
     std::vector<named_results> files;
     campaign_results all;  ///< all files merged
     /// Signatures of known failures, which news() omits.
-    std::set<std::string> known{};
+    std::set<std::string> baseline{};
 
     /// Returns one new failure per signature: fewest faults first, then lowest id.
     [[nodiscard]] std::vector<const counterexample*> news() const;

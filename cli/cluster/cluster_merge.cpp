@@ -25,7 +25,7 @@ bool ends_message(event_kind kind) {
 
 /// An event and the trace it came from.
 struct merge_entry {
-    time_point at;
+    time_point time;
     const trace* source = nullptr;
     const traced_event* event = nullptr;
     bool is_loss = false;  ///< stands for the unrecorded loss of the message that `event` sends
@@ -57,15 +57,16 @@ void match_messages(std::vector<merge_entry>& entries, const trace& parent) {
     for (merge_entry& each : entries) {
         if (const auto key = identity_of(*each.event); key && ends_message(each.event->kind)) {
             ended.insert(*key);
-            if (sends.contains(*key)) each.at = std::max(each.at, sends.at(*key).at + duration{1});
+            if (sends.contains(*key))
+                each.time = std::max(each.time, sends.at(*key).time + duration{1});
         }
         if (previous != nullptr && previous->source == each.source)
-            each.at = std::max(each.at, previous->at);
+            each.time = std::max(each.time, previous->time);
         previous = &each;
     }
     for (const auto& [key, send] : sends) {
         if (ended.contains(key)) continue;
-        if (const auto time = loss_time(parent, send.event->destination.node, send.at))
+        if (const auto time = loss_time(parent, send.event->destination.node, send.time))
             entries.push_back({*time, send.source, send.event, true});
     }
 }
@@ -80,11 +81,11 @@ event_id append(trace& merged, const merge_entry& entry, event_id cause) {
     message.ordinal = event.ordinal;
     message.payload.assign(entry.source->payload(event));
     if (entry.is_loss) {
-        return merged.append({event_kind::drop, entry.at, event.destination.node, event.destination,
-                              &message, cause, "node down"});
+        return merged.append({event_kind::drop, entry.time, event.destination.node,
+                              event.destination, &message, cause, "node down"});
     }
     const bool has_message = event.type != nullptr || event.source.valid();
-    return merged.append({event.kind, entry.at, event.node, event.actor,
+    return merged.append({event.kind, entry.time, event.node, event.actor,
                           has_message ? &message : nullptr, cause, entry.source->text(event)});
 }
 
@@ -99,7 +100,7 @@ trace merge(const trace& parent, const std::vector<const trace*>& traces, time_p
         }
     }
     match_messages(entries, parent);
-    std::ranges::stable_sort(entries, {}, &merge_entry::at);
+    std::ranges::stable_sort(entries, {}, &merge_entry::time);
 
     trace merged;
     std::map<std::pair<const trace*, std::uint64_t>, event_id> new_ids;

@@ -27,7 +27,7 @@ constexpr std::array recorded_kinds{event_kind::send,   event_kind::deliver, eve
 
 recorded_event recorded(const trace& trace, const traced_event& event) {
     recorded_event result;
-    result.at = event.at;
+    result.time = event.at;
     result.kind = event.kind;
     result.text = trace.text(event);
     if (event.type == nullptr) return result;
@@ -69,7 +69,7 @@ PARTITA_PARTIAL_MESSAGE(stored_message, source, destination, channel, type, ordi
 
 struct stored_event {
     const recorded_event& event;
-    time_point at_ns = event.at;
+    time_point at_ns = event.time;
     event_kind kind = event.kind;
     flattened<stored_message> message{
         report_on<stored_message>(event.type.empty() ? nullptr : &event)};
@@ -117,7 +117,7 @@ time_point time_in(const json_reader& reader) { return time_point(duration(reade
 
 recorded_event event_in(const json_reader& reader) {
     recorded_event result;
-    result.at = time_in(reader["at_ns"]);
+    result.time = time_in(reader["at_ns"]);
     result.kind = kind_in(reader["kind"]);
     if (reader.has("text")) result.text = reader["text"].text();
     if (!reader.has("type")) return result;

@@ -14,7 +14,7 @@ namespace partita::cli {
 
 /// One recorded event of a node. Message fields are not written for events without a message.
 struct recorded_event {
-    time_point at;  ///< since the start
+    time_point time;  ///< since the start
     event_kind kind = event_kind::note;
     std::string source;       ///< node
     std::string destination;  ///< node

@@ -72,7 +72,7 @@ class recorded_fates {
             if (each.kind == event_kind::rewrite) {
                 contents_[*key].assign(each.payload);
             } else if (each.kind == event_kind::arrive || (reached && late.erase(*key) != 0)) {
-                times.push_back(each.at);
+                times.push_back(each.time);
             } else if (each.kind == event_kind::drop &&
                        (each.source == node.name || times.empty())) {
                 reasons_[*key] = each.text;
@@ -114,7 +114,7 @@ std::vector<recorded_change> changes_in(const recording& input, bool has_timers)
     std::vector<recorded_change> changes;
     for (const recorded_node& node : input.nodes) {
         for (const recorded_event& each : node.events) {
-            recorded_change change{each.at, node_id(node.name), each.kind, {}};
+            recorded_change change{each.time, node_id(node.name), each.kind, {}};
             if (has_timers && each.kind == arrive && each.type.empty()) {
                 // A timer or a held message was due; see socket_node_options::clock.
                 change.kind = each.text.empty() ? fire : each.text == "released" ? fault : delay;
@@ -188,7 +188,7 @@ std::string event_text(const recorded_event& event) {
     if (!event.channel.empty()) text += " on " + event.channel;
     text += " " + content_text(event);
     if (event.ordinal != 0) text += " #" + std::to_string(event.ordinal);
-    return text + " at " + format_ms(event.at.time_since_epoch());
+    return text + " at " + format_ms(event.time.time_since_epoch());
 }
 
 constexpr const char* nothing = "(nothing)";
@@ -250,7 +250,7 @@ compared_recordings compare(const recording& recorded, const recording& replayed
 std::string text_of(const compared_recordings& compared, const recording& input) {
     if (compared.differences.empty()) {
         return "equal: " + std::to_string(compared.events) + " events on " +
-               std::to_string(input.nodes.size()) + " nodes\n";
+               counted(input.nodes.size(), "node") + "\n";
     }
     std::string text = "diverged from the recording\n";
     for (const recording_difference& each : compared.differences) {

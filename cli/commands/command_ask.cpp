@@ -152,8 +152,8 @@ void add_ask(declaration& parser, session& invocation) {
                    "Retry until the timeout while the outcome is unknown; only for commands that "
                    "are safe to repeat",
                    args.retry);
-    command.duration({"--timeout", "DURATION", "How long to wait for a response (10s)"}, {1ms, 24h},
-                     args.timeout);
+    command.duration({"--timeout", "DURATION", "How long to wait for a response (default: 10s)"},
+                     {1ms, 24h}, args.timeout);
     args.client.declare(command);
     command.toggle("--json", "Print JSON", args.json);
 }

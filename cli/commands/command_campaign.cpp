@@ -172,6 +172,9 @@ int run_campaign(const session& invocation, const campaign_arguments& args) {
     if (!is_done(file, work, {1, 1})) {
         const std::uint64_t count = std::clamp<std::uint64_t>(
             args.shards.value_or(args.workers.jobs), 1, std::max<std::uint64_t>(1, work.units));
+        std::error_code ignored;
+        fs::create_directories(file.parent_path(), ignored);
+        check_writable(file);
         const fs::path directory = file.string() + ".shards";
         const directory_lock lock(directory);
         const auto shards = run_all_shards(invocation, work, args, count, directory);
@@ -205,7 +208,7 @@ int show_campaign(const session& invocation, const campaign_arguments& args) {
 
 int gate(const session& invocation, const campaign_arguments& args) {
     campaign_report read = read_report(args.results);
-    for (const std::string& each : args.baselines) read.known.merge(known_signatures(each));
+    for (const std::string& each : args.baselines) read.baseline.merge(known_signatures(each));
     return print_results(invocation, read, args.json);
 }
 
@@ -222,9 +225,12 @@ void add_campaign(declaration& parser, session& invocation) {
         group.sub("run", "Run a whole campaign on this machine", "nightly.campaign");
     command.runs(invocation, run_campaign, args);
     command.word({"FILE", "", "The campaign", true}, args->file);
-    command.number({"--shards", "N", "Number of shards, one process each (same as --jobs)"},
-                   {1, 100'000}, args->shards);
-    command.word({"--out", "FILE", "Output file (the campaign's name with .db)"}, args->out);
+    command.number(
+        {"--shards", "N", "Number of shards, one process each (default: same as --jobs)"},
+        {1, 100'000}, args->shards);
+    command.word(
+        {"--out", "FILE|DIR", "Output file or directory (default: the campaign's name with .db)"},
+        args->out);
     declare(command, args->workers, true);
     command.toggle("--json", "Print JSON", args->json);
 
@@ -232,10 +238,11 @@ void add_campaign(declaration& parser, session& invocation) {
                         "nightly.campaign --shard 3/8");
     command.runs(invocation, run_one_shard, args);
     command.word({"FILE", "", "The campaign", true}, args->file);
-    command.word({"--shard", "I/N", "Shard to run (from the job launcher's environment)"},
+    command.word({"--shard", "I/N", "Shard to run (default: from the job launcher's environment)"},
                  args->shard);
-    command.word({"--out", "FILE|DIR", "Output file or directory (a name like nightly-3-of-8.db)"},
-                 args->out);
+    command.word(
+        {"--out", "FILE|DIR", "Output file or directory (default: a name like nightly-3-of-8.db)"},
+        args->out);
     declare(command, args->workers, true);
 
     const auto reads_results = [&](auto action) {

@@ -320,17 +320,18 @@ void add_check(declaration& parser, session& invocation) {
     auto& args = command.runs<check_arguments>(invocation, check_history_file);
     command.word({"FILE", "", "JSON, EDN or a Jepsen log; - for standard input"}, args.file);
     command.word({"--model", "MODEL", "Model of the operations (see --list)"}, args.model);
-    command.word({"--consistency", "LEVEL", "Consistency level (the model's default)"},
+    command.word({"--consistency", "LEVEL", "Consistency level (default: depends on the model)"},
                  args.consistency);
     command.word(
         {"--initial", "VALUE", "The initial state (empty): a value such as 0 or '', or unknown"},
         args.initial);
     command.word({"--format", "FORM", "json, edn or log (detected)"}, args.format);
     command.toggle("--keyed", "Values are [key, value], as in jepsen.independent", args.keyed);
-    command.number(
-        {"--steps-max", "N", "Stop after this many steps (20000000, and 200 per operation)"},
-        {1, UINT64_MAX}, args.steps_max);
-    command.word({"--memory-max", "SIZE", "Stop at this much memory (4GiB)"}, args.memory_max);
+    command.number({"--steps-max", "N",
+                    "Stop after this many steps (default: 20000000 plus 200 per operation)"},
+                   {1, UINT64_MAX}, args.steps_max);
+    command.word({"--memory-max", "SIZE", "Stop at this much memory (default: 4GiB)"},
+                 args.memory_max);
     command.toggle("--line-order", "Ignore the time and index of events", args.line_order);
     command.toggle("--verbose", "Print the detected format, encoding and order", args.verbose);
     command.toggle("--list", "Print all models and levels", args.list);

@@ -66,11 +66,15 @@ struct cluster_report : outcome_fields {
 PARTITA_PARTIAL_MESSAGE(cluster_report, application, verdict, violation, history, events,
                         real_time_ns, processes, not_met, schedule, trace)
 
-/// Returns the command that replays the recording, or else simulates the schedule.
-std::string replay_command(const session& invocation, const subject& target,
+/// Returns the command that replays the recording, or else one that simulates the schedule if
+/// that has the same result.
+std::string replay_command(const session& invocation, const subject& target, const outcome& real,
                            const std::optional<std::string>& file) {
-    if (!file) return run_line(invocation, target.words, {});
-    return "replay: " + shell_line({invocation.program, "replay", *file}) + "\n";
+    if (file) return "replay: " + shell_line({invocation.program, "replay", *file}) + "\n";
+    const outcome simulated = run_isolated(target.app, target.base, {});
+    if (simulated.violation && real.violation && simulated.violation->kind == real.violation->kind)
+        return run_line(invocation, target, target.base);
+    return "simulation has another result; to replay a real run, add --record FILE\n";
 }
 
 /// Real nodes use the local disk, where no faults are injected.
@@ -114,7 +118,6 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     if (compares && std::ranges::any_of(target.story->blocks, shows_notes))
         throw failure("'show notes': the notes of real nodes have no fixed order; use run");
     warn_of_unsupported_faults(target.base);
-    if (args.record) write_file(*args.record, "");
     const cluster_run result = run_cluster(target, args);
     if (interruptions::came() != 0) interruptions::obey();
     process_runner trials(target.app, {}, {});
@@ -130,7 +133,7 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     print(compares ? table + format_scenario(*target.story, result.trial)
                    : format_trial(target.app, result.trial, target.base, table, result.processes));
     if (!compares && code != exit_code::holds)
-        print(replay_command(invocation, target, args.record));
+        print(replay_command(invocation, target, result.trial, args.record));
     return code;
 }
 
@@ -144,9 +147,11 @@ void add_cluster(declaration& parser, session& invocation) {
     args.trial.files = true;
     declare(command, args.trial);
     command.words({"PARAM", "", "Parameters of the application, NAME=VALUE"}, args.parameters);
-    command.path({"--record", "FILE", "Record the trial for replay in simulation"}, args.record);
-    command.duration({"--watchdog", "DURATION", "Real time that a node may take to answer (10s)"},
-                     {1ms, 24h}, args.watchdog);
+    command.output({"--record", "FILE", "Record the trial for replay in simulation"}, "{",
+                   args.record);
+    command.duration(
+        {"--watchdog", "DURATION", "Real time that a node may take to answer (default: 10s)"},
+        {1ms, 24h}, args.watchdog);
     command.toggle("--trace", "Print the trace as a table with one column per node", args.trace);
     command.toggle("--json", "Print JSON", args.json);
     command.toggle("--no-color", "Disable colours", args.no_color);

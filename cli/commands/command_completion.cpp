@@ -116,7 +116,7 @@ std::string fish_completion(const std::string& program, const command_tree& tree
             "complete -c " + fish_quoted(program) + " -n " + fish_quoted(fish_condition(each));
         for (const command_tree& sub : each.tree->subs) {
             text +=
-                head + " -f -a " + fish_quoted(sub.name) + " -d " + fish_quoted(sub.about) + "\n";
+                head + " -f -a " + fish_quoted(sub.name) + " -d " + fish_quoted(sub.help) + "\n";
         }
         if (each.tree->name == "completion") text += head + " -f -a 'bash zsh fish'\n";
         for (const std::string& name : applications) {
@@ -124,7 +124,7 @@ std::string fish_completion(const std::string& program, const command_tree& tree
         }
         for (const command_tree::flag& flag : each.tree->flags) {
             text += head + " -l " + flag.name.substr(2) + (flag.takes_value ? " -r" : "") + " -d " +
-                    fish_quoted(flag.about) + "\n";
+                    fish_quoted(flag.help) + "\n";
         }
     }
     return text;

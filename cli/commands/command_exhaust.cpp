@@ -56,7 +56,7 @@ struct exhaust_arguments {
 void check(const exhaust_arguments& args, const fault_plan& plan) {
     const bool is_static = args.space == "static";
     const auto require_space = [&](bool is_set, const std::string& flag, const char* space) {
-        if (is_set && args.space != space) throw failure(flag + ": expected --space " + space);
+        if (is_set && args.space != space) throw failure(flag + " needs --space " + space);
     };
     require_space(args.reduce, "--reduce", "static");
     require_space(args.symmetry, "--symmetry", "dynamic");
@@ -84,7 +84,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
         if (args.deviations) throw failure("--deviations: --space worklist expects no such bound");
         return;
     }
-    if (kinds.empty()) throw failure("expected --kinds and its bounds to allow at least one fault");
+    if (kinds.empty()) throw failure("--kinds and its bounds leave no fault to inject");
     const bool bounded = std::ranges::any_of(kinds, [&](fault_kind kind) {
         return plan.most_of(kind) != fault_plan::unbounded || kind == fault_kind::crash ||
                kind == fault_kind::pause || kind == fault_kind::partition;
@@ -312,6 +312,8 @@ std::string text_of(const search_result& result, const certificate_frame& frame,
     std::string text = headline(result.found);
     if (!result.minimal.empty())
         text += "minimal counterexamples:\n" + store.format(result.minimal.size());
+    else if (frame.is_part && result.found.failing != 0)
+        text += "this part has no minimal counterexample; see the other parts\n";
     text += "\n" + format_certificate(result.found, frame);
     if (result.variants) {
         text += "corrected " + passed_and_failed(result.variants->corrected) + "; original " +
@@ -325,8 +327,7 @@ std::string closing_line(const session& invocation, const subject& target,
                          const search_result& result, const findings& store) {
     if (store.all().empty() && result.minimal.empty()) return "";
     const schedule& first = store.all().empty() ? result.minimal[0] : store.all()[0].schedule;
-    return store.replay_of_first(invocation)
-        .value_or(run_line(invocation, target.words, first.deviations));
+    return store.replay_of_first(invocation).value_or(run_line(invocation, target, first));
 }
 
 int exit_code_for(const search_result& result) {
@@ -357,7 +358,8 @@ std::string not_tried(const fault_plan& plan, const certificate& found) {
     if (!passes_timers && plan.reverses(fault_kind::order))
         gaps.emplace_back("messages after a later timer of their node");
     if (passes_timers || plan.reverses(fault_kind::order))
-        gaps.emplace_back("waits for one event of another node, other orders of timers");
+        gaps.emplace_back(
+            "holding a message until an event of another node, other orders of timers");
     if (found.stopped && found.uncontested != 0)
         gaps.emplace_back("orders at nodes that have had one sender so far");
     return joined(gaps);
@@ -381,7 +383,8 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     if (!together.empty()) frame.faults.push_back(together);
     if (args.space == "static") frame.faults.emplace_back("only at sites of the undisturbed run");
     frame.not_tried = not_tried(plan, result.found);
-    frame.settle_max = target.app.bounds.settle_max;
+    frame.settings = shared_settings(trials);
+    frame.limits = format_limits(trials.limits);
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +
                   format_scope(trials);
     const bool one_kind = kinds_of(plan) == std::vector{fault_kind::omission};
@@ -443,9 +446,11 @@ void add_exhaust(declaration& parser, session& invocation) {
          "static, dynamic (default), sampled (--trials random dynamic schedules) or worklist"},
         {"static", "dynamic", "sampled", "worklist"}, args.space);
     command.toggle("--stop-at-first", "Stop at the first failing trial", args.stop_at_first);
-    command.toggle("--reduce", "static: do not run schedules that equal one already run",
+    command.toggle("--reduce",
+                   "With --space static: do not run schedules that equal one already run",
                    args.reduce);
-    command.toggle("--original", "worklist: count like the original, including its defect",
+    command.toggle("--original",
+                   "With --space worklist: count as Filibuster does, including its bug",
                    args.original);
     command.number(
         {"--deviations", "K", "At most K deviations (faults, late messages) in one schedule"},
@@ -453,20 +458,22 @@ void add_exhaust(declaration& parser, session& invocation) {
     command.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"},
                      {1ms, 24h * 365}, args.budget);
     command.number({"--trials", "N", "Stop after N trials"}, {1, UINT64_MAX}, args.trials);
-    command.word({"--part", "I/N", "dynamic: run part I of a search split into N parts"},
-                 args.part);
-    command.toggle("--symmetry", "dynamic: skip schedules that only rename interchangeable nodes",
+    command.word(
+        {"--part", "I/N", "With --space dynamic: run part I of a search split into N parts"},
+        args.part);
+    command.toggle("--symmetry",
+                   "With --space dynamic: skip schedules that only rename interchangeable nodes",
                    args.symmetry);
     command.toggle("--commuting", "Skip message orders that do not affect the receiving actor",
                    args.commuting);
     command.toggle("--all-faults", "Also try faults that have no observable effect",
                    args.all_faults);
-    command.word(
-        {"--resume", "FILE", "dynamic: save progress in FILE and resume from it if it exists"},
-        args.resume);
+    command.word({"--resume", "FILE",
+                  "With --space dynamic: save progress in FILE and resume from it if it exists"},
+                 args.resume);
     command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
-    command.number({"--save-most", "N", "Save at most N counterexamples (100)"}, {0, 1'000'000},
-                   args.save_most);
+    command.number({"--save-most", "N", "Save at most N counterexamples (default: 100)"},
+                   {0, 1'000'000}, args.save_most);
     declare(command, args.workers, true);
     declare_progress(command, args.progress);
     declare_corpus(command, args.corpus);

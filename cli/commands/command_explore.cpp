@@ -162,6 +162,8 @@ std::string format_search(const explore_report& report) {
                               (report.bounds.membership ? "" : ", except by lasting faults");
     return fields("searched",
                   {counts, scope, format_varied_parameters(report.target.base.application)}) +
+           fields("settings", shared_settings(report.bounds)) +
+           fields("limits", {format_limits(report.target.app.bounds)}) +
            fields("faults", bound_lines(report.bounds.plan, " at once")) +
            format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials) +
            format_uncontrolled(report.target.app);
@@ -170,7 +172,7 @@ std::string format_search(const explore_report& report) {
 void write_finding(const explore_report& report, const findings& store) {
     const explore_arguments& args = report.args;
     if (store.all().empty() || report.interrupted)
-        return complain(*args.html + ": not written: no shrunk counterexample");
+        return complain(*args.html + ": not written: no counterexample was found and shrunk");
     const counterexample& first = store.all().front();
     const stored_schedule input = as_stored(first, store.name_of(first).value_or("-"));
     const isolation_options isolation = isolation_of(args.workers);
@@ -231,9 +233,10 @@ void add_explore(declaration& parser, session& invocation) {
     auto& args = command.runs<explore_arguments>(invocation, explore_with);
     declare(command, args.trial);
     declare(command, args.plan);
-    command.number({"--seed", "S", "Seed that makes the search repeatable (random; printed)"}, {},
-                   args.seed);
-    command.number({"--trials", "N", "At most N trials (10000)"}, {1, UINT64_MAX},
+    command.number(
+        {"--seed", "S", "Seed that makes the search repeatable (default: random, and printed)"}, {},
+        args.seed);
+    command.number({"--trials", "N", "At most N trials (default: 10000)"}, {1, UINT64_MAX},
                    args.options.trials_max);
     command.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"},
                      {1ms, 24h * 365}, args.budget);
@@ -241,7 +244,8 @@ void add_explore(declaration& parser, session& invocation) {
                    args.options.commands_max);
     command.toggle("--no-shrink", "Skip the final shrinking of the counterexample", args.no_shrink);
     command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
-    command.toggle("--all-occur", "Exit 4 if a 'sometimes' condition never occurred",
+    command.toggle("--all-occur",
+                   "Exit 4 if one of the application's 'sometimes' conditions never occurred",
                    args.all_occur);
     declare(command, args.workers, true);
     declare_progress(command, args.progress);

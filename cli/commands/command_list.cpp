@@ -52,8 +52,9 @@ PARTITA_PARTIAL_MESSAGE(parameter_report, name, usual, about, choices)
 
 struct command_report : command_definition {
     bool random = static_cast<bool>(arguments);
+    bool has_postcondition = static_cast<bool>(postcondition);
 };
-PARTITA_PARTIAL_MESSAGE(command_report, name, usage, about, on_node, random)
+PARTITA_PARTIAL_MESSAGE(command_report, name, usage, about, on_node, random, has_postcondition)
 
 struct custom_fault_report : custom_fault {
     bool random = static_cast<bool>(words);

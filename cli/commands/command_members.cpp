@@ -101,7 +101,7 @@ void add_members(declaration& parser, session& invocation) {
                    "and exit 1 if there are any",
                    args.graph);
     command.toggle("--dot", "Like --graph, in Graphviz format", args.dot);
-    command.duration({"--timeout", "DURATION", "How long to wait for the answers (10s)"},
+    command.duration({"--timeout", "DURATION", "How long to wait for the answers (default: 10s)"},
                      {1ms, 24h}, args.timeout);
     args.client.declare(command);
     command.toggle("--json", "Print JSON", args.json);

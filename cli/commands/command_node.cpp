@@ -335,9 +335,11 @@ int run_node(const session& invocation, node_arguments args) {
 
 void declare(declaration& parser, node_arguments& args) {
     parser.word({"--app", "APP", "An application (see list)", true}, args.application);
-    parser.word({"--name", "NAME", "Node name, such as n1 (the host name)"}, args.node.name);
-    parser.word({"--listen", "HOST:PORT", "Listen address; port 0 picks any (127.0.0.1:0)"},
-                args.node.listen);
+    parser.word({"--name", "NAME", "Node name, such as n1 (default: the host name)"},
+                args.node.name);
+    parser.word(
+        {"--listen", "HOST:PORT", "Listen address; port 0 picks any (default: 127.0.0.1:0)"},
+        args.node.listen);
     parser.word(
         {"--advertise", "HOST:PORT", "Address that peers connect to, if it differs from --listen"},
         args.node.advertise);
@@ -352,12 +354,13 @@ void declare(declaration& parser, node_arguments& args) {
                  "kubernetes:LABELS:PORT, marathon:/APP@URL"},
                 args.discovery);
     args.security.declare(parser);
-    parser.number({"--threads", "N", "Number of threads, 1 to 64 (1)"}, {1, 64}, args.node.threads);
+    parser.number({"--threads", "N", "Number of threads, 1 to 64 (default: 1)"}, {1, 64},
+                  args.node.threads);
     parser.duration(
         {"--busy-poll", "DURATION",
          "How long a thread polls for work before it sleeps (50us); 0 disables polling"},
         {0ns, 1s}, args.node.busy_poll);
-    parser.word({"--data", "DIR", "Storage directory (none: storage is in memory)"},
+    parser.word({"--data", "DIR", "Storage directory (default: storage is in memory)"},
                 args.node.storage_directory);
     parser.words({"--parallelism", "CHANNEL=N",
                   "Connections to each peer for a channel, 1 to 64; may be repeated"},
@@ -375,9 +378,10 @@ void declare(declaration& parser, node_arguments& args) {
     parser.duration(
         {"--health", "DURATION", "Print a health line to standard error at this interval"},
         {1s, 24h}, args.health);
-    parser.duration({"--drain", "DURATION",
-                     "Time allowed at shutdown for running commands and queued messages (5s)"},
-                    {0ns, 1h}, args.drain);
+    parser.duration(
+        {"--drain", "DURATION",
+         "Time allowed at shutdown for running commands and queued messages (default: 5s)"},
+        {0ns, 1h}, args.drain);
     parser.number(
         {"--first", "N", "Wait for the first N nodes and pass their names to the application"},
         {1, 1'000}, args.first);

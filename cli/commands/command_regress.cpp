@@ -263,8 +263,9 @@ void add_regress(declaration& parser, session& invocation) {
     command.path({"ID|FILE", "", "Replay only this counterexample"}, args.target);
     command.words({"--programs", "", "Replay with these builds of the application"}, args.programs);
     command.path({"--from", "DIR", "Exported files instead of a corpus"}, args.directory);
-    command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, args.corpus);
-    command.output({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
+    command.word({"--corpus", "FILE", "The store of counterexamples (default: partita.db)"},
+                 args.corpus);
+    command.output({"--junit", "FILE", "Also write a JUnit report"}, "<", args.junit);
     declare(command, args.workers, false);
     declare_progress(command, args.progress);
     command.toggle("--json", "Print JSON", args.json);

@@ -126,8 +126,11 @@ int replay_one(const session& invocation, const replay_arguments& args) {
     const replay_report report{{result.replay.outcome}, result, args.debug.trace};
     print(args.json ? as_json(report) + "\n" : text_of(report, args));
     const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.replay);
-    if (code != exit_code::holds && !args.json)
-        print(replay_line(invocation, args.target, args.corpus));
+    if (code == exit_code::holds || args.json) return code;
+    print(can_be_read_again(args.target)
+              ? replay_line(invocation, args.target, args.corpus)
+              : "replay: " + run_document(invocation, result.replay.outcome.replayed,
+                                          result.replay.property));
     return code;
 }
 

@@ -111,7 +111,7 @@ why_subject why_subject_of(const session& invocation, const subject& target,
     why_subject trial{target.app, target.base, isolation_of(args.workers)};
     trial.property = args.trial.property;
     trial.program = invocation.program;
-    if (std::ranges::count(target.words, "-") != 0) return trial;
+    if (target.words.empty()) return trial;
     trial.words = target.words;
     trial.words.insert(trial.words.begin(), "run");
     return trial;
@@ -151,11 +151,8 @@ int run_command(const session& invocation, const run_arguments& args) {
                    : format_trial(target.app, result, target.base, table));
     print(page);
     if (leak) print(in_words(*leak));
-    if (!compares && code != exit_code::holds) {
-        std::vector<std::string> again = target.words;
-        if (leak) again.emplace_back("--twice");
-        print(run_line(invocation, again, {}));
-    }
+    if (!compares && code != exit_code::holds)
+        print(run_line(invocation, target, target.base, leak ? "--twice" : "--trace"));
     return code;
 }
 

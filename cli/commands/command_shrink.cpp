@@ -102,7 +102,7 @@ void add_shrink(declaration& parser, session& invocation) {
     command.path({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
                  args.target);
     command.toggle("--save", "Add the result to the corpus", args.save);
-    command.number({"--trials", "N", "Give up after N trials (100000)"}, {1, UINT64_MAX},
+    command.number({"--trials", "N", "Give up after N trials (default: 100000)"}, {1, UINT64_MAX},
                    args.options.trials_max);
     declare(command, args.workers, false);
     declare_corpus(command, args.corpus);

@@ -39,8 +39,13 @@ void declaration::select(session& invocation, std::function<int()> action) {
 }
 
 void declaration::take(const value& argument, const std::function<void(const std::string&)>& read) {
+    const auto read_checked = [argument, read](const std::string& text) {
+        if (text.empty() && argument.shown.starts_with("FILE"))
+            refuse(argument.name, text, "a file name");
+        read(text);
+    };
     CLI::Option* const option =
-        command_->add_option_function<std::string>(argument.name, read, argument.about);
+        command_->add_option_function<std::string>(argument.name, read_checked, argument.help);
     option->required(argument.required);
     if (!argument.shown.empty()) option->option_text(argument.shown);
     // A repeated flag is ambiguous and probably a mistake.
@@ -48,7 +53,7 @@ void declaration::take(const value& argument, const std::function<void(const std
 }
 
 void declaration::words(const value& argument, std::vector<std::string>& target) {
-    CLI::Option* const option = command_->add_option(argument.name, target, argument.about);
+    CLI::Option* const option = command_->add_option(argument.name, target, argument.help);
     option->required(argument.required);
     if (argument.shown.empty()) return;
     // One value per flag: the next word is a separate argument.
@@ -74,7 +79,9 @@ std::chrono::nanoseconds declaration::duration_in(const std::string& flag, const
                                                   duration_range range) {
     const auto time = parse_duration(text);
     if (time && *time >= range.least && *time <= range.most) return *time;
-    refuse(flag, text, "a duration from " + to_text(range.least) + " to " + to_text(range.most));
+    refuse(flag, text,
+           "a duration from " + to_text(range.least) + " to " + to_text(range.most) +
+               (time ? "" : ", with its unit"));
 }
 
 void declaration::toggle(const std::string& name, const std::string& help, bool& target) {
@@ -84,7 +91,7 @@ void declaration::toggle(const std::string& name, const std::string& help, bool&
 command_tree tree_of(const CLI::App& command) {
     command_tree tree;
     tree.name = command.get_name();
-    tree.about = command.get_description();
+    tree.help = command.get_description();
     for (const CLI::Option* each : command.get_options()) {
         for (const std::string& name : each->get_lnames()) {
             tree.flags.push_back(

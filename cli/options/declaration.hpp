@@ -59,7 +59,7 @@ class declaration {
         std::string name;  ///< `--nodes`, or `APP` for a positional argument
         /// placeholder in --help; empty for a positional argument
         std::string shown;
-        std::string about;
+        std::string help;
         bool required = false;
     };
     void word(const value& argument, auto& target) {
@@ -69,10 +69,10 @@ class declaration {
     void path(const value& argument, auto& target) {
         take(argument, [&target](const std::string& text) { target = as_operand(text); });
     }
-    /// A file that the command writes at its end. Refuses at once one that cannot be written.
-    void output(const value& argument, auto& target) {
-        take(argument, [&target](const std::string& text) {
-            check_writable(text);
+    /// A file that the command writes at its end. Fails immediately like check_writable().
+    void output(const value& argument, const char* prefix, auto& target) {
+        take(argument, [prefix, &target](const std::string& text) {
+            check_writable(text, prefix);
             target = as_operand(text);
         });
     }
@@ -105,10 +105,10 @@ class declaration {
 /// The declared commands, for shell completion.
 struct command_tree {
     std::string name;
-    std::string about;
+    std::string help;
     struct flag {
         std::string name;  ///< `--nodes`
-        std::string about;
+        std::string help;
         bool takes_value = false;
     };
     std::vector<flag> flags;

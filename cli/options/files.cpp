@@ -94,6 +94,13 @@ bool is_file(const std::string& name) {
     return name == "-" || fs::exists(name, ignored);
 }
 
+bool can_be_read_again(const std::string& name) {
+    std::error_code ignored;
+    const bool is_descriptor = name == "-" || name == "/dev/stdin" ||
+                               name.starts_with("/dev/fd/") || name.starts_with("/proc/");
+    return !is_descriptor && !fs::is_other(name, ignored);
+}
+
 std::string as_operand(const std::string& path) {
     return path.starts_with('-') && path != "-" ? "./" + path : path;
 }
@@ -131,9 +138,12 @@ void write_file(const fs::path& file, std::string_view bytes) {
     temporary.commit();
 }
 
-void check_writable(const fs::path& file) {
+void check_writable(const fs::path& file, std::string_view prefix) {
     std::error_code status;
-    if (file.empty()) throw failure("'': expected the name of a file to write");
+    std::string first_word;
+    if (fs::is_regular_file(file, status)) std::ifstream(file) >> first_word;
+    if (!first_word.empty() && !first_word.starts_with(prefix))
+        throw failure(file.string() + ": is a file of another kind; it is not overwritten");
     if (fs::is_directory(file, status)) refuse(file, "cannot be written", EISDIR);
     if (!fs::is_other(file, status)) const temporary_file probe(link_target(file));
 }

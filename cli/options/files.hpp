@@ -13,6 +13,9 @@ namespace partita::cli {
 /// Whether `name` exists or is `-` (standard input).
 [[nodiscard]] bool is_file(const std::string& name);
 
+/// Whether a later command can use the same name: not standard input, a pipe or a descriptor.
+[[nodiscard]] bool can_be_read_again(const std::string& name);
+
 /// Returns `./-x` for `-x`, so that a command does not read the path as a flag. Keeps `-`.
 [[nodiscard]] std::string as_operand(const std::string& path);
 
@@ -26,8 +29,9 @@ namespace partita::cli {
 
 /// Writes a file atomically by renaming a temporary file next to it. Throws failure.
 void write_file(const std::filesystem::path&, std::string_view bytes);
-/// Throws failure if write_file() could not create the file. Call it before long work.
-void check_writable(const std::filesystem::path&);
+/// Throws failure if write_file() could not create the file. Call it before long work. To protect
+/// inputs, also fails if the file has content that does not begin with `prefix`.
+void check_writable(const std::filesystem::path&, std::string_view prefix = "");
 
 /// Returns the `*.schedule` files of a directory, sorted by name. Throws failure on an error or if
 /// there are none.

@@ -7,6 +7,7 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
 
 namespace partita::cli {
 namespace {
@@ -61,7 +62,7 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
         }
         const auto kind = parse_fault_kind(each.name);
         if (!kind) {
-            std::vector<std::string> choices{"all"};
+            std::vector<std::string> choices{"all", "usual"};
             for (const fault_kind one : all_fault_kinds()) choices.emplace_back(to_text(one));
             refuse("unknown fault '" + each.name + "': expected one or more of " + joined(choices) +
                    ", separated by commas, each with an optional bound: omission=2");
@@ -144,12 +145,14 @@ fault_plan with_usual_bounds(fault_plan plan) {
 
 void declare(declaration& parser, plan_options& options) {
     constexpr number_range count{0, 1'000'000};
-    parser.word({"--kinds", "LIST",
-                 "Faults allowed, such as omission=2,delay:500ms, usual, or all,crash=1"},
-                options.kinds);
-    parser.number(
-        {"--omissions", "K", "At most K omissions per schedule; a lasting one counts once"}, count,
-        options.omissions);
+    parser.word(
+        {"--kinds", "LIST",
+         "Faults allowed, as KIND[=MAX][:SIZE] separated by commas: omission=2,delay:500ms. "
+         "'usual' and 'all' name groups of kinds"},
+        options.kinds);
+    parser.number({"--omissions", "K",
+                   "At most K omissions per schedule; a 'fault omission' step counts as one"},
+                  count, options.omissions);
     parser.number({"--crashes", "F", "At most F crashes in one schedule"}, count, options.crashes);
     parser.number({"--tolerance", "F", "At most F nodes that crash, pause or are cut off"},
                   {0, 1'000}, options.tolerance);
@@ -192,10 +195,36 @@ fault_plan plan_for_search(fault_plan plan) {
 
 trial_frame frame_of(const subject& target, const plan_options& options, std::string commands) {
     const settings config = target.config();
-    return {.nodes = config.number("nodes"),
-            .commands = std::move(commands),
-            .overlay = !config.is("overlay", "none"),
-            .membership = options.membership};
+    trial_frame frame{.nodes = config.number("nodes"),
+                      .commands = std::move(commands),
+                      .overlay = !config.is("overlay", "none"),
+                      .membership = options.membership,
+                      .property = target.property,
+                      .limits = target.app.bounds};
+    for (const auto& [name, value] : target.base.application.parameters) {
+        if (name != "nodes") frame.parameters.push_back(name + "=" + escaped(value));
+    }
+    for (const deviation& each : target.base.deviations)
+        frame.fixed_deviations.push_back(to_text(each));
+    return frame;
+}
+
+std::vector<std::string> shared_settings(const trial_frame& frame) {
+    std::vector<std::string> lines{joined(frame.parameters, " ")};
+    for (const std::string& each : frame.fixed_deviations)
+        lines.push_back("in every trial: " + each);
+    if (frame.property) lines.push_back("only the property " + *frame.property);
+    return lines;
+}
+
+std::string format_limits(const trial_bounds& limits) {
+    const bool stops_at_repeats = limits.repeats_max != duration{0};
+    return "command_max=" + to_text(limits.command_max) +
+           " settle_max=" + to_text(limits.settle_max) +
+           (stops_at_repeats ? " repeats_max=" + to_text(limits.repeats_max) : "") +
+           " events_max=" + grouped(limits.events_max) +
+           " pending_max=" + grouped(limits.pending_max) +
+           " mailbox_max=" + grouped(limits.mailbox_max);
 }
 
 std::string format_scope(const trial_frame& frame) {

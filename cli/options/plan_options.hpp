@@ -38,13 +38,30 @@ void declare(declaration&, plan_options&);
 /// The scope of a search apart from its faults. Every report includes it.
 struct trial_frame {
     std::uint64_t nodes = 0;
-    std::string commands;     ///< per trial: `1 command`, `up to 5 commands`
-    bool overlay = false;     ///< an overlay sends membership messages
-    bool membership = false;  ///< faults may affect those messages
+    std::string commands;                         ///< per trial: `1 command`, `up to 5 commands`
+    bool overlay = false;                         ///< an overlay sends membership messages
+    bool membership = false;                      ///< faults may affect those messages
+    std::vector<std::string> parameters{};        ///< those that are not the default: `latency=5ms`
+    std::vector<std::string> fixed_deviations{};  ///< in every trial, and not counted
+    std::optional<std::string> property{};        ///< the only one that is checked
+    trial_bounds limits{};
 };
 [[nodiscard]] trial_frame frame_of(const subject&, const plan_options&, std::string commands);
 /// `3 nodes, 1 command`.
 [[nodiscard]] std::string format_scope(const trial_frame&);
+/// Lines for what all trials of a search share: parameters, deviations and property.
+[[nodiscard]] std::vector<std::string> shared_settings(const trial_frame&);
+/// `command_max=60s settle_max=30s ...`.
+[[nodiscard]] std::string format_limits(const trial_bounds&);
+
+struct limits_report : trial_bounds {
+    duration command_max_ns = command_max;
+    duration settle_max_ns = settle_max;
+    duration repeats_max_ns = repeats_max;
+};
+PARTITA_PARTIAL_MESSAGE(limits_report, command_max_ns, settle_max_ns, repeats_max_ns, events_max,
+                        pending_max, mailbox_max)
+
 struct kind_bounds {
     nullable<std::uint32_t> most;  ///< null if unbounded
     std::optional<std::vector<std::string>> sizes;
@@ -59,8 +76,10 @@ struct bounds_report : trial_frame {
     nullable<std::uint32_t> tolerance{
         only_if(plan.tolerance != fault_plan::unbounded, plan.tolerance)};
     bool membership = !overlay || trial_frame::membership;
+    limits_report limits{trial_frame::limits};
 };
-PARTITA_PARTIAL_MESSAGE(bounds_report, kinds, nodes, commands, tolerance, membership)
+PARTITA_PARTIAL_MESSAGE(bounds_report, kinds, nodes, commands, tolerance, membership, parameters,
+                        fixed_deviations, property, limits)
 
 /// One line per fault kind, then one for the bound on faulty nodes, which ends in `qualifier`.
 [[nodiscard]] std::vector<std::string> bound_lines(const fault_plan&,

@@ -4,7 +4,6 @@
 
 #include <partita/schedules/codec.hpp>
 
-#include <cli/options/trial_options.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/quote.hpp>
 
@@ -55,10 +54,17 @@ std::string replay_line(const session& invocation, const std::string& id_or_file
     return "replay: " + shell_line(words) + "\n";
 }
 
-std::string run_line(const session& invocation, std::vector<std::string> words,
-                     const std::vector<deviation>& deviations) {
-    words.insert(words.begin(), {invocation.program, "run"});
-    for (const deviation& each : deviations) words.insert(words.end(), {"--with", to_text(each)});
+std::string run_line(const session& invocation, const subject& target, const schedule& trial,
+                     const std::string& flag) {
+    const bool is_base = trial.deviations == target.base.deviations;
+    if (target.words.empty() || !(is_base || target.base.deviations.empty()))
+        return "replay: " + run_document(invocation, trial, target.property, flag);
+    std::vector<std::string> words{invocation.program, "run"};
+    words.insert(words.end(), target.words.begin(), target.words.end());
+    for (const deviation& each : trial.deviations) {
+        if (!is_base) words.insert(words.end(), {"--with", to_text(each)});
+    }
+    if (flag != "--trace") words.push_back(flag);
     words.emplace_back("--trace");
     return "replay: " + shell_line(words) + "\n";
 }

@@ -8,6 +8,7 @@
 #include <partita/schedules/schedule.hpp>
 #include <partita/workers/messages.hpp>
 
+#include <cli/options/trial_options.hpp>
 #include <cli/report/session.hpp>
 #include <partita/workers/isolation.hpp>
 
@@ -26,9 +27,9 @@ namespace partita::cli {
 /// `replay: partita replay 3f9c --trace`: the line every failure ends with.
 [[nodiscard]] std::string replay_line(const session&, const std::string& id_or_file,
                                       const std::string& corpus_file);
-/// Like replay_line, for an unsaved schedule given by `words` and deviations.
-[[nodiscard]] std::string run_line(const session&, std::vector<std::string> words,
-                                   const std::vector<deviation>&);
+/// Like replay_line, for the subject's schedule, possibly with other deviations.
+[[nodiscard]] std::string run_line(const session&, const subject&, const schedule&,
+                                   const std::string& flag = "--trace");
 
 /// Returns `partita run - --trace <<'.'` with an unsaved schedule as a here-document. `property` is
 /// the only one that was checked, if any; a schedule does not record that.

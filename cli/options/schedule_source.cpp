@@ -76,6 +76,8 @@ stored_schedule read_schedule(const fs::path& file) {
     read.text = read_text_file(file).text;
     read.name = file.string();
     if (is_json(read.text)) {
+        if (read.text.starts_with(R"({"partita_recording")"))
+            throw failure(read.name + ": a recording, expected a schedule; use replay or why");
         read.schedule = value_or_throw(parse_schedule_json(read.text, read.name));
     } else if (read.text.starts_with("# id:")) {
         auto [finding, exported] = value_or_throw(locate_counterexample(read.text, read.name));

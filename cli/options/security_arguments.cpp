@@ -28,8 +28,9 @@ std::string secret_in(const std::string& file) {
 }  // namespace
 
 void security_arguments::declare(declaration& parser) {
-    parser.word({"--cluster", "NAME", "Cluster name; other clusters are refused (partita)"},
-                cluster);
+    parser.word(
+        {"--cluster", "NAME", "Cluster name; other clusters are refused (default: partita)"},
+        cluster);
     parser.word({"--secret-file", "FILE", "The cluster's secret, 16 to 1024 bytes"}, secret_file);
     parser.word({"--tls-cert", "FILE", "Certificate to present, PEM"}, certificate);
     parser.word({"--tls-key", "FILE", "Private key of the certificate, PEM"}, key);
@@ -47,7 +48,7 @@ security_options security_arguments::read() const {
 }
 
 void client_arguments::declare(declaration& parser) {
-    parser.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, name);
+    parser.word({"--name", "NAME", "Name in the client's TLS certificate (default: guest)"}, name);
     security_arguments::declare(parser);
 }
 

@@ -123,6 +123,7 @@ std::map<std::string, std::string> cluster_parameters(const session& invocation,
 
 std::vector<std::string> words_for(const trial_options& options,
                                    const std::optional<std::string>& file) {
+    if (file && !can_be_read_again(*file)) return {};
     std::vector<std::string> words{options.target};
     for (const setting& each : settings_in(options))
         words.insert(words.end(), {each.flag, each.argument});
@@ -152,7 +153,7 @@ void declare(declaration& parser, trial_options& options) {
                  "Per link: 1ms, uniform:1ms..5ms, exponential:1ms+4ms, pareto:1ms*1.5..10s"},
                 options.latency);
     parser.word({"--world-seed", "S", "Random seed of the simulated world"}, options.world_seed);
-    parser.word({"--schedule", "FILE", "A schedule to begin from"}, options.file);
+    parser.word({"--schedule", "FILE", "Use the workload and faults in FILE"}, options.file);
     parser.words({"--with", "LINE",
                   "A line of a schedule, such as 'omit n1 -> n2 commit #1'; may be repeated"},
                  options.lines);
@@ -197,7 +198,7 @@ subject subject_of(const session& invocation, const trial_options& options) {
     for (const auto& [key, value] : cluster) target.base.application.parameters[key] = value;
     if (app.name == "processes" && app.check_settings &&
         !target.base.application.parameters.contains("cluster"))
-        throw failure("expected a cluster file in place of 'processes'");
+        throw failure("'processes' needs a cluster file: name the file instead");
     for (const setting& each : settings_in(options))
         apply(unchecked, each, target.base.application);
     if (!read)
@@ -208,6 +209,7 @@ subject subject_of(const session& invocation, const trial_options& options) {
     value_or_throw(options.lines.empty() ? check_nodes(target.app, target.base)
                                          : check_input(target.app, target.base));
     target.has_schedule = read || !options.lines.empty();
+    target.property = options.property;
     if (options.property) target.app = value_or_throw(focused(target.app, *options.property));
     return target;
 }
@@ -220,8 +222,9 @@ void declare(declaration& parser, worker_options& options, bool with_jobs) {
         parser.number({"--jobs", "J", "Worker processes, 1 to 256; does not affect results"},
                       {1, jobs_limit}, options.jobs);
     }
-    parser.duration({"--watchdog", "DURATION", "Real time that one handler may take (10s)"},
-                    {1ms, 24h}, options.watchdog);
+    parser.duration(
+        {"--watchdog", "DURATION", "Report a hang if a handler runs longer (default: 10s)"},
+        {1ms, 24h}, options.watchdog);
 }
 
 isolation_options isolation_of(const worker_options& options) {
@@ -242,15 +245,14 @@ void declare_all_events(declaration& parser, bool& target) {
 
 void declare_progress(declaration& parser, std::string& target) {
     target = progress_line_form;
-    parser.choice(
-        {"--progress", "FORM",
-         "On standard error: line (default; on a terminal) or json (one object per line)"},
-        {progress_line_form, progress_json_form}, target);
+    parser.choice({"--progress", "FORM",
+                   "Progress on standard error: line (default; only on a terminal) or json"},
+                  {progress_line_form, progress_json_form}, target);
 }
 
 void declare_corpus(declaration& parser, std::string& target) {
     target = corpus_usual;
-    parser.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, target);
+    parser.word({"--corpus", "FILE", "The store of counterexamples (default: partita.db)"}, target);
 }
 
 }  // namespace partita::cli

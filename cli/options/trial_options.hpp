@@ -36,7 +36,7 @@ void declare(declaration&, trial_options&);
 struct subject {
     application app;
     schedule base;
-    /// Arguments of `run` that select the same trial.
+    /// Arguments of `run` that select the same trial. Empty if its file cannot be read again.
     std::vector<std::string> words;
     /// The scenario file, if any.
     std::optional<scenario> story{};
@@ -44,7 +44,8 @@ struct subject {
     bool replaces_workload = false;
     /// A line about assumed defaults, printed first; may be empty.
     std::string note{};
-    bool has_schedule = false;  ///< from a file or from --with
+    bool has_schedule = false;              ///< from a file or from --with
+    std::optional<std::string> property{};  ///< the only one that is checked
 
     [[nodiscard]] settings config() const;
     /// Whether a scenario's expected output decides the result instead of the verdict.

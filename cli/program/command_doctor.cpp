@@ -139,7 +139,7 @@ void add_doctor(declaration& parser, session& invocation) {
     command.words({"PROGRAM", "", "The program and its arguments, after --", true}, args.command);
     command.words({"--input", "LINE", "A line for its standard input; may be repeated"},
                   args.input);
-    command.duration({"--for", "DURATION", "Virtual time to run it for (5s)"}, {1ms, 1h},
+    command.duration({"--for", "DURATION", "Virtual time to run it for (default: 5s)"}, {1ms, 1h},
                      args.time);
     declare(command, args.workers, false);
     command.toggle("--json", "Print JSON", args.json);

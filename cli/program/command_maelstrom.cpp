@@ -51,9 +51,10 @@ void declare_own_options(declaration& parser, const session& invocation,
                   workloads, args.workload);
     parser.words({"--bin", "FILE", "The program; repeat it for a mixed cluster", true},
                  args.programs);
-    parser.number({"--node-count", "N", "Number of nodes (3)"}, {1, 100}, args.nodes);
-    parser.number({"--time-limit", "SECONDS", "Real time for the search (random: 60)"},
-                  {1, 31'536'000}, args.time_limit_s);
+    parser.number({"--node-count", "N", "Number of nodes (default: 3)"}, {1, 100}, args.nodes);
+    parser.number(
+        {"--time-limit", "SECONDS", "Real time for the search (default: 60 for a random search)"},
+        {1, 31'536'000}, args.time_limit_s);
     parser.word({"--rate", "R", "At most R commands per client and virtual second"}, args.rate);
     parser.word({"--concurrency", "N", "At most N clients at once (3); 2n: two per node"},
                 args.concurrency);
@@ -65,7 +66,7 @@ void declare_own_options(declaration& parser, const session& invocation,
                 args.nemesis);
     parser.word({"--topology", "NAME", "broadcast: grid, line, total, tree2, tree3, tree4"},
                 args.parameters["topology"]);
-    parser.word({"--consistency-models", "NAME", "Isolation level (strict-serializable)"},
+    parser.word({"--consistency-models", "NAME", "Isolation level (default: strict-serializable)"},
                 args.parameters["consistency"]);
     parser.word({"--availability", "F", "Fraction of requests that must succeed, or total"},
                 args.parameters["availability"]);

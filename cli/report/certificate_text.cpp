@@ -38,7 +38,8 @@ std::string table_by_decisions(const certificate& result, const certificate_fram
 std::string coverage_text(const certificate& result, const certificate_frame& frame) {
     if (frame.space == "sampled")
         return result.stopped ? result.bound : "all: there is one schedule";
-    if (frame.space == "worklist") return result.stopped ? result.bound : "the whole work list";
+    if (frame.space == "worklist")
+        return result.stopped ? result.bound : "all schedules of the work list";
     if (result.complete && result.by_decisions.size() == 1 &&
         result.commuting + result.unobservable == 0)
         return "NOTHING TO EXPLORE: these faults cannot occur in this workload";
@@ -73,7 +74,7 @@ std::string next_bound(const certificate& result, const certificate_frame& frame
         const auto left = static_cast<double>(result.deviations_next - tried);
         text += ", " + rough_duration(left / frame.trials_per_second) + (tried != 0 ? " left" : "");
     }
-    return text + " (estimate)";
+    return text + (result.stopped ? " (estimate)" : " (estimate; needs higher bounds)");
 }
 
 /// Lists what the reductions skipped.
@@ -86,7 +87,7 @@ std::vector<std::string> left_out(const certificate& result) {
     add(result.commuting, "order", " that made no difference");
     add(result.unobservable, "fault", " without an observable effect");
     add(result.uncontested, "wait", " at nodes with one sender");
-    add(result.vain, "trial", " in which a wait led to no new order");
+    add(result.vain, "trial", " in which holding a message changed no order");
     return lines;
 }
 
@@ -138,13 +139,14 @@ std::string headline(const certificate& result) {
 
 std::string format_certificate(const certificate& result, const certificate_frame& frame) {
     std::string text = fields("searched", {frame.searched});
+    text += fields("settings", frame.settings);
     text += fields("faults", frame.faults);
     text += fields("not tried", {frame.not_tried});
     text += fields("coverage", {coverage_text(result, frame)});
     text += fields("next", {next_bound(result, frame)});
     text += fields("left out", left_out(result));
-    text += fields(
-        "trials", {"up to " + longest_trial(result) + "; settle_max " + to_text(frame.settle_max)});
+    text += fields("trials", {"up to " + longest_trial(result)});
+    text += fields("limits", {frame.limits});
     if (!frame.never_crashed.empty())
         text += fields("no crash", {"at " + joined(frame.never_crashed)});
     return text + table_by_decisions(result, frame);

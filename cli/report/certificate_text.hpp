@@ -21,7 +21,8 @@ struct certificate_frame {
     bool is_part = false;                     ///< covers one part of a search
     double trials_per_second = 0;             ///< 0: not known
     std::vector<std::string> never_crashed;   ///< kinds of events: `receive commit`
-    std::chrono::nanoseconds settle_max{0};
+    std::vector<std::string> settings;        ///< that all trials share
+    std::string limits;                       ///< of each trial
 
     /// Whether the search tries schedules in order of their number of deviations.
     [[nodiscard]] bool is_by_deviations() const { return space == "dynamic" || space == "static"; }

@@ -144,7 +144,8 @@ std::string format_trial(const application& app, const outcome& result, const sc
                          const std::string& details, std::size_t processes) {
     const std::string footer = processes == 0
                                    ? "virtual time, trace hash " + to_hex(result.trace_hash)
-                                   : "real time, " + std::to_string(processes) + " processes";
+                                   : "real time, " + std::to_string(processes) +
+                                         (processes == 1 ? " process" : " processes");
     return format_verdict(result.verdict, result.violation) + details +
            format_refusals(result.trace) + format_history(app, result) +
            format_unmet(result, input) + std::to_string(result.counters.events) + " events in " +

@@ -64,12 +64,13 @@ std::string rough_duration(double seconds) {
     return grouped(static_cast<std::uint64_t>(std::round(seconds * 1'000))) + " ms";
 }
 
-/// `2 deviations: all tried after 12 s, 3 failing; 3 deviations: about 45,000 schedules, 2 min`.
-static std::string completed_line(const progress_report& status) {
+/// `2 deviations: all tried after 12 s, 3 failing`, then `3 deviations: about 45,000 schedules,
+/// 2 min` in a second line.
+static std::string completed_lines(const progress_report& status) {
     std::string line = counted(status.deviations_completed, "deviation") + ": all tried after " +
                        rough_duration(status.seconds) + ", " + grouped(status.failing) + " failing";
     if (status.deviations_next == 0) return line;
-    return line + "; " + counted(status.deviations_completed + 1, "deviation") + ": about " +
+    return line + "\n" + counted(status.deviations_completed + 1, "deviation") + ": about " +
            grouped(status.deviations_next) + " schedules, " +
            rough_duration(status.seconds_for(status.deviations_next));
 }
@@ -113,7 +114,7 @@ void progress_bar::show_completed(const progress& status) {
     const double end = report.seconds + report.seconds_for(status.deviations_next);
     if (!as_line_ || status.trials < trials_for_rate || end < long_search) return;
     if (std::exchange(drawn_, false)) std::cerr << "\r\x1b[K" << std::flush;
-    complain(completed_line(report));
+    complain(completed_lines(report));
 }
 
 void progress_bar::show(const progress& status) {

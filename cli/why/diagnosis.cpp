@@ -216,7 +216,7 @@ why_subject replayed_subject(const session& invocation, const stored_schedule& i
     if (replay.outcome.fit != replay_fit::exact) {
         subject.notices = {"The schedule is " + std::string(to_text(replay.outcome.fit)) + ": " +
                            edits};
-    } else if (input.name != "-") {
+    } else if (can_be_read_again(input.name)) {
         subject.words = {"replay", input.name};
         if (corpus_file != corpus_usual)
             subject.words.insert(subject.words.end(), {"--corpus", corpus_file});

@@ -135,19 +135,14 @@ void append_summary(const std::string& file, const std::string& text) {
 }  // namespace
 
 void declare_html(declaration& parser, std::optional<std::string>& file) {
-    parser.output({"--html", "FILE", "Also write a page that explains the trial"}, file);
+    parser.output({"--html", "FILE", "Also write a page that explains the trial"}, "<", file);
 }
 
 void write_page(const std::string& file, const diagnosis& why) {
     const auto whole = [](const std::string& text) {
         return text.size() <= schedule_bytes_max ? text : "# left out: too long for this page";
     };
-    // The file could be an input of the trial.
-    std::string start;
-    std::error_code ignored;
-    if (std::filesystem::is_regular_file(file, ignored)) std::ifstream(file) >> start;
-    if (!start.empty() && !start.starts_with('<'))
-        throw failure("--html " + file + ": expected a new file or an HTML page to replace");
+    check_writable(file, "<");
     json_object data;
     data.raw("storage", why.storage ? as_json(*why.storage) : "null");
     data.text("headline", why.headline).text("because", why.because);

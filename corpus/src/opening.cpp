@@ -55,23 +55,23 @@ file_location locate(const open_request& request) {
         if (!condition) throw failure(error{code, location.name + ": " + reason});
     };
     require(path.has_filename(), bad_input, "expected the path of a corpus file");
-    std::error_code failure;
-    const fs::file_status status = fs::status(path, failure);
-    require(fs::status_known(status), unavailable, "cannot be opened: " + failure.message());
+    std::error_code system_error;
+    const fs::file_status status = fs::status(path, system_error);
+    require(fs::status_known(status), unavailable, "cannot be opened: " + system_error.message());
     require(!fs::is_directory(status), unavailable, "a directory, expected a file");
     location.exists = fs::exists(status);
     if (location.exists) {
         require(fs::is_regular_file(status), unavailable, "not a regular file");
-        location.file = fs::canonical(path, failure);
+        location.file = fs::canonical(path, system_error);
     } else {
         const fs::path directory = path.has_parent_path() ? path.parent_path() : ".";
-        require(!fs::is_symlink(path, failure), unavailable, "a broken symbolic link");
-        require(fs::is_directory(directory, failure), unavailable,
+        require(!fs::is_symlink(path, system_error), unavailable, "a broken symbolic link");
+        require(fs::is_directory(directory, system_error), unavailable,
                 "the directory " + escaped(directory.string()) + " does not exist");
-        location.file = fs::canonical(directory, failure) / path.filename();
+        location.file = fs::canonical(directory, system_error) / path.filename();
     }
-    require(!failure, unavailable, "cannot be opened: " + failure.message());
-    location.size = location.exists ? fs::file_size(location.file, failure) : 0;
+    require(!system_error, unavailable, "cannot be opened: " + system_error.message());
+    location.size = location.exists ? fs::file_size(location.file, system_error) : 0;
     require(location.size != 0 || request.write, not_found, "no such corpus");
     // SQLite treats a file of one byte as empty and would overwrite it.
     require(location.size != 1, bad_input, "not a database");

@@ -12,7 +12,7 @@ std::uint64_t event_queue::push(time_point time, time_point now, pending&& event
     if (!is_message) return push_cancellable(due, std::move(event));
     if (time == now) {
         now_.push({due, std::move(event)});
-    } else if (ordered_.empty() || ordered_.back().due.at <= due.at) {
+    } else if (ordered_.empty() || ordered_.back().due.time_ns <= due.time_ns) {
         ordered_.push({due, std::move(event)});
     } else {
         return push_cancellable(due, std::move(event));
@@ -82,7 +82,7 @@ time_point event_queue::next_time() {
     const moment& next = source == container::heap  ? heap_.front().due
                          : source == container::now ? now_.front().due
                                                     : ordered_.front().due;
-    return time_point(duration(next.at));
+    return time_point(duration(next.time_ns));
 }
 
 const pending& event_queue::next() {
@@ -97,12 +97,12 @@ pending event_queue::pop(time_point& time) {
     if (source == container::heap) {
         const key next = heap_.front();
         heap_pop();
-        time = time_point(duration(next.due.at));
+        time = time_point(duration(next.due.time_ns));
         return release(slots_[next.slot], next.slot);
     }
     ring<entry>& queue = source == container::now ? now_ : ordered_;
     entry& next = queue.front();
-    time = time_point(duration(next.due.at));
+    time = time_point(duration(next.due.time_ns));
     queue.pop();
     --live_;
     return std::move(next.event);

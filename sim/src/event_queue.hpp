@@ -63,7 +63,7 @@ class event_queue {
         for (const key& each : heap_) {
             const pending& event = slots_[each.slot].event;
             if (!stale(each) && event.kind == pending_kind::timer)
-                visit(time_point(duration(each.due.at)), event);
+                visit(time_point(duration(each.due.time_ns)), event);
         }
     }
     /// Takes the next event out. Requires: not empty.
@@ -80,10 +80,10 @@ class event_queue {
 
    private:
     struct moment {
-        std::int64_t at = 0;
+        std::int64_t time_ns = 0;
         std::uint64_t sequence = 0;
         [[nodiscard]] bool before(const moment& other) const {
-            return at != other.at ? at < other.at : sequence < other.sequence;
+            return time_ns != other.time_ns ? time_ns < other.time_ns : sequence < other.sequence;
         }
     };
     struct entry {

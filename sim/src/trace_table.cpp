@@ -15,6 +15,7 @@ namespace partita {
 namespace {
 
 constexpr std::size_t cell_width_min = 6;
+constexpr std::size_t legible_width_min = 16;  // narrower cells cut most words
 constexpr std::string_view column_separator = " | ";
 constexpr std::string_view ellipsis = "\xe2\x80\xa6";
 constexpr std::string_view time_title = "time (ms)";
@@ -281,29 +282,32 @@ std::vector<std::size_t> fitted(std::vector<std::size_t> widths, std::size_t spa
 /// Writes rows, once the widths of all columns are known.
 class table_writer {
    public:
-    table_writer(const std::vector<row>& rows, const std::vector<node_id>& nodes,
+    table_writer(const std::vector<row>& rows, const std::vector<std::string>& titles,
                  const table_options& options)
         : options_(options),
           number_width_(std::to_string(rows.empty() ? 0 : rows.back().number).size()),
           time_width_(time_title.size()) {
         std::vector<std::size_t> widths;
-        widths.reserve(nodes.size());
-        for (const node_id node : nodes) widths.push_back(width_of(node.name()));
+        widths.reserve(titles.size());
+        for (const std::string& title : titles) widths.push_back(width_of(title));
         for (const row& each : rows) {
             time_width_ = std::max(time_width_, each.time.size());
             if (each.column)
                 widths[*each.column] =
                     std::max(widths[*each.column], width_of(text_with_mark(each)));
         }
-        const std::size_t frame = prefix_width() + column_separator.size() * nodes.size();
+        const std::size_t frame = prefix_width() + column_separator.size() * titles.size();
         widths_ = fitted(widths, options.columns_max > frame ? options.columns_max - frame : 0);
+        is_cramped_ = widths_ != widths && std::ranges::max(widths_) < legible_width_min;
     }
 
-    void add_header(const std::vector<node_id>& nodes) {
+    [[nodiscard]] bool is_cramped() const { return is_cramped_; }
+
+    void add_header(const std::vector<std::string>& titles) {
         std::string title = row_prefix(" ", "#", std::string(time_title));
         std::string rule(prefix_width(), '-');
-        for (std::size_t column = 0; column < nodes.size(); ++column) {
-            title += std::string(column_separator) + padded(nodes[column].name(), widths_[column]);
+        for (std::size_t column = 0; column < titles.size(); ++column) {
+            title += std::string(column_separator) + padded(titles[column], widths_[column]);
             rule += "-+-" + std::string(widths_[column], '-');
         }
         add_line(title);
@@ -350,16 +354,31 @@ class table_writer {
     std::size_t number_width_;
     std::size_t time_width_;
     std::vector<std::size_t> widths_;
+    bool is_cramped_ = false;
     std::string out_;
 };
+
+/// Moves all cells into one column, each after the name of its node.
+void merge_columns(std::vector<row>& rows, std::vector<std::string>& titles) {
+    const std::size_t name_width = width_of(std::ranges::max(titles, {}, width_of));
+    for (row& each : rows) {
+        if (!each.column) continue;
+        each.text = padded(titles[*each.column], name_width + 2) + each.text;
+        each.column = 0;
+    }
+    titles = {"node and event"};
+}
 
 }  // namespace
 
 std::string to_table(const trace& trace, const std::vector<node_id>& nodes,
                      const table_options& options) {
-    const std::vector<row> rows = row_maker(trace, nodes, options).make();
-    table_writer table(rows, nodes, options);
-    table.add_header(nodes);
+    std::vector<row> rows = row_maker(trace, nodes, options).make();
+    std::vector<std::string> titles(nodes.size());
+    std::ranges::transform(nodes, titles.begin(), &node_id::name);
+    if (table_writer(rows, titles, options).is_cramped()) merge_columns(rows, titles);
+    table_writer table(rows, titles, options);
+    table.add_header(titles);
     for (const row& each : rows) table.add(each);
     std::string text = table.take();
     if (options.last < trace.size())

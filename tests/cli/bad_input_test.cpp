@@ -37,6 +37,17 @@ TEST(bad_input, an_output_file_is_refused_before_the_work_starts) {
     }
 }
 
+TEST(bad_input, an_output_file_does_not_replace_a_file_of_another_kind) {
+    const test_directory here;
+    here.write("notes", "text\n");
+    for (const std::string line : {"explore lampson-2pc --html ", "cluster lampson-2pc --record ",
+                                   "regress --junit ", "overlay --out "}) {
+        expect_refused(here, words(line + "notes"), {"notes: is a file of another kind"});
+    }
+    EXPECT_EQ(text_of(here / "notes"), "text\n");
+    expect_refused(here, {"exhaust", "lampson-2pc", "--corpus", ""}, {"expected a file name"});
+}
+
 TEST(bad_input, names_flag_value_and_range_of_a_number) {
     expect_refused("run lampson-2pc --nodes 0", {"--nodes 0", "a number from 2 to 16"});
     expect_refused("run lampson-2pc --nodes 17", {"--nodes 17", "2 to 16"});

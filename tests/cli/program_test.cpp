@@ -227,6 +227,42 @@ TEST(program, explore_without_a_seed_prints_the_chosen_seed) {
     EXPECT_EQ(again.out, run.out);
 }
 
+TEST(program, a_printed_command_reproduces_the_failure) {
+    const test_directory here;
+    here.write("lost", "app lampson-2pc nodes=3\nn1 broadcast 42\nomit n1 -> n2 commit #1\n");
+    const std::string path = std::filesystem::path(program).parent_path();
+    const auto shell = [&](const std::string& line) {
+        return here.call_program("/bin/sh", {"-c", "PATH='" + path + "':$PATH; " + line});
+    };
+    for (const char* command :
+         {"partita exhaust lampson-2pc --nodes 3 --with 'crash n3 at end #1' --no-save",
+          "partita exhaust lampson-2pc --with 'delay n1 -> n2 prepare #1 by 600ms' --no-save",
+          "partita run - < lost", "partita run /dev/stdin < lost", "partita replay - < lost"}) {
+        const std::string output = shell(command).out;
+        const std::size_t start = output.rfind("replay: partita");
+        ASSERT_NE(start, std::string::npos) << output;
+        const auto again = shell("exec < /dev/null; " + output.substr(start + 8));
+        EXPECT_TRUE(contains(again.out, "kind: ok but not delivered by all")) << output << again;
+    }
+}
+
+TEST(program, a_search_prints_its_settings_and_limits) {
+    const test_directory here;
+    for (const char* search : {"exhaust", "explore"}) {
+        std::vector<std::string> line =
+            words(std::string(search) + " bernstein-ctp --latency 2ms --trials 2 --no-save");
+        line.insert(line.end(), {"--with", "omit n1 -> n2 commit #1"});
+        const auto run = here.call(line);
+        for (const char* text : {"settings   latency=2ms\n", "in every trial: omit n1 -> n2 commit",
+                                 "limits     command_max=", " settle_max=30s "})
+            EXPECT_TRUE(contains(run.out, text)) << text << run;
+        line.emplace_back("--json");
+        const auto bounds = here.call(line).json()["bounds"];
+        EXPECT_EQ(bounds["fixed_deviations"][0], "omit n1 -> n2 commit #1");
+        EXPECT_EQ(bounds["limits"]["settle_max_ns"], 30'000'000'000);
+    }
+}
+
 TEST(program, the_command_for_an_unsaved_schedule_checks_the_same_property) {
     const test_directory here;
     const std::string search =

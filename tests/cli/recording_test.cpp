@@ -243,7 +243,7 @@ TEST(recording, round_trips_through_json) {
     original.end = time_point(duration{9});
     original.responses = {{"n1 go", "ok"}};
     cli::recorded_event event;
-    event.at = time_point(duration{7});
+    event.time = time_point(duration{7});
     event.kind = event_kind::deliver;
     event.source = "n1";
     event.destination = "n2";

@@ -84,6 +84,12 @@ TEST(trace_table, lines_fit_the_width_and_keep_their_marks) {
     EXPECT_NE(table(lost, {.columns_max = 48}).find("OMITTED"), std::string::npos);
 }
 
+TEST(trace_table, nodes_share_one_column_if_their_own_would_be_too_narrow) {
+    const std::string narrow = table(lost, {.columns_max = 48});
+    EXPECT_TRUE(narrow.starts_with("  #  time (ms) | node and event\n")) << narrow;
+    EXPECT_NE(narrow.find(" 14      1.000 | n2  prepared -> n1\n"), std::string::npos) << narrow;
+}
+
 TEST(trace_table, faults_take_the_whole_line_and_crashes_are_marked) {
     const std::string output = table(
         "app lampson-2pc nodes=2\n"

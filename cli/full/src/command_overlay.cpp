@@ -218,6 +218,7 @@ duration silence_of(const latency_model& latency) {
 }
 
 int draw(session invocation, const overlay_arguments& args) {
+    check_writable(args.out, "<");
     // Only the workload limits an application's node count, and it does not run here.
     for (application& each : invocation.applications) each.nodes_most = nodes_most;
     const subject target = subject_of(invocation, args.trial);
@@ -292,7 +293,7 @@ void add_overlay(declaration& parser, session& invocation) {
                    {1, 10'000}, args.cycles);
     command.number({"--crash", "PERCENT", "Share of nodes that crash together after the cycles"},
                    {0, 99}, args.crash);
-    command.output({"--out", "FILE", "Output file (overlay.html)"}, args.out);
+    command.word({"--out", "FILE", "Output file (default: overlay.html)"}, args.out);
 }
 
 }  // namespace partita::cli

@@ -40,11 +40,11 @@ PARTITA_MESSAGE(table_report, table, source, rows)
 
 std::string format_row(const row_report& report) {
     const bool is_exact = report.row.least == report.row.most;
-    const std::string band =
+    const std::string range =
         is_exact ? with_decimals(report.row.least, 0) : report.least + " .. " + report.most;
     const std::string published = report.published.empty() ? "" : "; published " + report.published;
-    return hanging(report.holds ? "  holds" : "  MISSED",
-                   report.what + ": " + report.ours + " (expected " + band + published + ")", 10);
+    return hanging(report.holds ? "  holds" : "  MISSED", report.what, 10) +
+           hanging("", report.ours + " (expected " + range + published + ")", 14);
 }
 
 std::vector<const published_table*> chosen(const std::vector<std::string>& names) {
@@ -94,9 +94,10 @@ void add_tables(declaration& parser, session& invocation) {
     declaration command =
         parser.sub("tables", "Compare overlays with their published results", "hyparview");
     auto& args = command.runs<tables_arguments>(invocation, print_tables);
-    command.words({"TABLE", "", "Tables to compute (all)"}, args.names);
+    command.words({"TABLE", "", "Tables to compute (default: all)"}, args.names);
     command.number({"--seed", "N", "Random seed"}, {}, args.seed);
-    command.number({"--scale", "PERCENT", "Use this share of the nodes; the ranges assume 100"},
+    command.number({"--scale", "PERCENT",
+                    "Run with this percentage of the nodes; the expected ranges assume 100"},
                    {1, 100}, args.scale);
     command.toggle("--list", "Only list the tables", args.list);
     command.toggle("--json", "Print JSON", args.json);

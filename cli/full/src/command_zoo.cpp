@@ -306,7 +306,7 @@ std::string text_of(const table_row& row) {
     return text;
 }
 
-/// Details printed below the table.
+/// Details printed after all rows.
 std::string details_of(const hunt& hunt) {
     const exploration& result = hunt.result;
     const ending kind = ending_of(hunt);
@@ -344,7 +344,7 @@ struct overlays_report {
 };
 PARTITA_MESSAGE(overlays_report, seed, trials_max, false_alarms, interrupted, rows)
 
-/// Runs the hunts under each overlay, prints a table and returns the exit code.
+/// Runs the hunts under each overlay, prints the results and returns the exit code.
 int hunt_under_overlays(const zoo_arguments& args) {
     std::vector<table_row> rows = rows_of(args);
     if (!args.json) {
@@ -424,10 +424,12 @@ void add_zoo(declaration& parser, session& invocation) {
     declaration command = parser.sub("zoo", "Search for the bugs planted in the stock applications",
                                      "kv --trials 10000 --seed 1");
     auto& args = command.runs<zoo_arguments>(invocation, run_zoo);
-    command.words({"BUG", "", "An application, an id or a name (all)"}, args.names);
-    command.number({"--trials", "N", "At most N trials per search (10000; with --overlays 1000)"},
-                   {1, UINT64_MAX}, args.trials);
-    command.number({"--seed", "S", "Seed that makes the search repeatable (1)"}, {}, args.seed);
+    command.words({"BUG", "", "An application, an id or a name (default: all)"}, args.names);
+    command.number(
+        {"--trials", "N", "At most N trials per search (default: 10000; with --overlays 1000)"},
+        {1, UINT64_MAX}, args.trials);
+    command.number({"--seed", "S", "Seed that makes the search repeatable (default: 1)"}, {},
+                   args.seed);
     declare(command, args.workers, true);
     declare_progress(command, args.progress);
     command.toggle("--overlays",

@@ -75,7 +75,7 @@ struct process_runner::pool {
     }
 
    private:
-    friend class process_runner;
+    friend class process_runner;  // its functions forward to these members
 
     const application& application_;
     isolation_options options_;

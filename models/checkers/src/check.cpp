@@ -30,7 +30,7 @@ void add_linearizability(checker_list& checkers) {
         for (const kept_order order : {kept_order::real_time, kept_order::process}) {
             checkers.push_back({each.name,
                                 order == kept_order::process ? "sequential" : "linearizable",
-                                each.about,
+                                each.summary,
                                 [check = each.check, order](const client_history& operations,
                                                             const check_bounds& bounds) {
                                     return check(order, operations, bounds, {});

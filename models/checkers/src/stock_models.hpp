@@ -20,7 +20,7 @@ namespace partita::detail {
 /// A sequential model that comes with Partita.
 struct stock_model {
     const char* name;
-    const char* about;  ///< see history_checker
+    const char* summary;  ///< see history_checker::about
     result<check_outcome> (*check)(kept_order, const client_history&, const check_bounds&,
                                    const search_options&);
 };

@@ -164,11 +164,11 @@ void node_thread::wait() {
 
 /// Returns false if no event occurred.
 bool node_thread::poll_until(time_point deadline) {
-    if (!timers_.empty()) deadline = std::min(deadline, timers_.front().at);
+    if (!timers_.empty()) deadline = std::min(deadline, timers_.front().deadline);
     do {
         if (poll()) return true;
     } while (clock() < deadline);
-    return !timers_.empty() && timers_.front().at <= deadline;
+    return !timers_.empty() && timers_.front().deadline <= deadline;
 }
 
 bool node_thread::poll() {
@@ -288,7 +288,7 @@ void node_thread::run_timers() {
     if (timers_.empty() && !has_custom_clock()) return;
     now_ = clock();
     for (std::size_t left = timer_batch_max; left > 0; --left) {
-        if (timers_.empty() || timers_.front().at > now_) break;
+        if (timers_.empty() || timers_.front().deadline > now_) break;
         const std::uint64_t id = timers_.front().id;
         std::pop_heap(timers_.begin(), timers_.end());
         timers_.pop_back();
@@ -312,7 +312,7 @@ void node_thread::run_timers() {
 }
 
 void node_thread::arm_wake_up() {
-    const time_point next = timers_.empty() ? time_point::max() : timers_.front().at;
+    const time_point next = timers_.empty() ? time_point::max() : timers_.front().deadline;
     const time_point time = clock();
     if (next == wake_up_at_ && next > time) return;
     wake_up_at_ = next;

@@ -88,11 +88,11 @@ class node_thread final : private clock_port,
         std::function<void(running_node&)> action{};
     };
     struct pending_timer {
-        time_point at;
+        time_point deadline;
         std::uint64_t id = 0;
         /// For a heap with the earliest on top.
         [[nodiscard]] friend bool operator<(const pending_timer& left, const pending_timer& right) {
-            return std::pair(left.at, left.id) > std::pair(right.at, right.id);
+            return std::pair(left.deadline, left.id) > std::pair(right.deadline, right.id);
         }
     };
 

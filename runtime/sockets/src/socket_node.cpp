@@ -220,7 +220,9 @@ struct socket_node::inside {
 socket_node::socket_node(std::unique_ptr<inside> state) : inside_(std::move(state)) {}
 
 tl::expected<std::unique_ptr<socket_node>, socket_error> socket_node::open(
-    const socket_node_options& options, start_function start) {  // NOLINT: a released signature
+    const socket_node_options& options,
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): a released signature
+    start_function start) {
     auto tls = check(options).and_then([&] { return detail::load_tls(options.security); });
     if (!tls) return tl::unexpected(tls.error().message);
     auto state = std::make_unique<inside>(options, std::move(*tls));

@@ -170,7 +170,7 @@ std::optional<finding> check_logs(const evidence& facts) {
 workload kafka_workload() {
     const argument_generator key = one_of({"0", "0", "1"});
     return {.name = "kafka",
-            .about = "keeps append-only logs",
+            .summary = "keeps append-only logs",
             .commands = {with_unique_value({.usage = "send KEY NUMBER",
                                             .run = with_client(send_to_log),
                                             .arguments = each_of(key, one_integer(1, 99))}),

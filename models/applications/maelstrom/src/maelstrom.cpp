@@ -168,7 +168,7 @@ application application_of(const workload& definition) {
     constexpr std::size_t logged_bytes_max = 1'000;
     application app =
         define_application(std::string(name_prefix) + definition.name)
-            .about("your program, which " + definition.about)
+            .about("your program, which " + definition.summary)
             .nodes({.least = 1, .most = 100, .usual = 3})
             .options({{"bin", "", "the programs, separated by commas; nodes take them in turn"},
                       {"args", "", "their arguments, separated by commas"},

@@ -66,7 +66,7 @@ workload echo() {
         return std::nullopt;
     };
     return {.name = "echo",
-            .about = "returns what it receives",
+            .summary = "returns what it receives",
             .commands = {{.usage = "echo TEXT",
                           .run = with_client(run),
                           .arguments = one_integer(1, 99)}},
@@ -76,7 +76,7 @@ workload echo() {
 
 workload unique_ids() {
     return {.name = "unique-ids",
-            .about = "generates identifiers",
+            .summary = "generates identifiers",
             .commands = {{.usage = "generate",
                           .run = request_with({}, "id"),
                           .arguments = no_arguments()}},
@@ -119,7 +119,7 @@ workload replicated(const std::string& name, const char* summary,
         return std::nullopt;
     };
     return {.name = name,
-            .about = summary,
+            .summary = summary,
             .commands = {update,
                          {.usage = "read",
                           .run = request_with({}, name == "broadcast" ? "messages" : "value"),
@@ -177,7 +177,7 @@ workload linearizable_keys() {
     const argument_generator key = one_of({"0", "0", "0", "1"});
     const argument_generator value = one_of({"0", "1", "2", "3", "4"});
     return {.name = "lin-kv",
-            .about = "is a linearizable key-value store",
+            .summary = "is a linearizable key-value store",
             .commands = {{.usage = "read KEY", .run = with_client(read), .arguments = key},
                          {.usage = "write KEY VALUE",
                           .run = request_with({"key", "value"}),
@@ -248,7 +248,7 @@ workload transactions(const std::string& model, const char* summary, const std::
         if (each.model == model) level.choices.push_back(each.consistency);
     }
     return {.name = "txn-" + model,
-            .about = summary,
+            .summary = summary,
             .commands = {with_unique({.usage = "txn OPERATION ...",
                                       .about = "each is r KEY, or " + update + " KEY VALUE",
                                       .run = with_client(run),

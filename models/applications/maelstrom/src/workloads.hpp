@@ -7,7 +7,7 @@ namespace partita::maelstrom {
 /// The commands and checks of one Maelstrom workload.
 struct workload {
     std::string name;
-    std::string about;
+    std::string summary;
     std::vector<command_definition> commands;
     std::vector<std::string> steps;  ///< of the undisturbed schedule
     property safety;

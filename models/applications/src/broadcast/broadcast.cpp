@@ -63,8 +63,8 @@ bool is_disturbance(const trace& trace, const traced_event& event) {
 struct final_state {
     struct broadcast {
         value_made note;
-        time_point at;
-        std::set<node_id> survivors;  ///< nodes that have been up since `at`
+        time_point time;
+        std::set<node_id> survivors;  ///< nodes that have been up since `time`
     };
     std::vector<broadcast> broadcasts;
     std::map<node_id, std::set<broadcast_id>> delivered;
@@ -118,7 +118,7 @@ std::optional<finding> all_deliver(const evidence& trial) {
     final_state notes(trial);
     for (const final_state::broadcast& each : notes.broadcasts) {
         const bool is_direct = !each.note.known.empty();
-        if (notes.last_disturbance - each.at > fault_window(trial, is_direct)) continue;
+        if (notes.last_disturbance - each.time > fault_window(trial, is_direct)) continue;
         const auto has = [&](node_id node) { return notes.delivered[node].contains(each.note.id); };
         for (const node_id witness : each.survivors) {
             if (is_direct ? witness != each.note.id.root : !has(witness)) continue;
@@ -156,7 +156,7 @@ std::optional<finding> grafts_go_to_live_nodes(const evidence& trial) {
 /// The messages that one broadcast caused.
 struct broadcast_cost {
     broadcast_id id;
-    time_point at;
+    time_point time;
     bool undisturbed = true;                             ///< no other activity, no graft needed
     std::map<node_id, node_id> delivered{};              ///< receiver to sender
     std::set<std::pair<node_id, node_id>> duplicates{};  ///< sender, receiver
@@ -165,7 +165,7 @@ struct broadcast_cost {
     void add(const trace& trace, const traced_event& event) {
         constexpr duration latency_max = std::chrono::milliseconds(50);  // below the graft timeout
         if (const auto note = common::note_in<value_delivered>(trace, event)) {
-            undisturbed = undisturbed && note->id == id && event.at - at < latency_max;
+            undisturbed = undisturbed && note->id == id && event.at - time < latency_max;
             delivered[event.node] = note->by;
         } else if (const auto again = common::note_in<came_again>(trace, event)) {
             undisturbed = undisturbed && again->id == id;

@@ -33,7 +33,7 @@ constexpr const char* contents =
 
 struct statement {
     const char* usage;
-    const char* about;
+    const char* summary;
     const char* sql;
     bool is_transaction = true;
 };
@@ -189,7 +189,7 @@ std::optional<finding> durable(const evidence& trial) {
 command_definition command_of(std::uint32_t number, const argument_generator& arguments) {
     const statement& query = statements.at(number);
     return {.usage = query.usage,
-            .about = query.about,
+            .about = query.summary,
             .run =
                 [number](fiber_context& self, const command& request) {
                     const auto reply = self.call<executed>(self.local("database"),

@@ -12,8 +12,8 @@ namespace partita {
 
 /// How a trace is laid out as a table.
 struct table_options {
-    /// The maximum line width. Cells wrap to fit but are at least six columns wide, so lines can be
-    /// longer with many nodes.
+    /// The maximum line width. Cells wrap to fit. If that would leave less than 16 characters per
+    /// node, all nodes share one column.
     std::size_t columns_max = 160;
     /// Also show spawns, actor exits, timers set, local messages and the runtime's own messages
     /// (membership, acknowledgements).
