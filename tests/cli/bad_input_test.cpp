@@ -31,7 +31,7 @@ TEST(bad_input, lists_the_available_applications) {
 
 TEST(bad_input, an_output_file_is_refused_before_the_work_starts) {
     for (const std::string line : {"explore lampson-2pc --html ", "run lampson-2pc --html ",
-                                   "regress --junit ", "overlay --out "}) {
+                                   "regress --junit ", "overlay gossip --out "}) {
         expect_refused(line + "missing/file", {"missing/file: cannot be written"});
         expect_refused(line + ".", {".: cannot be written"});
     }
@@ -41,7 +41,7 @@ TEST(bad_input, an_output_file_does_not_replace_a_file_of_another_kind) {
     const test_directory here;
     here.write("notes", "text\n");
     for (const std::string line : {"explore lampson-2pc --html ", "cluster lampson-2pc --record ",
-                                   "regress --junit ", "overlay --out "}) {
+                                   "regress --junit ", "overlay gossip --out "}) {
         expect_refused(here, words(line + "notes"), {"notes: is a file of another kind"});
     }
     EXPECT_EQ(text_of(here / "notes"), "text\n");
