@@ -322,10 +322,10 @@ void add_check(declaration& parser, session& invocation) {
     command.word({"--model", "MODEL", "Model of the operations (see --list)"}, args.model);
     command.word({"--consistency", "LEVEL", "Consistency level (default: depends on the model)"},
                  args.consistency);
-    command.word(
-        {"--initial", "VALUE", "The initial state (empty): a value such as 0 or '', or unknown"},
-        args.initial);
-    command.word({"--format", "FORM", "json, edn or log (detected)"}, args.format);
+    command.word({"--initial", "VALUE",
+                  "The initial state (default: empty): a value such as 0 or '', or unknown"},
+                 args.initial);
+    command.word({"--format", "FORM", "json, edn or log (default: detected)"}, args.format);
     command.toggle("--keyed", "Values are [key, value], as in jepsen.independent", args.keyed);
     command.number({"--steps-max", "N",
                     "Stop after this many steps (default: 20000000 plus 200 per operation)"},

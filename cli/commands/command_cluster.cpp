@@ -69,12 +69,14 @@ PARTITA_PARTIAL_MESSAGE(cluster_report, application, verdict, violation, history
 /// Returns the command that replays the recording, or else one that simulates the schedule if
 /// that has the same result.
 std::string replay_command(const session& invocation, const subject& target, const outcome& real,
-                           const std::optional<std::string>& file) {
-    if (file) return "replay: " + shell_line({invocation.program, "replay", *file}) + "\n";
-    const outcome simulated = run_isolated(target.app, target.base, {});
+                           const cluster_arguments& args) {
+    if (args.record)
+        return "replay: " + shell_line({invocation.program, "replay", *args.record}) + "\n";
+    const outcome simulated =
+        run_isolated(target.app, target.base, isolation_of({.watchdog = args.watchdog}));
     if (simulated.violation && real.violation && simulated.violation->kind == real.violation->kind)
         return run_line(invocation, target, target.base);
-    return "simulation has another result; to replay a real run, add --record FILE\n";
+    return "the simulation does not fail in the same way; to replay, run with --record FILE\n";
 }
 
 /// Real nodes use the local disk, where no faults are injected.
@@ -117,6 +119,7 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     };
     if (compares && std::ranges::any_of(target.story->blocks, shows_notes))
         throw failure("'show notes': the notes of real nodes have no fixed order; use run");
+    if (args.record) check_distinct(*args.record, args.trial.file.value_or(args.trial.target));
     warn_of_unsupported_faults(target.base);
     const cluster_run result = run_cluster(target, args);
     if (interruptions::came() != 0) interruptions::obey();
@@ -133,7 +136,7 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     print(compares ? table + format_scenario(*target.story, result.trial)
                    : format_trial(target.app, result.trial, target.base, table, result.processes));
     if (!compares && code != exit_code::holds)
-        print(replay_command(invocation, target, result.trial, args.record));
+        print(replay_command(invocation, target, result.trial, args));
     return code;
 }
 
@@ -147,8 +150,7 @@ void add_cluster(declaration& parser, session& invocation) {
     args.trial.files = true;
     declare(command, args.trial);
     command.words({"PARAM", "", "Parameters of the application, NAME=VALUE"}, args.parameters);
-    command.output({"--record", "FILE", "Record the trial for replay in simulation"}, "{",
-                   args.record);
+    command.output({"--record", "FILE", "Record the trial for replay in simulation"}, args.record);
     command.duration(
         {"--watchdog", "DURATION", "Real time that a node may take to answer (default: 10s)"},
         {1ms, 24h}, args.watchdog);

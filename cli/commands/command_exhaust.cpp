@@ -74,7 +74,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
     }
     if (args.symmetry && args.part) throw failure("--symmetry: expected no --part");
     if (args.all_faults && (is_static || args.space == "worklist"))
-        throw failure("--all-faults: expected --space dynamic or sampled");
+        throw failure("--all-faults needs --space dynamic or sampled");
     if (args.space == "worklist") {
         if (kinds != std::vector{fault_kind::omission}) {
             throw failure("--space worklist: expected omissions only, no other --kinds");
@@ -404,7 +404,7 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
     plan.skips_unobservable = !args.all_faults && args.space != "static";
     if (args.space == "static") {
         if (args.plan.tolerance)
-            throw failure("--tolerance: expected --space dynamic; static tries every subset");
+            throw failure("--tolerance needs --space dynamic; static tries every subset");
         plan.tolerance = fault_plan::unbounded;
         // Which events a message can wait for depends on the other faults of a subset.
         for (const fault_kind each : {fault_kind::delay, fault_kind::reordering})

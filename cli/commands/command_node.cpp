@@ -358,7 +358,7 @@ void declare(declaration& parser, node_arguments& args) {
                   args.node.threads);
     parser.duration(
         {"--busy-poll", "DURATION",
-         "How long a thread polls for work before it sleeps (50us); 0 disables polling"},
+         "How long a thread polls for work before it sleeps (default: 50us); 0 disables polling"},
         {0ns, 1s}, args.node.busy_poll);
     parser.word({"--data", "DIR", "Storage directory (default: storage is in memory)"},
                 args.node.storage_directory);

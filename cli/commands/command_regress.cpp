@@ -203,6 +203,10 @@ int regress(const session& invocation, const regress_arguments& args) {
     if (args.directory && args.corpus) throw failure("--from, --corpus: expected one of the two");
     if (args.directory && args.target) throw failure("--from, ID: expected one of the two");
     const std::string corpus_file = args.corpus.value_or(corpus_usual);
+    if (args.junit) {
+        check_distinct(*args.junit, corpus_file);
+        check_distinct(*args.junit, args.target.value_or(""));
+    }
     const bool uses_programs = !args.programs.empty();
     std::optional<corpus> store;
     if (!args.directory && !(args.target && is_file(*args.target))) {
@@ -265,7 +269,7 @@ void add_regress(declaration& parser, session& invocation) {
     command.path({"--from", "DIR", "Exported files instead of a corpus"}, args.directory);
     command.word({"--corpus", "FILE", "The store of counterexamples (default: partita.db)"},
                  args.corpus);
-    command.output({"--junit", "FILE", "Also write a JUnit report"}, "<", args.junit);
+    command.output({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
     declare(command, args.workers, false);
     declare_progress(command, args.progress);
     command.toggle("--json", "Print JSON", args.json);

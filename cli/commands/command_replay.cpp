@@ -127,10 +127,13 @@ int replay_one(const session& invocation, const replay_arguments& args) {
     print(args.json ? as_json(report) + "\n" : text_of(report, args));
     const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.replay);
     if (code == exit_code::holds || args.json) return code;
-    print(can_be_read_again(args.target)
-              ? replay_line(invocation, args.target, args.corpus)
-              : "replay: " + run_document(invocation, result.replay.outcome.replayed,
-                                          result.replay.property));
+    if (can_be_read_again(args.target)) {
+        print(replay_line(invocation, args.target, args.corpus));
+    } else if (result.replay.outcome.fit != replay_fit::stale) {
+        print("replay: " + run_document(invocation, result.replay.outcome.replayed,
+                                        result.replay.property,
+                                        result.leak ? "--twice" : "--trace"));
+    }
     return code;
 }
 

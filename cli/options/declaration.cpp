@@ -39,13 +39,8 @@ void declaration::select(session& invocation, std::function<int()> action) {
 }
 
 void declaration::take(const value& argument, const std::function<void(const std::string&)>& read) {
-    const auto read_checked = [argument, read](const std::string& text) {
-        if (text.empty() && argument.shown.starts_with("FILE"))
-            refuse(argument.name, text, "a file name");
-        read(text);
-    };
     CLI::Option* const option =
-        command_->add_option_function<std::string>(argument.name, read_checked, argument.help);
+        command_->add_option_function<std::string>(argument.name, read, argument.help);
     option->required(argument.required);
     if (!argument.shown.empty()) option->option_text(argument.shown);
     // A repeated flag is ambiguous and probably a mistake.

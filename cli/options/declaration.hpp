@@ -70,7 +70,7 @@ class declaration {
         take(argument, [&target](const std::string& text) { target = as_operand(text); });
     }
     /// A file that the command writes at its end. Fails immediately like check_writable().
-    void output(const value& argument, const char* prefix, auto& target) {
+    void output(const value& argument, auto& target, const char* prefix = "") {
         take(argument, [prefix, &target](const std::string& text) {
             check_writable(text, prefix);
             target = as_operand(text);

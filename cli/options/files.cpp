@@ -140,12 +140,19 @@ void write_file(const fs::path& file, std::string_view bytes) {
 
 void check_writable(const fs::path& file, std::string_view prefix) {
     std::error_code status;
+    if (file.empty()) throw failure("'': expected the name of a file to write");
     std::string first_word;
     if (fs::is_regular_file(file, status)) std::ifstream(file) >> first_word;
     if (!first_word.empty() && !first_word.starts_with(prefix))
-        throw failure(file.string() + ": is a file of another kind; it is not overwritten");
+        throw failure(file.string() + ": has other content; remove it or choose another name");
     if (fs::is_directory(file, status)) refuse(file, "cannot be written", EISDIR);
     if (!fs::is_other(file, status)) const temporary_file probe(link_target(file));
+}
+
+void check_distinct(const fs::path& output, const fs::path& input) {
+    std::error_code ignored;
+    if (fs::equivalent(output, input, ignored))
+        throw failure(output.string() + ": is also an input; choose another name for the output");
 }
 
 std::vector<fs::path> schedule_files_in(const fs::path& directory) {

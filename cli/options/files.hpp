@@ -32,6 +32,8 @@ void write_file(const std::filesystem::path&, std::string_view bytes);
 /// Throws failure if write_file() could not create the file. Call it before long work. To protect
 /// inputs, also fails if the file has content that does not begin with `prefix`.
 void check_writable(const std::filesystem::path&, std::string_view prefix = "");
+/// Throws failure if writing `output` would replace `input`.
+void check_distinct(const std::filesystem::path& output, const std::filesystem::path& input);
 
 /// Returns the `*.schedule` files of a directory, sorted by name. Throws failure on an error or if
 /// there are none.

@@ -51,7 +51,7 @@ struct trial_frame {
 [[nodiscard]] std::string format_scope(const trial_frame&);
 /// Lines for what all trials of a search share: parameters, deviations and property.
 [[nodiscard]] std::vector<std::string> shared_settings(const trial_frame&);
-/// `command_max=60s settle_max=30s ...`.
+/// `command_max=1m settle_max=30s ...`.
 [[nodiscard]] std::string format_limits(const trial_bounds&);
 
 struct limits_report : trial_bounds {

@@ -77,7 +77,9 @@ stored_schedule read_schedule(const fs::path& file) {
     read.name = file.string();
     if (is_json(read.text)) {
         if (read.text.starts_with(R"({"partita_recording")"))
-            throw failure(read.name + ": a recording, expected a schedule; use replay or why");
+            throw failure(
+                read.name +
+                ": a recording, expected a schedule; replay and why read one from a file");
         read.schedule = value_or_throw(parse_schedule_json(read.text, read.name));
     } else if (read.text.starts_with("# id:")) {
         auto [finding, exported] = value_or_throw(locate_counterexample(read.text, read.name));

@@ -56,7 +56,7 @@ void declare_own_options(declaration& parser, const session& invocation,
         {"--time-limit", "SECONDS", "Real time for the search (default: 60 for a random search)"},
         {1, 31'536'000}, args.time_limit_s);
     parser.word({"--rate", "R", "At most R commands per client and virtual second"}, args.rate);
-    parser.word({"--concurrency", "N", "At most N clients at once (3); 2n: two per node"},
+    parser.word({"--concurrency", "N", "At most N clients at once (default: 3); 2n: two per node"},
                 args.concurrency);
     parser.number({"--latency", "MS", "Mean latency in milliseconds"}, {0, 60'000},
                   args.latency_ms);

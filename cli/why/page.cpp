@@ -135,7 +135,7 @@ void append_summary(const std::string& file, const std::string& text) {
 }  // namespace
 
 void declare_html(declaration& parser, std::optional<std::string>& file) {
-    parser.output({"--html", "FILE", "Also write a page that explains the trial"}, "<", file);
+    parser.output({"--html", "FILE", "Also write a page that explains the trial"}, file, "<");
 }
 
 void write_page(const std::string& file, const diagnosis& why) {

@@ -37,15 +37,14 @@ TEST(bad_input, an_output_file_is_refused_before_the_work_starts) {
     }
 }
 
-TEST(bad_input, an_output_file_does_not_replace_a_file_of_another_kind) {
+TEST(bad_input, an_output_file_does_not_replace_an_input) {
     const test_directory here;
-    here.write("notes", "text\n");
-    for (const std::string line : {"explore lampson-2pc --html ", "cluster lampson-2pc --record ",
-                                   "regress --junit ", "overlay gossip --out "}) {
-        expect_refused(here, words(line + "notes"), {"notes: is a file of another kind"});
-    }
-    EXPECT_EQ(text_of(here / "notes"), "text\n");
-    expect_refused(here, {"exhaust", "lampson-2pc", "--corpus", ""}, {"expected a file name"});
+    here.write("input", "app lampson-2pc\n");
+    expect_refused(here, words("run input --html input"), {"input: has other content"});
+    expect_refused(here, words("cluster input --record ./input"), {"is also an input"});
+    EXPECT_EQ(text_of(here / "input"), "app lampson-2pc\n");
+    EXPECT_EQ(here.call(words("exhaust lampson-2pc --corpus c.db")).code, 1);
+    expect_refused(here, words("regress --corpus c.db --junit c.db"), {"is also an input"});
 }
 
 TEST(bad_input, names_flag_value_and_range_of_a_number) {

@@ -284,8 +284,8 @@ TEST(durability, a_full_disk_keeps_the_added_entries) {
     std::vector<std::string> added;
     std::string refusal = "ok";
     for (std::uint64_t ordinal = 1; refusal == "ok" && ordinal < 100; ++ordinal) {
-        refusal = message_of(
-            detail::as_result([&] { detail::store::put_row(*file, finding(ordinal)); }));
+        refusal =
+            message_of(detail::as_result([&] { detail::store::put_row(*file, finding(ordinal)); }));
         if (refusal == "ok") {
             added.push_back(finding(ordinal).id);
         }

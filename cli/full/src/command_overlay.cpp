@@ -218,7 +218,7 @@ duration silence_of(const latency_model& latency) {
 }
 
 int draw(session invocation, const overlay_arguments& args) {
-    check_writable(args.out, "<");
+    check_writable(args.out);
     // Only the workload limits an application's node count, and it does not run here.
     for (application& each : invocation.applications) each.nodes_most = nodes_most;
     const subject target = subject_of(invocation, args.trial);
