@@ -66,7 +66,7 @@ TEST_P(parity_of_a_chain, calls_monitors_and_their_answers_are_routed_in_both_di
             const auto answer = self.call<number>(actor_at("n3", "echo"), number{value}, 20s);
             say(self, answer ? std::to_string(answer->value) : "nothing");
         }
-        self.monitor(actor_at("n3", "nobody"));
+        self.monitor(actor_at("n3", "no_actor"));
         const auto notice = self.receive<down>(20s);
         say(self, notice ? notice->reason : "nothing");
     });

@@ -70,7 +70,7 @@ struct requester {
     void on_message(context& self, const number& it) {
         const bool second = requests.size() == 2 && self.answered() == requests[1];
         say(self, (second ? "second: " : "not asked: ") + std::to_string(it.value));
-        requests.push_back(self.request(actor_at("n2", "nobody"), number{3}, 20s));
+        requests.push_back(self.request(actor_at("n2", "no_actor"), number{3}, 20s));
     }
     void on_message(context&, const test::tick&) {}
 };

@@ -234,7 +234,7 @@ TEST(message, unlisted_fields_are_not_encoded_or_overwritten) {
     half back{3, 4};
     ASSERT_TRUE(decode(bytes_of(half{1, 2}).bytes(), back));
     EXPECT_EQ(back.sent, 1);
-    EXPECT_EQ(back.unlisted, 4) << "nobody touched it";
+    EXPECT_EQ(back.unlisted, 4) << "an unlisted field keeps its value";
     EXPECT_EQ(to_text(half{1, 2}), "half{sent: 1}");
 }
 

@@ -52,7 +52,7 @@ TEST(handler_actor, receives_only_accepted_types_in_order) {
             for (int value = 1; value <= 3; ++value)
                 self.send(actor_at("n2", "recorder"), number{value});
             self.send(actor_at("n2", "recorder"), tick{});
-            self.send(actor_at("n2", "nobody"), tick{});
+            self.send(actor_at("n2", "no_actor"), tick{});
             self.send(actor_at("n9", "recorder"), tick{});
         });
     });
@@ -340,9 +340,9 @@ TEST(monitor, reports_a_missing_actor_or_node) {
     small_world it(2, [](node& here) {
         if (!is(here, "n1")) return;
         here.spawn_fiber("w", [](fiber_context& self) {
-            self.monitor(actor_at("n2", "nobody"));
-            self.monitor(actor_at("n1", "nobody"));
-            self.monitor(actor_at("n7", "nobody"));
+            self.monitor(actor_at("n2", "no_actor"));
+            self.monitor(actor_at("n1", "no_actor"));
+            self.monitor(actor_at("n7", "no_actor"));
             self.monitor(actor_id{});
             while (const auto notice = self.receive<down>(1s)) {
                 self.note(word{notice->actor.node.name() + " " + notice->reason});

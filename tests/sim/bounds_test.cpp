@@ -80,7 +80,7 @@ TEST(bounds, a_fiber_whose_exit_hits_a_bound_does_not_crash_the_simulator) {
             const actor_id busy = here.spawn_fiber("busy", [](fiber_context& self) {
                 self.sleep(1ms);
                 for (int count = 0; count < 100; ++count)
-                    self.send(actor_at("n1", "nobody"), number{});
+                    self.send(actor_at("n1", "no_actor"), number{});
             });
             here.spawn<starter>("", [busy](context& self) { self.monitor(busy); });
         },

@@ -181,7 +181,7 @@ TEST(reliable, does_not_retry_a_message_to_a_missing_actor) {
     small_world it(2, [](node& here) {
         if (!is(here, "n1")) return;
         here.spawn<starter>("main", [](context& self) {
-            self.send(actor_at("n2", "nobody"), number{1}, reliably);
+            self.send(actor_at("n2", "no_actor"), number{1}, reliably);
         });
     });
     it.finish();
@@ -307,7 +307,7 @@ TEST(causal, delivers_the_effect_when_the_cause_is_lost_with_its_node) {
     it.crash("n1");
     it.finish();
     EXPECT_EQ(it.numbers("n3"), (numbers{3}));
-    EXPECT_GE(it->now().time_since_epoch(), 240s) << "nobody could tell it sooner";
+    EXPECT_GE(it->now().time_since_epoch(), 240s) << "it cannot be detected sooner";
 }
 
 TEST(causal, is_for_one_incarnation_of_its_destination) {

@@ -212,7 +212,7 @@ TEST(clock, applies_to_actors_while_the_trace_uses_the_real_clock) {
             times.push_back(self.now().time_since_epoch());
             self.sleep(10ms);
             times.push_back(self.now().time_since_epoch());
-            (void)self.call<word>(actor_at("n1", "nobody"), word{"?"}, 10ms);
+            (void)self.call<word>(actor_at("n1", "no_actor"), word{"?"}, 10ms);
             times.push_back(self.now().time_since_epoch());
             (void)self.receive<word>(10ms);
             times.push_back(self.now().time_since_epoch());
@@ -232,7 +232,7 @@ TEST(clock, drives_timers_and_requests_of_handler_actors) {
         if (!is(here, "n1")) return;
         here.spawn<recorder>("recorder");
         here.spawn<starter>("", [](context& self) {
-            (void)self.request(actor_at("n2", "nobody"), number{1}, 1s, {.monitored = false});
+            (void)self.request(actor_at("n2", "no_actor"), number{1}, 1s, {.monitored = false});
             self.cancel(self.send_after(1s, tick{}));
         });
     });

@@ -143,7 +143,7 @@ TEST(monitor, is_removed_when_its_owner_ends) {
         send_later(here, actor_at("n2", "m"), "tired");
     });
     it.finish();
-    EXPECT_TRUE(it.texts(event_kind::drop).empty()) << "nobody is told any more";
+    EXPECT_TRUE(it.texts(event_kind::drop).empty()) << "no further notification is sent";
 }
 
 /// n1 monitors "m" on n2, and the first `down` or monitor request is lost.
@@ -252,7 +252,7 @@ TEST(link, to_a_missing_actor_or_node_ends_the_actor_at_once) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return;
         for (const actor_id other :
-             {actor_at("n1", "nobody"), actor_at("n2", "nobody"), actor_at("n9", "x")}) {
+             {actor_at("n1", "no_actor"), actor_at("n2", "no_actor"), actor_at("n9", "x")}) {
             here.spawn<starter>("", [other](context& self) { self.link(other); });
         }
     });
@@ -368,7 +368,7 @@ TEST(stop_actor, ends_a_remote_actor_with_the_given_reason) {
             (void)self.monitor(actor_at("n2", "f"));
             self.stop_actor(actor_at("n2", "m"));
             self.stop_actor(actor_at("n2", "f"), "enough");
-            self.stop_actor(actor_at("n2", "nobody"));
+            self.stop_actor(actor_at("n2", "no_actor"));
             note_downs(self);
         });
     });

@@ -214,7 +214,7 @@ TEST(membership, a_node_that_crashed_can_be_removed_by_another) {
     it->find(node_id("n2"))->leave(node_id("n3"));
     it.finish();
     EXPECT_EQ(members(it, "n1"), "n1 n2");
-    EXPECT_TRUE(it->quiescent()) << "nobody asks for it any more";
+    EXPECT_TRUE(it->quiescent()) << "it is no longer requested";
 }
 
 TEST(membership, a_crash_is_reported_but_removes_no_member_and_a_restart_reconnects) {

@@ -83,7 +83,7 @@ TEST(call_monitored, gets_the_reply_and_leaves_no_monitor) {
 
 TEST(call_monitored, fails_early_when_the_actor_is_not_there_or_ends) {
     auto it = asking(2, [](fiber_context& self) {
-        for (const char* name : {"nobody", "a", "a"}) {
+        for (const char* name : {"no_actor", "a", "a"}) {
             const auto none = self.call_monitored<number>(actor_at("n2", name), question{13}, 1h);
             self.note(word{text_of(none)});
         }
@@ -123,7 +123,7 @@ TEST(call_monitored, times_out_like_a_call_and_drops_the_late_reply) {
 
 TEST(multicall, returns_each_result_in_request_order) {
     auto it = asking(4, [](fiber_context& self) {
-        const std::vector<actor_id> targets{actor_at("n4", "a"), actor_at("n2", "nobody"),
+        const std::vector<actor_id> targets{actor_at("n4", "a"), actor_at("n2", "no_actor"),
                                             actor_at("n9", "a"), actor_at("n3", "a")};
         note_all(self, self.multicall<number>(targets, question{1}, 1h));
         EXPECT_LT(self.now().time_since_epoch(), 1s);
@@ -149,7 +149,7 @@ TEST(multicall, returns_as_soon_as_a_quorum_replied) {
     auto it = asking(
         4,
         [](fiber_context& self) {
-            const std::vector<actor_id> targets{actor_at("n1", "nobody"), actor_at("n3", "a"),
+            const std::vector<actor_id> targets{actor_at("n1", "no_actor"), actor_at("n3", "a"),
                                                 actor_at("n3", "a"), actor_at("n4", "a")};
             note_all(self, self.multicall<number>(targets, question{1}, 1h, {.quorum = 2}));
             note_time(self);
@@ -235,7 +235,7 @@ small_world requesting(const std::vector<std::pair<actor_id, question>>& asks,
 TEST(request, delivers_its_reply_or_failure_as_a_message_with_its_id) {
     auto it = requesting({{actor_at("n2", "a"), {99}},
                           {actor_at("n3", "a"), {1}},
-                          {actor_at("n2", "nobody"), {1}},
+                          {actor_at("n2", "no_actor"), {1}},
                           {actor_at("n9", "a"), {1}},
                           {actor_at("n2", "a"), {7}},
                           {actor_at("n1", "x"), {1}}},
