@@ -199,18 +199,6 @@ std::string to_json(const recording& recording) {
     return as_json(stored_recording{recording}) + "\n";
 }
 
-bool is_recording(std::string_view text) {
-    constexpr std::string_view key = "\"partita_recording\"";
-    constexpr std::string_view blanks = " \t\r\n";
-    const std::size_t begin = text.find_first_not_of(blanks);
-    const std::size_t offset = text.find(key);
-    if (begin == std::string_view::npos || text[begin] != '{') return false;
-    if (offset == std::string_view::npos) return false;
-    const std::size_t next = text.find_first_not_of(blanks, offset + key.size());
-    // It must be a key: a schedule may contain the same word.
-    return next == std::string_view::npos || text[next] == ':';
-}
-
 recording parse_recording(std::string_view text, const std::string& source) {
     return value_or_throw(read_json(text, source, {.noun = "a recording"}, recording_in));
 }

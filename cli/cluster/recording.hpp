@@ -63,8 +63,6 @@ struct recording {
 /// These also read the JSON reports of other builds. They throw json_refusal.
 [[nodiscard]] verdict verdict_in(const json_reader&);
 [[nodiscard]] std::optional<violation> violation_in(const json_reader&);
-/// Whether `text` looks like a recording. Does not validate it.
-[[nodiscard]] bool is_recording(std::string_view text);
 /// Throws failure: `rec.json:3:7: not JSON: ...` or `rec.json: $.nodes[1].events[3].kind: ...`.
 [[nodiscard]] recording parse_recording(std::string_view text, const std::string& source);
 

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include <cli/options/schedule_source.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/runtime/membership.hpp>
 #include <partita/runtime/overlay_change.hpp>

@@ -313,7 +313,7 @@ std::string text_of(const search_result& result, const certificate_frame& frame,
     if (!result.minimal.empty())
         text += "minimal counterexamples:\n" + store.format(result.minimal.size());
     else if (frame.is_part && result.found.failing != 0)
-        text += "this part has no minimal counterexample; see the other parts\n";
+        text += "this part found no minimal counterexample; see the other parts\n";
     text += "\n" + format_certificate(result.found, frame);
     if (result.variants) {
         text += "corrected " + passed_and_failed(result.variants->corrected) + "; original " +

@@ -302,7 +302,6 @@ int run_node(const session& invocation, node_arguments args) {
         throw failure("--discover: this program must link partita::cli, not partita::main");
     const discovery_starter discovery =
         args.discovery ? invocation.discovery(*args.discovery) : nullptr;
-    if (args.trace) write_file(*args.trace, "");
     node_watch watch(args.trace.has_value(), args.metrics || args.health);
     options.events = &watch;
     options.log = complain;
@@ -371,7 +370,7 @@ void declare(declaration& parser, node_arguments& args) {
                   args.node.limits.frame_bytes_max);
     parser.number({"--queue-bytes-max", "N", "Maximum queued bytes per connection"},
                   {1024, std::uint64_t{1} << 40}, args.node.limits.queue_bytes_max);
-    parser.word({"--trace", "FILE", "Write the trace to FILE when the node stops"}, args.trace);
+    parser.output({"--trace", "FILE", "Write the trace to FILE when the node stops"}, args.trace);
     parser.word(
         {"--metrics", "HOST:PORT", "Serve metrics for Prometheus at http://HOST:PORT/metrics"},
         args.metrics);

@@ -212,7 +212,7 @@ trial_frame frame_of(const subject& target, const plan_options& options, std::st
 std::vector<std::string> shared_settings(const trial_frame& frame) {
     std::vector<std::string> lines{joined(frame.parameters, " ")};
     for (const std::string& each : frame.fixed_deviations)
-        lines.push_back("in every trial: " + each);
+        lines.push_back("in every schedule: " + each);
     if (frame.property) lines.push_back("only the property " + *frame.property);
     return lines;
 }

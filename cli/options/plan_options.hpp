@@ -42,7 +42,7 @@ struct trial_frame {
     bool overlay = false;                         ///< an overlay sends membership messages
     bool membership = false;                      ///< faults may affect those messages
     std::vector<std::string> parameters{};        ///< those that are not the default: `latency=5ms`
-    std::vector<std::string> fixed_deviations{};  ///< in every trial, and not counted
+    std::vector<std::string> fixed_deviations{};  ///< in every schedule, and not counted
     std::optional<std::string> property{};        ///< the only one that is checked
     trial_bounds limits{};
 };

@@ -67,6 +67,18 @@ std::size_t offset_of(const std::string& word, std::string line) {
 
 }  // namespace
 
+bool is_recording(std::string_view text) {
+    constexpr std::string_view key = "\"partita_recording\"";
+    constexpr std::string_view blanks = " \t\r\n";
+    const std::size_t begin = text.find_first_not_of(blanks);
+    const std::size_t offset = text.find(key);
+    if (begin == std::string_view::npos || text[begin] != '{') return false;
+    if (offset == std::string_view::npos) return false;
+    const std::size_t next = text.find_first_not_of(blanks, offset + key.size());
+    // It must be a key: a schedule may contain the same word.
+    return next == std::string_view::npos || text[next] == ':';
+}
+
 stored_schedule as_stored(const counterexample& finding, std::string name) {
     return {.schedule = finding.schedule, .finding = finding, .story = {}, .name = std::move(name)};
 }
@@ -76,7 +88,7 @@ stored_schedule read_schedule(const fs::path& file) {
     read.text = read_text_file(file).text;
     read.name = file.string();
     if (is_json(read.text)) {
-        if (read.text.starts_with(R"({"partita_recording")"))
+        if (is_recording(read.text))
             throw failure(
                 read.name +
                 ": a recording, expected a schedule; replay and why read one from a file");

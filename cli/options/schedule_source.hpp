@@ -48,4 +48,7 @@ struct stored_schedule {
 /// Throws failure with the offending line if the application cannot run the schedule.
 void check_file(const application&, const stored_schedule&);
 
+/// Whether `text` looks like a recording. Does not validate it.
+[[nodiscard]] bool is_recording(std::string_view text);
+
 }  // namespace partita::cli

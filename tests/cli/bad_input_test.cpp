@@ -47,6 +47,12 @@ TEST(bad_input, an_output_file_does_not_replace_an_input) {
     expect_refused(here, words("regress --corpus c.db --junit c.db"), {"is also an input"});
 }
 
+TEST(bad_input, a_recording_is_not_a_schedule) {
+    const test_directory here;
+    here.write("run.json", "{\n  \"partita_recording\": 2\n}\n");
+    expect_refused(here, words("run run.json"), {"run.json: a recording, expected a schedule"});
+}
+
 TEST(bad_input, names_flag_value_and_range_of_a_number) {
     expect_refused("run lampson-2pc --nodes 0", {"--nodes 0", "a number from 2 to 16"});
     expect_refused("run lampson-2pc --nodes 17", {"--nodes 17", "2 to 16"});

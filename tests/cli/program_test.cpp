@@ -253,8 +253,9 @@ TEST(program, a_search_prints_its_settings_and_limits) {
             words(std::string(search) + " bernstein-ctp --latency 2ms --trials 2 --no-save");
         line.insert(line.end(), {"--with", "omit n1 -> n2 commit #1"});
         const auto run = here.call(line);
-        for (const char* text : {"settings   latency=2ms\n", "in every trial: omit n1 -> n2 commit",
-                                 "limits     command_max=", " settle_max=30s "})
+        for (const char* text :
+             {"settings   latency=2ms\n", "in every schedule: omit n1 -> n2 commit",
+              "limits     command_max=", " settle_max=30s "})
             EXPECT_TRUE(contains(run.out, text)) << text << run;
         line.emplace_back("--json");
         const auto bounds = here.call(line).json()["bounds"];

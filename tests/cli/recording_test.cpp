@@ -12,6 +12,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/cluster/recording.hpp>
+#include <cli/options/schedule_source.hpp>
 
 namespace partita::test::recording_test {
 
