@@ -16,6 +16,7 @@ namespace partita {
 class channel_table;
 class clock_port;
 class interposition;
+class machine_port;
 class overlay;
 
 /// The application's interface to a node: actors, names, hooks and clock. The world or process that
@@ -85,9 +86,15 @@ class node {
     [[nodiscard]] clock_port& real_clock();
     /// Suspends the running fiber actor for this long. Returns false outside a fiber.
     bool delay_fiber(duration);
+    /// The operating system of the node's program; null unless the node runs one.
+    [[nodiscard]] machine_port* machine() const { return machine_; }
+    void set_machine(machine_port* port) { machine_ = port; }
 
    protected:
     node() = default;
+
+   private:
+    machine_port* machine_ = nullptr;
 };
 
 /// Thrown by a port when a stated bound is hit, through user code up to the node, which records it.

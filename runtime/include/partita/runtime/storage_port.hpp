@@ -11,6 +11,7 @@
 namespace partita {
 
 class clock_port;
+class volume_port;
 
 /// Sets a key, or erases it if there is no value.
 struct storage_change {
@@ -34,6 +35,8 @@ class storage_port {
     [[nodiscard]] virtual std::vector<std::string> keys() const = 0;
     /// The files on the same disk, for programs that keep their own.
     [[nodiscard]] virtual file_port& files() = 0;
+    /// The same files as a tree of inodes, for unchanged programs. Null outside the simulator.
+    [[nodiscard]] virtual volume_port* volume() { return nullptr; }
     /// See context::write. Stores the result in `receipt` and passes it to
     /// running_node::deliver_timer. The default implementation writes and syncs immediately, then
     /// returns the receipt through the clock.

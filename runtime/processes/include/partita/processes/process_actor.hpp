@@ -17,6 +17,9 @@ struct network_host {
     node_id node;
 };
 
+/// What survives a power loss; see docs/disks.md.
+enum class disk_model : std::uint8_t { ext4, posix };
+
 /// An unchanged Linux program and its environment.
 struct program {
     /// The executable and its arguments. A name without `/` is searched in PATH.
@@ -26,9 +29,16 @@ struct program {
     /// The nodes that its sockets reach. Their process actors must have the same name as this one.
     std::vector<network_host> hosts{};
     bool traces_calls = false;  ///< note every system call as a system_call
+    /// `NAME=value` for all commands of the node, in addition to or in place of the usual ones.
+    std::vector<std::string> environment{};
+    /// The name or number of a user of this machine. Empty: `node`, with the number 1000.
+    std::string user{};
+    disk_model disk = disk_model::ext4;
+    bool notes_limits = false;  ///< note each harmless difference from Linux as a program_limit
 };
 
-/// Returns an error if the executable is missing or this machine cannot simulate it.
+/// Returns an error if the executable or the user is missing, or this machine cannot simulate it.
+/// Leading words of the form `NAME=value` in a command are variables for that command.
 [[nodiscard]] result<void> check_program(const program&);
 
 /// Makes a path of the user valid in the twin that checks determinism, which runs in `/`.
@@ -39,11 +49,35 @@ inline constexpr std::string_view uncontrolled_in_programs =
     "files that programs read from this machine, PATH, HOME, the working directory, the "
     "instructions cpuid and rdrand, loops without system calls";
 
-/// A note: the program used something that is simulated only in part.
+/// A note: the program used something that differs from Linux but cannot change a verdict. See
+/// program::notes_limits.
 struct program_limit {
     std::string text;
 };
 PARTITA_MESSAGE(program_limit, text)
+
+/// A note: a program needed something that is not simulated, and got an error or an incomplete
+/// answer. A later failure may be due to it. Noted once per incarnation, program and call.
+struct program_gap {
+    std::string program;  ///< the name of the process, such as `postgres`
+    std::string call;     ///< a row of the table of calls, such as `mount` or `ioctl TIOCGPTN`
+    std::string text;     ///< what is missing
+};
+PARTITA_MESSAGE(program_gap, program, call, text)
+
+/// A note: a child process died of SIGSEGV, SIGBUS, SIGILL, SIGFPE or SIGABRT.
+struct child_crash {
+    std::string program;
+    std::int32_t process = 0;
+    std::string signal;  ///< `SIGSEGV`
+};
+PARTITA_MESSAGE(child_crash, program, process, signal)
+
+/// A note: the first use of a row of the table of calls; see program::traces_calls.
+struct row_use {
+    std::string name;
+};
+PARTITA_MESSAGE(row_use, name)
 
 /// A note: a completed system call; see program::traces_calls.
 struct system_call {
@@ -57,27 +91,56 @@ PARTITA_MESSAGE(system_call, thread, name, path, result, digest)
 
 enum class output_stream : std::uint8_t { standard_output, standard_error };
 
-/// An actor that runs a program in virtual time, with the node's clock, network and disk. The
-/// program runs only inside the calls below, each time until all its threads wait. It is killed
-/// when the actor is destroyed. An unsupported system call makes the trial inconclusive.
+/// Identifies a command that runs next to the program; see process_actor::start_job.
+using job_id = std::uint32_t;
+
+/// How a program or a job has ended.
+struct program_end {
+    int status = 0;  ///< the exit code, or 128 plus the signal
+    /// For example `exited with code 1`, followed by the last lines of standard error.
+    std::string description;
+};
+
+/// An actor that is a Linux machine and runs a program on it in virtual time, with the node's
+/// clock, network and disk. Programs run only inside the calls below, each time until all their
+/// threads wait. They are killed when the actor is destroyed. The actor is the node's machine_port.
 class process_actor : public behaviour {
    public:
     explicit process_actor(program);
     ~process_actor() override;
 
-    /// Starts the program.
+    /// Calls boot() and start_program().
     void on_start(context&) override;
     /// Handles timers and network packets; returns not_accepted for other messages.
     handling on_envelope(context&, const envelope&) override;
 
    protected:
+    // These may also be called from the functions that a derived class overrides.
+
+    /// Starts the machine without a program. Until then, the node answers no packet. Call once.
+    void boot(context&);
+    /// Starts the program, unless it is running. Requires: boot().
+    void start_program(context&);
+    /// Starts another command on the machine, whether or not the program is running. Faults of the
+    /// program do not affect it. Requires: boot().
+    job_id start_job(context&, const std::vector<std::string>& command);
+    /// Kills all processes of a job. on_job_exit() follows, unless the job has ended already.
+    void kill_job(context&, job_id);
+    /// Makes all changes to files durable. This is not a site.
+    void sync_disk(context&);
     /// Appends to the program's standard input. Has no effect unless the program is running.
     void write_input(context&, std::string_view bytes);
-    /// Receives each line that the program prints, without its end. Must not call write_input.
+
+    /// Receives each line that the program prints, without its end.
     virtual void on_line(context&, output_stream, std::string_view line) = 0;
-    /// `status` is the exit code, or 128 plus the signal. `description` is, for example,
-    /// `exited with code 1`, followed by the last lines of standard error.
+    /// The program has ended without a fault. The arguments are those of program_end.
     virtual void on_exit(context&, int status, const std::string& description) = 0;
+    /// The program has ended after the fault `kill` or `stop`.
+    virtual void on_killed(context&, const program_end&) {}
+    /// Called before the program starts again after that.
+    virtual void on_restart(context&) {}
+    virtual void on_job_line(context&, job_id, output_stream, std::string_view /*line*/) {}
+    virtual void on_job_exit(context&, job_id, const program_end&) {}
 
    private:
     class session;

@@ -1,0 +1,138 @@
+#pragma once
+
+#include "records.hpp"
+
+/// Records about the machine and its jobs. A job is a command that the simulator has started, with
+/// all its descendants. As in a container, it ends with its first process.
+namespace partita::protocol {
+
+constexpr record_kind machine_record(std::uint16_t code) { return {subject::machine, code}; }
+
+// ---- to the guest kernel ----
+
+/// The first record. Data: the absolute working directory of all jobs.
+struct configure {
+    static constexpr record_kind kind = machine_record(1);
+    std::uint32_t user = 0;  ///< of the node's program; see host/machine.hpp
+    std::uint32_t group = 0;
+    std::uint32_t real_user = 0;  ///< who runs Partita
+    std::uint8_t traces_calls = 0;
+    std::uint8_t reports_limits = 0;
+    std::uint8_t is_snapshot = 0;  ///< trials will be forks of this process
+    std::uint8_t unused = 0;
+};
+
+/// One for each host, in the order of their addresses. Data: its name.
+struct add_host {
+    static constexpr record_kind kind = machine_record(2);
+    std::uint8_t is_self = 0;
+};
+
+struct set_seed {
+    static constexpr record_kind kind = machine_record(3);
+    std::uint64_t random = 0;   ///< for random bytes; differs between incarnations
+    std::uint64_t listing = 0;  ///< for the order of directories; constant within a trial
+};
+
+/// Lets the threads run until all of them wait. Both times are in nanoseconds.
+struct run {
+    static constexpr record_kind kind = machine_record(4);
+    std::int64_t monotonic = 0;  ///< since the machine's boot
+    std::int64_t wall = 0;       ///< since 1970
+};
+
+/// Data: the executable, the arguments and the variables, each followed by a null byte.
+struct start_job {
+    static constexpr record_kind kind = machine_record(5);
+    std::uint32_t job = 0;
+    std::uint32_t arguments = 0;
+};
+
+struct signal_job {
+    static constexpr record_kind kind = machine_record(6);
+    std::uint32_t job = 0;
+    std::uint16_t signal = 0;
+    std::uint16_t to_all = 0;  ///< to all of its processes instead of the first
+};
+
+/// Data: bytes for the job's standard input.
+struct job_input {
+    static constexpr record_kind kind = machine_record(7);
+    std::uint32_t job = 0;
+};
+
+// ---- to the simulator ----
+
+/// Ends the part of the start that all trials share.
+struct snapshot {
+    static constexpr record_kind kind = machine_record(8);
+    std::uint8_t can_fork = 0;
+};
+
+/// The first record of a fork of a snapshot.
+struct forked {
+    static constexpr record_kind kind = machine_record(9);
+    std::int32_t process = 0;
+};
+
+/// A real process is about to exit, and the simulator must reap it.
+struct carrier_ended {
+    static constexpr record_kind kind = machine_record(10);
+    std::int32_t process = 0;
+};
+
+/// All threads wait. The simulator answers with `run`.
+struct idle {
+    static constexpr record_kind kind = machine_record(11);
+    std::int64_t deadline = never;  ///< monotonic
+};
+
+/// Data: bytes written to standard output (1) or standard error (2).
+struct job_output {
+    static constexpr record_kind kind = machine_record(12);
+    std::uint32_t job = 0;
+    std::uint32_t stream = 0;
+};
+
+/// All processes of the job have ended.
+struct job_ended {
+    static constexpr record_kind kind = machine_record(13);
+    std::uint32_t job = 0;
+    std::int32_t status = 0;          ///< of its first process, as from wait()
+    std::uint32_t left_children = 0;  ///< how many processes outlived it and were killed
+};
+
+/// A process other than the first of its job died of SIGSEGV or a similar signal. Data: its name.
+struct process_crashed {
+    static constexpr record_kind kind = machine_record(14);
+    std::int32_t process = 0;
+    std::int32_t signal = 0;
+};
+
+/// A program used something that is not simulated. Data: the name of the program, the name of the
+/// row and an explanation, each followed by a null byte.
+struct gap {
+    static constexpr record_kind kind = machine_record(15);
+    std::uint8_t is_harmless = 0;
+};
+
+/// The first use of a row of the table, if calls are traced. Data: the row's name.
+struct row_used {
+    static constexpr record_kind kind = machine_record(16);
+};
+
+/// A completed system call, if calls are traced. Data: its path.
+struct call_ended {
+    static constexpr record_kind kind = machine_record(17);
+    std::int64_t number = 0;
+    std::int64_t result = 0;
+    std::uint32_t thread = 0;
+    std::uint32_t digest = 0;
+};
+
+/// The guest kernel cannot continue. Data: `KIND: DETAILS`.
+struct limit_reached {
+    static constexpr record_kind kind = machine_record(18);
+};
+
+}  // namespace partita::protocol

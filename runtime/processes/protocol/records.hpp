@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <cstring>
+#include <string>
+#include <string_view>
+#include <type_traits>
+
+/// The records that the simulator and the guest kernel exchange over their socket. Only one side
+/// runs at a time. A record is a header, the bytes of one struct, and optional data.
+namespace partita::protocol {
+
+inline constexpr int control_descriptor = 3;
+inline constexpr std::int64_t never = INT64_MAX;
+inline constexpr std::uint32_t data_bytes_max = 1 << 20;
+
+/// Selects the part of the simulator or the guest kernel that handles a record.
+enum class subject : std::uint16_t { machine, disk, network };
+inline constexpr std::size_t subjects = 3;
+
+struct record_kind {
+    protocol::subject subject{};
+    std::uint16_t code = 0;
+    bool operator==(const record_kind&) const = default;
+};
+
+struct record_header {
+    record_kind kind;
+    std::uint32_t body_bytes = 0;
+    std::uint32_t data_bytes = 0;
+};
+
+/// A struct with a constant `kind`. It has no padding, so that equal records have equal bytes.
+template <typename Body>
+concept record_body = std::is_same_v<decltype(Body::kind), const record_kind> &&
+    (std::is_empty_v<Body> || std::has_unique_object_representations_v<Body>);
+
+/// A received record. It refers to the buffer of its receiver.
+struct record {
+    record_kind kind;
+    std::string_view body;
+    std::string_view data;
+
+    template <record_body Body>
+    [[nodiscard]] bool is() const {
+        return kind == Body::kind;
+    }
+    /// Requires: is<Body>().
+    template <record_body Body>
+    [[nodiscard]] Body as() const {
+        Body value{};
+        body.copy(reinterpret_cast<char*>(&value), sizeof value);
+        return value;
+    }
+};
+
+/// Requires: `data` has at most data_bytes_max.
+template <record_body Body>
+void append_record(std::string& buffer, const Body& body, std::string_view data = {}) {
+    const record_header header{Body::kind, std::is_empty_v<Body> ? 0U : std::uint32_t{sizeof body},
+                               static_cast<std::uint32_t>(data.size())};
+    buffer.append(reinterpret_cast<const char*>(&header), sizeof header)
+        .append(reinterpret_cast<const char*>(&body), header.body_bytes)
+        .append(data);
+}
+
+/// The simulator's answer to a request of any subject. Other records may precede it.
+struct reply {
+    static constexpr record_kind kind{subject::machine, 0};
+    std::int64_t result = 0;  ///< a negative errno on failure
+};
+
+}  // namespace partita::protocol
