@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -36,6 +37,9 @@ struct counterexample {
     std::string signature;
     partita::provenance provenance;
     counterexample_status status = counterexample_status::open;
+    /// What the trial depended on apart from its schedule, by parameter: the text of the file that
+    /// the parameter names, or its value if the default has changed. Not part of the id.
+    std::map<std::string, std::string> inputs{};
     bool operator==(const counterexample&) const = default;
 };
 
@@ -48,7 +52,8 @@ struct counterexample {
 /// deviation per line. Equal counterexamples give equal bytes, and the result is also a valid
 /// schedule file. Each value takes one line: backslashes, control characters, invalid UTF-8,
 /// bidirectional controls, and leading or trailing spaces are escaped as
-/// `\\`, `\n`, `\t` or `\xHH`.
+/// `\\`, `\n`, `\t` or `\xHH`. The inputs come last, as one comment `# input NAME: LINE` for
+/// each line.
 [[nodiscard]] std::string to_text(const counterexample&);
 /// Parses that format and checks the id against the content. The header consists of the leading `#`
 /// lines; each key appears once, in any order. Comments must follow the header. `source` names the

@@ -212,6 +212,7 @@ application application_of(const workload& definition) {
     };
     app.check_settings = check_parameters;
     app.uncontrolled = uncontrolled_in_programs;
+    app.has_slow_trials = true;
     return app;
 }
 

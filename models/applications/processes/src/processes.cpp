@@ -323,6 +323,9 @@ application process_cluster() {
     cluster.epilogue = finish_clients;
     cluster.check_settings = check_cluster;
     cluster.uncontrolled = uncontrolled_in_programs;
+    cluster.runs_programs = true;
+    cluster.has_slow_trials = true;
+    cluster.usual_faults = [](const settings&) { return declared_faults{}; };
     return cluster;
 }
 

@@ -101,9 +101,10 @@ struct certificate {
     std::vector<std::uint64_t> failing_by_decisions;  ///< as long as by_decisions
     std::vector<std::uint64_t> minimal_by_decisions;  ///< likewise
     bool complete = true;                             ///< false: a bound cut something off
-    bool stopped = false;                        ///< before everything within the bounds was tried
-    std::string bound;                           ///< describes that bound
-    std::vector<failing_trial> minimal_failing;  ///< fewest decisions first, then search order
+    bool stopped = false;                         ///< before everything within the bounds was tried
+    std::string bound;                            ///< describes that bound
+    std::vector<failing_trial> minimal_failing;   ///< fewest decisions first, then search order
+    std::optional<violation> first_inconclusive;  ///< the reason of the first such trial
 };
 
 /// Tries every subset of the decisions that `base` offers (Partisan's powerset), smallest first,

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,8 @@ struct table_options {
     std::uint64_t last = UINT64_MAX;
     /// Commands and notes that this text quotes have a `>` before their number.
     std::string explanation{};
+    /// What to print in place of the names of nodes: `n1` to `db`.
+    std::map<std::string, std::string, std::less<>> host_names{};
 };
 
 /// Formats the trace with one row per event and one column per node. Each row starts with the event

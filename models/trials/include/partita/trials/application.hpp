@@ -30,6 +30,7 @@ struct channel_options;
 struct message_rewrite;
 struct overlay_row;
 struct read_fault;
+struct violation;
 struct worklist_notes;
 
 /// A parameter of an application: `app skeen-3pc nodes=4 variant=february-2019`.
@@ -239,6 +240,21 @@ struct trial_bounds {
     duration repeats_max{0};
 };
 
+/// The faults that a system is meant to survive.
+struct declared_faults {
+    std::string kinds;                       ///< in the syntax of `--kinds`; empty: the usual ones
+    std::optional<std::uint32_t> tolerance;  ///< how many nodes may be faulty at once
+};
+
+/// A file that describes an application, such as a cluster file.
+struct application_file {
+    std::string path;
+    std::string text;  ///< UTF-8
+};
+
+/// The property of an inconclusive trial whose set-up failed; see application::prologue.
+inline constexpr std::string_view setup_property = "set-up";
+
 /// A distributed program under test with its model: how a node starts, its commands and its
 /// properties. Immutable. Its functions may have side effects only through the context they
 /// receive, and may be called concurrently from threads that run separate worlds.
@@ -286,6 +302,39 @@ struct application {
     std::function<result<void>(const settings&)> check_settings;
     /// What the simulation of this application does not control; printed with verdicts.
     std::string uncontrolled;
+
+    /// Sets the nodes up, before the steps of every trial. Until it returns, there are no sites.
+    std::function<void(live_trial&, const settings&)> prologue;
+    /// Examines a trial that does not hold. If the failure may not be the fault of the system under
+    /// test, returns the reason, and the trial is inconclusive.
+    std::function<std::optional<violation>(const trace&, const violation&)> excuse;
+    /// The default faults of a search. Null: the usual ones.
+    std::function<declared_faults(const settings&)> usual_faults;
+    /// Whether each node is a machine_port, so that faults of programs and connections apply.
+    bool runs_programs = false;
+    /// Searches, shrinking and the check of determinism then run fewer trials.
+    bool has_slow_trials = false;
+    /// Whether a random search ends at a trial that reaches a bound. If not, it counts the trial.
+    bool bounds_are_findings = true;
+    /// Other names of nodes, which schedules accept and reports use: `n1` to `db`.
+    std::map<std::string, std::string, std::less<>> host_names;
+    /// Types of messages that explanations hide, such as acknowledgements.
+    std::vector<std::string> minor_messages;
+    /// Parameters with the values `off` and `on`; each may be empty. They add the output of the
+    /// nodes to the trace, add details that locate nondeterminism, and print `uncontrolled`.
+    std::string log_parameter;
+    std::string detail_parameter;
+    std::string limits_parameter;
+    /// Parameters whose default used to be a stricter model, with that value. It is tried for a
+    /// counterexample that was stored under the former default.
+    std::map<std::string, std::string> former_defaults;
+
+    /// For an application that a file describes: the parameter that names the file, and a function
+    /// that returns the application of one file. A command calls it once, before any trial. The
+    /// file begins with the line `app NAME`.
+    std::string file_parameter;
+    std::function<result<application>(const application_file&)> load;
+    std::optional<application_file> file;  ///< set in the result of `load`
 
     application();
     application(const application&);

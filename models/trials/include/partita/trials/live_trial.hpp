@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -8,6 +9,24 @@
 #include <partita/trials/history.hpp>
 
 namespace partita {
+
+class node;
+
+/// Direct control of a simulated trial, for application::prologue and application::epilogue.
+class trial_control {
+   public:
+    /// Handles events until the condition holds, for at most this long. Returns whether it holds.
+    virtual bool run_until(const std::function<bool()>& condition, duration bound) = 0;
+    /// Returns null while the node is down.
+    [[nodiscard]] virtual node* find(node_id) = 0;
+    /// How many deviations have met their sites.
+    [[nodiscard]] virtual std::size_t deviations_met() const = 0;
+    /// While this is off, no deviation fires, no message is held, and searches see no sites.
+    virtual void allow_deviations(bool) = 0;
+
+   protected:
+    ~trial_control() = default;
+};
 
 /// Lets an application's script drive a trial step by step and inspect each response. Valid only
 /// during the call of the script.
@@ -28,6 +47,8 @@ class live_trial {
     [[nodiscard]] virtual const partita::history& history() const = 0;
     /// All events so far.
     [[nodiscard]] virtual const partita::trace& trace() = 0;
+    /// Null on real nodes.
+    [[nodiscard]] virtual trial_control* control() { return nullptr; }
 };
 
 /// Thrown by a script to report a violation of the property `assertions`.

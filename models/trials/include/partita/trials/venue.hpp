@@ -12,6 +12,8 @@
 /// The environment in which a trial runs (a simulated world or real nodes), and its driver.
 namespace partita {
 
+class trial_control;
+
 /// A verdict that needs no property: user code failed, or a bound was hit.
 struct trial_end {
     partita::verdict verdict = partita::verdict::holds;
@@ -45,6 +47,8 @@ class venue {
     [[nodiscard]] virtual std::optional<trial_end> end() = 0;
     /// All events. Called last.
     [[nodiscard]] virtual const partita::trace& trace() = 0;
+    /// Null unless the nodes are simulated.
+    [[nodiscard]] virtual trial_control* simulation() { return nullptr; }
 };
 
 /// Executes the steps of a schedule at a venue, lets it settle and checks the properties. An
