@@ -1,0 +1,21 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+// What the other parts of the guest kernel need of its sockets.
+namespace partita::guest {
+
+/// Call once during the boot, before the simulator's first record. Sets the network's record
+/// receiver.
+void start_network();
+
+/// The content of /etc/hosts and /etc/resolv.conf.
+std::string hosts_file();
+std::string resolver_file();
+
+/// The content of /proc/net/NAME for `tcp`, `tcp6`, `udp`, `udp6`, `unix`, `dev`, `route`,
+/// `ipv6_route` and `if_inet6`; nothing for other names.
+std::optional<std::string> describe_network(std::string_view name);
+
+}  // namespace partita::guest
