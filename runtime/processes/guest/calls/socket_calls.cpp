@@ -121,9 +121,9 @@ long accept_connection(int number, user<char> address, user<int> size, int flags
     return add_descriptor(std::move(*server), flags);
 }
 
-long shut_socket_down(int number, int how) {
+long shut_socket_down(int number, int direction) {
     socket* const target = TRY(socket_of(number));
-    return how < SHUT_RD || how > SHUT_RDWR ? -EINVAL : target->shutdown(how);
+    return direction < SHUT_RD || direction > SHUT_RDWR ? -EINVAL : target->shutdown(direction);
 }
 
 long enter_option_row(option_name key) {

@@ -79,7 +79,7 @@ std::string describe_unix_sockets() {
                 (target.is_listening() ? "00010000 " : "00000000 ") + net_hex(target.type, 4) +
                 (target.is_connected() ? " 03 " : " 01 ") + net_column(std::to_string(number), 5);
         if (!target.path().empty()) text += ' ';
-        for (const char letter : target.path()) text += letter == '\0' ? '@' : letter;
+        for (const char character : target.path()) text += character == '\0' ? '@' : character;
         text += '\n';
     }
     return text;

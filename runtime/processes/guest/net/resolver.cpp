@@ -78,8 +78,8 @@ std::string_view leading_dns_name(std::string_view bytes) {
 }
 
 bool is_same_dns_name(std::string_view one, std::string_view other) {
-    const auto lower = [](char letter) {
-        return letter >= 'A' && letter <= 'Z' ? letter | ' ' : letter;
+    const auto lower = [](char character) {
+        return character >= 'A' && character <= 'Z' ? character | ' ' : character;
     };
     return std::equal(one.begin(), one.end(), other.begin(), other.end(),
                       [&](char left, char right) { return lower(left) == lower(right); });

@@ -140,9 +140,9 @@ result<std::string> socket::option(option_name key) {
     }
 }
 
-void socket::shut(int how) {
-    if (how != SHUT_WR) is_receive_shut_ = true;
-    if (how != SHUT_RD) is_send_shut_ = true;
+void socket::shut(int direction) {
+    if (direction != SHUT_WR) is_receive_shut_ = true;
+    if (direction != SHUT_RD) is_send_shut_ = true;
     notify();
 }
 

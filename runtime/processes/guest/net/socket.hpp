@@ -66,8 +66,8 @@ class socket : public description {
     /// `queue_max` connections may wait for accept().
     virtual long listen(std::size_t /*queue_max*/) { return -EOPNOTSUPP; }
     virtual result<std::shared_ptr<socket>> accept() { return -EOPNOTSUPP; }
-    /// Requires: `how` is SHUT_RD, SHUT_WR or SHUT_RDWR.
-    virtual long shutdown(int /*how*/) { return -EOPNOTSUPP; }
+    /// Requires: `direction` is SHUT_RD, SHUT_WR or SHUT_RDWR.
+    virtual long shutdown(int /*direction*/) { return -EOPNOTSUPP; }
     [[nodiscard]] virtual socket_address name() const = 0;
     /// With `even_if_ended`, a connection that has ended still has a peer.
     [[nodiscard]] virtual result<socket_address> peer_name(bool even_if_ended) const = 0;
@@ -101,7 +101,7 @@ class socket : public description {
     /// Returns the pending error as a negative errno, or 0, and clears it.
     long take_error() { return -std::exchange(error_, 0); }
     /// Sets the flags below and wakes all waiters.
-    void shut(int how);
+    void shut(int direction);
     /// The bits of poll() that follow from the error and the flags below.
     [[nodiscard]] unsigned ending_events() const;
     /// Returns -EPIPE, after raising SIGPIPE unless the message forbids that.

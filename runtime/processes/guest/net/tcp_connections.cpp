@@ -251,16 +251,16 @@ result<socket_address> tcp_socket::peer_name(bool even_if_ended) const {
 
 // ---- ending ----
 
-long tcp_socket::shutdown(int how) {
-    if (phase_ == phase::listening && how == SHUT_WR) return 0;
+long tcp_socket::shutdown(int direction) {
+    if (phase_ == phase::listening && direction == SHUT_WR) return 0;
     if (phase_ == phase::listening || phase_ == phase::connecting) {
         disconnect();
         return 0;
     }
     if (linux_state() == TCP_CLOSE) return -ENOTCONN;
     attempt_ = attempt::reported;
-    if (how != SHUT_RD) finish();
-    shut(how);
+    if (direction != SHUT_RD) finish();
+    shut(direction);
     return 0;
 }
 

@@ -20,7 +20,7 @@ class tcp_socket final : public ip_socket {
     long connect(const socket_address&) override;
     long listen(std::size_t queue_max) override;
     result<std::shared_ptr<socket>> accept() override;
-    long shutdown(int how) override;
+    long shutdown(int direction) override;
     [[nodiscard]] result<socket_address> peer_name(bool even_if_ended) const override;
 
     long send_message(io_buffer&, const socket_message&) override;

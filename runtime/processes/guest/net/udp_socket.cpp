@@ -60,8 +60,8 @@ long udp_socket::connect(const socket_address& address) {
     return 0;
 }
 
-long udp_socket::shutdown(int how) {
-    shut(how);  // Linux does so even when the call fails
+long udp_socket::shutdown(int direction) {
+    shut(direction);  // Linux does so even when the call fails
     return is_connected_ ? 0 : -ENOTCONN;
 }
 

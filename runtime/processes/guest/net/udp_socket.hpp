@@ -12,7 +12,7 @@ class udp_socket final : public ip_socket {
     udp_socket(int address_family, unsigned owner);
 
     long connect(const socket_address&) override;
-    long shutdown(int how) override;
+    long shutdown(int direction) override;
     [[nodiscard]] result<socket_address> peer_name(bool even_if_ended) const override;
 
     long send_message(io_buffer&, const socket_message&) override;

@@ -100,7 +100,7 @@ class unix_stream_socket final : public unix_socket {
     long connect(const socket_address&) override;
     long listen(std::size_t queue_max) override;
     result<std::shared_ptr<socket>> accept() override;
-    long shutdown(int how) override;
+    long shutdown(int direction) override;
     long send_message(io_buffer&, const socket_message&) override;
     long receive_message(io_buffer&, socket_message&) override;
     unsigned events() override;
@@ -123,7 +123,7 @@ class unix_datagram_socket final : public unix_socket {
     explicit unix_datagram_socket(unsigned owner) : unix_socket(SOCK_DGRAM, owner) {}
 
     long connect(const socket_address&) override;
-    long shutdown(int how) override;
+    long shutdown(int direction) override;
     long send_message(io_buffer&, const socket_message&) override;
     long receive_message(io_buffer&, socket_message&) override;
     unsigned events() override;

@@ -57,11 +57,11 @@ result<std::shared_ptr<socket>> unix_stream_socket::accept() {
     return server;
 }
 
-long unix_stream_socket::shutdown(int how) {
-    shut(how);
+long unix_stream_socket::shutdown(int direction) {
+    shut(direction);
     if (peer_ == nullptr) return 0;
-    if (how != SHUT_RD) peer()->shut(SHUT_RD);
-    if (how != SHUT_WR) peer()->shut(SHUT_WR);
+    if (direction != SHUT_RD) peer()->shut(SHUT_RD);
+    if (direction != SHUT_WR) peer()->shut(SHUT_WR);
     return 0;
 }
 
@@ -163,8 +163,8 @@ long unix_datagram_socket::connect(const socket_address& address) {
     return 0;
 }
 
-long unix_datagram_socket::shutdown(int how) {
-    shut(how);
+long unix_datagram_socket::shutdown(int direction) {
+    shut(direction);
     departures_.wake();
     return 0;
 }
