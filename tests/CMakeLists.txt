@@ -29,6 +29,10 @@ function(partita_add_tests name)
     if(name STREQUAL trials)
         # These tests use the stock applications.
         target_link_libraries(${target} PRIVATE partita::applications)
+    elseif(name STREQUAL tcp)
+        # These tests use private headers of the library for programs.
+        target_link_libraries(${target} PRIVATE partita::processes)
+        target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/runtime/processes/src)
     elseif(name STREQUAL cli OR NOT TARGET partita::${name})
         target_link_libraries(
             ${target} PRIVATE partita::cli partita::cluster partita::nodes partita::options
@@ -41,7 +45,8 @@ function(partita_add_tests name)
         target_link_libraries(${target} PRIVATE partita::libraft)
     endif()
     # Only these may run the program; the others build without it.
-    if(TARGET partita_program AND (name STREQUAL cli OR NOT TARGET partita::${name}))
+    if(TARGET partita_program AND NOT name STREQUAL tcp
+       AND (name STREQUAL cli OR NOT TARGET partita::${name}))
         add_dependencies(${target} partita_program)
     endif()
     target_link_libraries(${target} PRIVATE GTest::gmock GTest::gtest_main rapidcheck_gtest)
