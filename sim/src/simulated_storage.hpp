@@ -43,11 +43,12 @@ class simulated_storage final : public storage_port {
         for (const auto& [key, value] : written_) all.push_back(key);
         return all;
     }
-    file_port& files() override {
+    simulated_files& files() override {
         static const disk_watcher no_watcher;  // for a handler that continues after the crash
         if (!files_) files_.emplace(node_, watcher_ == nullptr ? no_watcher : *watcher_);
         return *files_;
     }
+    volume_port* volume() override { return &files().volume(); }
     void write(const storage_batch&, envelope_ptr receipt, clock_port&) override;
     /// Makes the receipt's batch durable, unless the node crashes at this site.
     void finish(const envelope& receipt);

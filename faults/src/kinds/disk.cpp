@@ -17,8 +17,9 @@ constexpr window_form window(std::string_view name, std::string_view summary, on
 }
 
 bool needs_space(const disk_operation& operation) {
+    const bool allocates = operation.verb == disk_verb::resize && operation.bytes > 0;
     return !operation.unsynced &&
-           (operation.verb == disk_verb::write || operation.verb == disk_verb::create);
+           (operation.verb == disk_verb::write || operation.verb == disk_verb::create || allocates);
 }
 
 constexpr std::array disk_windows{

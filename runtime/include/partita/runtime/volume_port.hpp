@@ -1,0 +1,179 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include <partita/runtime/file_port.hpp>
+
+namespace partita {
+
+class clock_port;
+
+/// Identifies a file or directory of a volume. Numbers are never reused; 0 is no inode.
+using inode_number = std::uint64_t;
+inline constexpr inode_number volume_root = 1;
+
+/// What survives a power loss; see docs/disks.md.
+enum class volume_rules : std::uint8_t { posix, ext4 };
+
+/// A volume stores these for its user, and updates the times.
+struct file_attributes {
+    std::uint32_t mode = 0;
+    std::uint32_t user = 0;
+    std::uint32_t group = 0;
+    std::uint32_t device = 0;
+    std::int64_t access_time = 0;
+    std::int64_t modify_time = 0;
+    std::int64_t change_time = 0;
+};
+
+struct inode_description {
+    bool is_directory = false;
+    file_attributes attributes{};
+    std::string target{};    ///< of a symbolic link, or the origin of an adopted directory
+    std::string extended{};  ///< extended attributes, in the user's format
+};
+
+/// A place in a directory.
+struct entry_name {
+    inode_number directory = 0;  ///< 0: there is no such place
+    std::string name{};
+    bool operator==(const entry_name&) const = default;
+};
+
+/// The changes of a volume. `time` becomes the time of the changed file or directory. A `label`
+/// names the file at the site; by default that is its path when it was created or mounted.
+namespace volume_request {
+
+// ---- sites ----
+
+/// Returns the new inode, or the existing one if the entry appeared during the site.
+struct create {
+    entry_name entry;
+    inode_description description{};
+    bool is_unnamed = false;  ///< no entry is made
+};
+struct link {
+    entry_name entry;
+    inode_number inode = 0;
+    std::int64_t time = 0;
+};
+struct remove {
+    entry_name entry;
+    std::int64_t time = 0;
+};
+struct rename {
+    entry_name from;
+    entry_name to;
+    std::int64_t time = 0;
+    bool exchanges = false;
+};
+struct write {
+    inode_number file = 0;
+    std::uint64_t offset = 0;
+    std::string_view bytes{};
+    std::int64_t time = 0;
+    std::string_view label{};
+};
+struct resize {
+    inode_number file = 0;
+    std::uint64_t size = 0;
+    std::int64_t time = 0;
+    bool allocates = false;  ///< needs free space, and never shortens the file
+    std::string_view label{};
+};
+/// Turns a range into a hole.
+struct punch {
+    inode_number file = 0;
+    std::uint64_t offset = 0;
+    std::uint64_t bytes = 0;
+    std::int64_t time = 0;
+};
+struct sync {
+    inode_number inode = 0;  ///< 0: a directory without changes
+    bool is_data_only = false;
+    std::string_view label{};
+};
+struct sync_all {
+    bool is_site = true;
+};
+
+// ---- not sites ----
+
+/// Adds a file or directory that existed before the trial, durably. Returns its inode.
+struct adopt {
+    entry_name entry;
+    inode_description description{};
+    std::uint64_t size = 0;
+    std::string origin{};
+};
+/// Durable content of a file that has just been adopted.
+struct fill {
+    inode_number file = 0;
+    std::uint64_t offset = 0;
+    std::string_view bytes{};
+};
+struct set_attributes {
+    inode_number inode = 0;
+    file_attributes attributes{};
+};
+struct set_extended {
+    inode_number inode = 0;
+    std::string_view extended{};
+};
+/// The last writer has closed the file.
+struct close {
+    inode_number file = 0;
+};
+/// The inode has no name, and no later request refers to it.
+struct release {
+    inode_number inode = 0;
+};
+
+using any = std::variant<create, link, remove, rename, write, resize, punch, sync, sync_all, adopt,
+                         fill, set_attributes, set_extended, close, release>;
+
+}  // namespace volume_request
+
+/// All that can be reached from the root of a volume, except the root and the content of files.
+struct volume_listing {
+    struct inode {
+        inode_number number = 0;
+        std::uint64_t size = 0;
+        inode_description description;
+    };
+    struct entry {
+        entry_name place;
+        inode_number inode = 0;
+    };
+    std::vector<inode> inodes;
+    std::vector<entry> entries;        ///< those of a directory follow the directory's own entry
+    std::vector<std::string> origins;  ///< of all adoptions, including removed ones
+};
+
+/// A simulated node's disk as a tree of inodes. The caller checks each request as a kernel would:
+/// its inodes exist and have the right type, and it creates no cycle.
+class volume_port {
+   public:
+    using content_reader = std::function<void(std::uint64_t offset, std::string_view bytes)>;
+
+    virtual ~volume_port() = default;
+    /// Call before the first request of an incarnation. Changes age by `clock`, which must exist
+    /// until the node crashes. Labels are relative to the absolute path `home`.
+    virtual void mount(volume_rules, const clock_port& clock, std::string_view home) = 0;
+    /// Whether no inode was ever added.
+    [[nodiscard]] virtual bool is_blank() const = 0;
+    [[nodiscard]] virtual volume_listing list() const = 0;
+    /// Passes the content of a file in ascending order, without its holes.
+    virtual void read(inode_number file, const content_reader&) const = 0;
+    /// Returns the inode for `create` and `adopt`, otherwise 0. If `is_cancelled` is set and returns
+    /// true after the site, the request fails without an effect.
+    virtual disk_result<inode_number> submit(const volume_request::any&,
+                                             const std::function<bool()>& is_cancelled) = 0;
+};
+
+}  // namespace partita

@@ -1,0 +1,439 @@
+#include "simulated_volume.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <partita/runtime/ports.hpp>
+
+namespace partita {
+namespace {
+
+constexpr std::string_view directory_label = ".";
+/// No name has this label, because `%` in a name is doubled.
+constexpr std::string_view unnamed_label = "%unnamed";
+/// Bounds the target of a misdirected write, so that no offset overflows.
+constexpr std::uint64_t misdirected_offset_max = std::uint64_t{1} << 40;
+
+}  // namespace
+
+simulated_volume::simulated_volume(node_id node, const disk_watcher& watcher)
+    : node_(node), watcher_(&watcher) {
+    const std::uint32_t label = label_index(directory_label);
+    while (last_inode_ < flat_directory) add_inode({.description = {.is_directory = true}}, label);
+}
+
+void simulated_volume::mount(volume_rules rules, const clock_port& clock, std::string_view home) {
+    durable_.follow(rules);
+    clock_ = &clock;
+    home_ = home;
+    if (!home_.ends_with('/')) home_ += '/';
+    labelled_.reset();
+    for (const auto& [place, inode] : all_entries())
+        inodes_.at(inode).label = label_index(label_text(place, is_directory(inode)));
+}
+
+void simulated_volume::lose_unsynced() {
+    age();
+    clock_ = nullptr;
+    inodes_.clear();
+    labelled_.reset();
+    constexpr std::array roots{volume_root, flat_directory};
+    for (auto& [number, state] : durable_.crash(roots, keeper()))
+        inodes_.emplace_hint(inodes_.end(), number, visible_inode{.state = std::move(state)});
+    for (const auto& [place, inode] : all_entries()) inodes_.at(inode).place = place;
+}
+
+// ---- reading -----------------------------------------------------------------------------------
+
+const inode_state& simulated_volume::state_of(inode_number inode) const {
+    static const inode_state missing;
+    const auto it = inodes_.find(inode);
+    return it == inodes_.end() ? missing : it->second.state;
+}
+
+inode_number simulated_volume::find(inode_number directory, std::string_view name) const {
+    const directory_entries& entries = state_of(directory).entries;
+    const auto it = entries.find(name);
+    return it == entries.end() ? 0 : it->second;
+}
+
+std::vector<volume_listing::entry> simulated_volume::all_entries() const {
+    std::vector<volume_listing::entry> entries;
+    const auto add_children = [&](inode_number directory) {
+        for (const auto& [name, inode] : state_of(directory).entries)
+            entries.push_back({{directory, name}, inode});
+    };
+    add_children(volume_root);
+    for (std::size_t index = 0; index < entries.size(); ++index) add_children(entries[index].inode);
+    return entries;
+}
+
+volume_listing simulated_volume::list() const {
+    volume_listing listing{.inodes = {}, .entries = all_entries(), .origins = origins_};
+    std::set<inode_number> listed;
+    for (const auto& [place, inode] : listing.entries) {
+        const inode_state& state = state_of(inode);
+        if (listed.insert(inode).second)
+            listing.inodes.push_back({inode, state.content.size(), state.description});
+    }
+    return listing;
+}
+
+void simulated_volume::read(inode_number file, const content_reader& reader) const {
+    const sparse_content& content = state_of(file).content;
+    for (const content_extent& each : content.extents({0, content.size()}))
+        reader(each.offset, each.bytes());
+}
+
+// ---- labels ------------------------------------------------------------------------------------
+
+/// A path relative to the home, with `:` for `/`. `%` escapes `:` and itself.
+std::string simulated_volume::label_text(const entry_name& entry, bool of_directory) const {
+    if (entry.directory == flat_directory) return entry.name;
+    std::string path = '/' + entry.name;
+    for (auto it = inodes_.find(entry.directory); it != inodes_.end() && it->first != volume_root;
+         it = inodes_.find(it->second.place.directory))
+        path.insert(0, '/' + it->second.place.name);
+    if (path.starts_with(home_)) path.erase(0, home_.size());
+    if (of_directory) path += '/';
+    std::string text;
+    for (const char each : path) {
+        if (each == ':' || each == '%') text += '%';
+        text += each == '/' ? ':' : each;
+    }
+    return text;
+}
+
+std::uint32_t simulated_volume::label_index(std::string_view text) {
+    if (const auto it = label_indices_.find(text); it != label_indices_.end()) return it->second;
+    const auto index = static_cast<std::uint32_t>(labels_.size());
+    labels_.push_back({std::string(text)});
+    label_indices_.emplace(text, index);
+    return index;
+}
+
+std::uint32_t simulated_volume::label_of_file(inode_number file, std::string_view preferred) {
+    return preferred.empty() ? inodes_.at(file).label : label_index(preferred);
+}
+
+const directory_entries& simulated_volume::labelled_inodes() const {
+    if (labelled_) return *labelled_;
+    labelled_.emplace();
+    for (const auto& [place, inode] : all_entries()) {
+        const inode_description& description = state_of(inode).description;
+        if (!description.is_directory || description.target.empty())
+            labelled_->emplace(label_text(place, description.is_directory), inode);
+    }
+    return *labelled_;
+}
+
+// ---- sites -------------------------------------------------------------------------------------
+
+simulated_volume::outcome simulated_volume::passed_site::result() const {
+    if (is_cancelled) return tl::unexpected(disk_error::failed);
+    if (operation.error) return tl::unexpected(*operation.error);
+    return 0;
+}
+
+simulated_volume::passed_site simulated_volume::pass_site(disk_verb verb, std::uint32_t label,
+                                                          byte_range range,
+                                                          const cancellation& is_cancelled) {
+    site_label& name = labels_[label];
+    passed_site site{.operation = {.verb = verb,
+                                   .file = name.text,
+                                   .ordinal = ++name.counts.at(static_cast<std::size_t>(verb)),
+                                   .offset = range.begin,
+                                   .bytes = range.end - range.begin},
+                     .label = label};
+    if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, site.operation);
+    site.is_cancelled = is_cancelled && is_cancelled();
+    age();
+    return site;
+}
+
+durable_disk::keeper simulated_volume::keeper() const {
+    return [this](const change_header& change, byte_range range) {
+        disk_operation operation{.verb = change.verb,
+                                 .file = labels_[change.label].text,
+                                 .ordinal = change.ordinal,
+                                 .offset = range.begin,
+                                 .bytes = range.end - range.begin,
+                                 .unsynced = true};
+        if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, operation);
+        return std::move(operation.kept);
+    };
+}
+
+void simulated_volume::age() {
+    if (clock_ != nullptr) durable_.age(clock_->now());
+}
+
+change_header simulated_volume::next_change() {
+    return {.number = ++last_change_, .made_at = clock_ == nullptr ? time_point{} : clock_->now()};
+}
+
+change_header simulated_volume::next_change(const passed_site& site, std::int64_t time) {
+    change_header header = next_change();
+    header.time = time;
+    header.ordinal = site.operation.ordinal;
+    header.label = site.label;
+    header.verb = site.operation.verb;
+    return header;
+}
+
+disk_result<inode_number> simulated_volume::submit(const volume_request::any& request,
+                                                   const std::function<bool()>& is_cancelled) {
+    return std::visit([&](const auto& it) { return this->perform(it, is_cancelled); }, request);
+}
+
+// ---- names -------------------------------------------------------------------------------------
+
+inode_number simulated_volume::add_inode(inode_state state, std::uint32_t label) {
+    durable_.add(++last_inode_, state);
+    inodes_.emplace(last_inode_, visible_inode{.state = std::move(state), .label = label});
+    return last_inode_;
+}
+
+void simulated_volume::change_name(name_change change) {
+    const auto set_entry = [&](const entry_name& entry, inode_number inode) {
+        if (entry.directory == 0) return;
+        inode_state& directory = inodes_.at(entry.directory).state;
+        directory.touch(change.header);
+        if (inode == 0) {
+            directory.entries.erase(entry.name);
+            return;
+        }
+        directory.entries.insert_or_assign(entry.name, inode);
+        if (is_directory(inode)) inodes_.at(inode).place = entry;
+    };
+    set_entry(change.from, change.exchanged);
+    set_entry(change.to, change.inode);
+    inodes_.at(change.inode).state.description.attributes.change_time = change.header.time;
+    change.is_of_directory = is_directory(change.inode) || is_directory(change.exchanged);
+    labelled_.reset();
+    durable_.record(std::move(change));
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::create& request,
+                                                    const cancellation& is_cancelled) {
+    const auto& [entry, description, is_unnamed] = request;
+    std::string text = label_text(entry, description.is_directory);
+    if (is_unnamed) text += unnamed_label;
+    const passed_site site = pass_site(disk_verb::create, label_index(text), {}, is_cancelled);
+    if (!site.result()) return site.result();
+    const inode_number existing = is_unnamed ? 0 : find(entry.directory, entry.name);
+    if (existing != 0) return existing;
+    if (site.operation.lost) return tl::unexpected(disk_error::not_found);
+    const inode_number inode = add_inode({.description = description}, site.label);
+    if (!is_unnamed) {
+        change_name({.header = next_change(site, description.attributes.change_time),
+                     .to = entry,
+                     .inode = inode});
+    }
+    return inode;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::link& request,
+                                                    const cancellation& is_cancelled) {
+    const std::uint32_t label = label_index(label_text(request.entry, false));
+    const passed_site site = pass_site(disk_verb::create, label, {}, is_cancelled);
+    if (!site.takes_effect()) return site.result();
+    change_name(
+        {.header = next_change(site, request.time), .to = request.entry, .inode = request.inode});
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::remove& request,
+                                                    const cancellation& is_cancelled) {
+    const entry_name& entry = request.entry;
+    const inode_number inode = find(entry.directory, entry.name);
+    if (inode == 0) return tl::unexpected(disk_error::not_found);
+    const std::uint32_t label = label_index(label_text(entry, is_directory(inode)));
+    const passed_site site = pass_site(disk_verb::remove, label, {}, is_cancelled);
+    if (!site.takes_effect()) return site.result();
+    if (find(entry.directory, entry.name) != inode) return tl::unexpected(disk_error::not_found);
+    change_name({.header = next_change(site, request.time), .from = entry, .inode = inode});
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::rename& request,
+                                                    const cancellation& is_cancelled) {
+    const auto& [from, to, time, exchanges] = request;
+    const inode_number inode = find(from.directory, from.name);
+    if (inode == 0) return tl::unexpected(disk_error::not_found);
+    const std::uint32_t label = label_index(label_text(from, is_directory(inode)));
+    const passed_site site = pass_site(disk_verb::rename, label, {}, is_cancelled);
+    if (!site.takes_effect()) return site.result();
+    if (find(from.directory, from.name) != inode) return tl::unexpected(disk_error::not_found);
+    const inode_number other = find(to.directory, to.name);
+    change_name({.header = next_change(site, time),
+                 .from = from,
+                 .to = to,
+                 .inode = inode,
+                 .exchanged = exchanges ? other : 0,
+                 .replaces = !exchanges && other != 0});
+    return 0;
+}
+
+// ---- content -----------------------------------------------------------------------------------
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::write& request,
+                                                    const cancellation& is_cancelled) {
+    std::string_view bytes = request.bytes;
+    const passed_site site =
+        pass_site(disk_verb::write, label_of_file(request.file, request.label),
+                  {request.offset, request.offset + bytes.size()}, is_cancelled);
+    if (!site.takes_effect()) return site.result();
+    std::string rotten;
+    if (site.operation.flipped && !bytes.empty()) {
+        const std::uint64_t bit = *site.operation.flipped % (bytes.size() * 8);
+        rotten = bytes;
+        rotten[bit / 8] = static_cast<char>(rotten[bit / 8] ^ (1 << bit % 8));
+        bytes = rotten;
+    }
+    const std::uint64_t offset =
+        std::min(site.operation.offset, std::max(request.offset, misdirected_offset_max));
+    const byte_range range{offset, offset + bytes.size()};
+    const change_header header = next_change(site, request.time);
+    inode_state& file = inodes_.at(request.file).state;
+    file.content.write(offset, bytes);
+    file.touch(header);
+    durable_.record(content_change{.header = header,
+                                   .file = request.file,
+                                   .range = range,
+                                   .size = file.content.size(),
+                                   .extents = file.content.extents(durable_.units_of(range))});
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::resize& request,
+                                                    const cancellation& is_cancelled) {
+    const byte_range needed{request.allocates ? 0 : request.size, request.size};
+    const passed_site site = pass_site(
+        disk_verb::resize, label_of_file(request.file, request.label), needed, is_cancelled);
+    if (!site.takes_effect()) return site.result();
+    inode_state& file = inodes_.at(request.file).state;
+    const bool shrinks = !request.allocates && request.size < file.content.size();
+    if (shrinks || request.size > file.content.size()) file.content.resize(request.size);
+    const change_header header = next_change(site, request.time);
+    file.touch(header);
+    durable_.record(content_change{
+        .header = header,
+        .effect = shrinks ? content_change::kind::shrink : content_change::kind::grow,
+        .file = request.file,
+        .size = file.content.size()});
+    return 0;
+}
+
+/// Its site is a write of no bytes, which cannot be torn.
+simulated_volume::outcome simulated_volume::perform(const volume_request::punch& request,
+                                                    const cancellation& is_cancelled) {
+    const passed_site site = pass_site(disk_verb::write, label_of_file(request.file, {}),
+                                       {request.offset, request.offset}, is_cancelled);
+    if (!site.takes_effect()) return site.result();
+    const byte_range range{request.offset, request.offset + request.bytes};
+    const change_header header = next_change(site, request.time);
+    inode_state& file = inodes_.at(request.file).state;
+    file.content.erase(range);
+    file.touch(header);
+    durable_.record(content_change{.header = header,
+                                   .effect = content_change::kind::punch,
+                                   .file = request.file,
+                                   .range = range,
+                                   .size = file.content.size()});
+    return 0;
+}
+
+// ---- syncs -------------------------------------------------------------------------------------
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::sync& request,
+                                                    const cancellation& is_cancelled) {
+    const std::uint32_t label = request.inode == 0 || is_directory(request.inode)
+                                    ? label_index(directory_label)
+                                    : label_of_file(request.inode, request.label);
+    const change_number last = last_change_;  // changes made during this sync stay unsynced
+    const passed_site site = pass_site(disk_verb::sync, label, {}, is_cancelled);
+    if (site.is_cancelled) return site.result();
+    if (site.operation.lost) return 0;
+    if (site.operation.error) {
+        durable_.fail_sync(request.inode, last, keeper());
+    } else {
+        durable_.sync(request.inode, request.is_data_only, last);
+    }
+    return site.result();
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::sync_all& request,
+                                                    const cancellation& is_cancelled) {
+    const change_number last = last_change_;
+    const passed_site site =
+        request.is_site ? pass_site(disk_verb::sync, label_index(directory_label), {}, is_cancelled)
+                        : passed_site{};
+    if (site.is_cancelled) return site.result();
+    if (site.operation.lost) return 0;
+    if (site.operation.error) {
+        durable_.fail_sync_all(last, keeper());
+    } else {
+        durable_.sync_all(last);
+    }
+    return site.result();
+}
+
+// ---- requests without a site -------------------------------------------------------------------
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::adopt& request,
+                                                    const cancellation&) {
+    const entry_name& entry = request.entry;
+    inode_state state{.description = request.description};
+    state.content.resize(request.size);
+    const std::uint32_t label = label_index(label_text(entry, state.description.is_directory));
+    const inode_number inode = add_inode(std::move(state), label);
+    inodes_.at(inode).place = entry;
+    inodes_.at(entry.directory).state.entries.insert_or_assign(entry.name, inode);
+    durable_.adopt_entry(entry, inode);
+    origins_.push_back(request.origin);
+    labelled_.reset();
+    return inode;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::fill& request,
+                                                    const cancellation&) {
+    const byte_range range{request.offset, request.offset + request.bytes.size()};
+    sparse_content& content = inodes_.at(request.file).state.content;
+    content.write(request.offset, request.bytes);
+    durable_.content_of(request.file).assign(range, content.extents(range));
+    return 0;
+}
+
+void simulated_volume::change_attributes(attribute_change change) {
+    age();
+    inodes_.at(change.inode).state.apply(change);
+    durable_.record(std::move(change));
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::set_attributes& request,
+                                                    const cancellation&) {
+    change_attributes({next_change(), request.inode, request.attributes});
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::set_extended& request,
+                                                    const cancellation&) {
+    change_attributes({next_change(), request.inode, std::string(request.extended)});
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::close& request,
+                                                    const cancellation&) {
+    durable_.record_close(next_change(), request.file);
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::release& request,
+                                                    const cancellation&) {
+    if (inodes_.erase(request.inode) != 0) durable_.release(request.inode);
+    return 0;
+}
+
+}  // namespace partita

@@ -1,0 +1,119 @@
+#pragma once
+
+#include <array>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "durable_disk.hpp"
+
+namespace partita {
+
+/// The directory of file_port. It is a second root, which programs do not see.
+inline constexpr inode_number flat_directory = volume_root + 1;
+
+/// The files of a simulated node as its programs and actors see them. Each change passes a site,
+/// becomes visible, and is then left to the durable_disk.
+class simulated_volume final : public volume_port {
+   public:
+    /// The watcher must outlive this.
+    simulated_volume(node_id, const disk_watcher&);
+
+    void mount(volume_rules, const clock_port&, std::string_view home) override;
+    [[nodiscard]] bool is_blank() const override { return last_inode_ == flat_directory; }
+    [[nodiscard]] volume_listing list() const override;
+    void read(inode_number file, const content_reader&) const override;
+    disk_result<inode_number> submit(const volume_request::any&,
+                                     const std::function<bool()>& is_cancelled) override;
+
+    /// An inode that does not exist is empty.
+    [[nodiscard]] const inode_state& state_of(inode_number) const;
+    /// Returns 0 if there is no such entry.
+    [[nodiscard]] inode_number find(inode_number directory, std::string_view name) const;
+    /// All below volume_root by the label of its path, except adopted directories.
+    [[nodiscard]] const directory_entries& labelled_inodes() const;
+
+    /// Simulates a power loss: discards unsynced changes, except those that the watcher keeps.
+    void lose_unsynced();
+    /// Stops notifying the watcher.
+    void abandon() { watcher_ = nullptr; }
+
+   private:
+    using outcome = disk_result<inode_number>;
+    using cancellation = std::function<bool()>;
+    struct visible_inode {
+        inode_state state;
+        entry_name place{};       ///< of a directory: its entry
+        std::uint32_t label = 0;  ///< of its sites
+    };
+    struct site_label {
+        std::string text;
+        std::array<std::uint64_t, disk_verbs.size()> counts{};
+    };
+    /// An operation that has passed its site.
+    struct passed_site {
+        disk_operation operation;
+        std::uint32_t label = 0;
+        bool is_cancelled = false;
+
+        [[nodiscard]] bool takes_effect() const {
+            return !is_cancelled && !operation.error && !operation.lost;
+        }
+        /// The result of a request that has no inode to return.
+        [[nodiscard]] outcome result() const;
+    };
+
+    outcome perform(const volume_request::create&, const cancellation&);
+    outcome perform(const volume_request::link&, const cancellation&);
+    outcome perform(const volume_request::remove&, const cancellation&);
+    outcome perform(const volume_request::rename&, const cancellation&);
+    outcome perform(const volume_request::write&, const cancellation&);
+    outcome perform(const volume_request::resize&, const cancellation&);
+    outcome perform(const volume_request::punch&, const cancellation&);
+    outcome perform(const volume_request::sync&, const cancellation&);
+    outcome perform(const volume_request::sync_all&, const cancellation&);
+    outcome perform(const volume_request::adopt&, const cancellation&);
+    outcome perform(const volume_request::fill&, const cancellation&);
+    outcome perform(const volume_request::set_attributes&, const cancellation&);
+    outcome perform(const volume_request::set_extended&, const cancellation&);
+    outcome perform(const volume_request::close&, const cancellation&);
+    outcome perform(const volume_request::release&, const cancellation&);
+
+    /// Other actors may use the disk, and the node may crash, before this returns.
+    [[nodiscard]] passed_site pass_site(disk_verb, std::uint32_t label, byte_range,
+                                        const cancellation&);
+    [[nodiscard]] durable_disk::keeper keeper() const;
+    void age();
+    [[nodiscard]] change_header next_change();
+    [[nodiscard]] change_header next_change(const passed_site&, std::int64_t time);
+    inode_number add_inode(inode_state, std::uint32_t label);
+    void change_name(name_change);
+    void change_attributes(attribute_change);
+
+    [[nodiscard]] bool is_directory(inode_number inode) const {
+        return state_of(inode).description.is_directory;
+    }
+    [[nodiscard]] std::vector<volume_listing::entry> all_entries() const;
+    [[nodiscard]] std::string label_text(const entry_name&, bool of_directory) const;
+    [[nodiscard]] std::uint32_t label_index(std::string_view text);
+    [[nodiscard]] std::uint32_t label_of_file(inode_number, std::string_view preferred);
+
+    node_id node_;
+    const disk_watcher* watcher_;
+    const clock_port* clock_ = nullptr;  // null unless mounted
+    std::string home_;                   // ends in `/`
+    std::map<inode_number, visible_inode> inodes_;
+    durable_disk durable_;
+    std::vector<std::string> origins_;
+    inode_number last_inode_ = 0;
+    change_number last_change_ = 0;
+    std::deque<site_label> labels_;  // operations refer to the texts while labels are added
+    std::map<std::string, std::uint32_t, std::less<>> label_indices_;
+    mutable std::optional<directory_entries> labelled_;  // a cache
+};
+
+}  // namespace partita
