@@ -1,0 +1,51 @@
+"""The base class of tests that run programs through the command line.
+
+The first argument of a script that imports it is the program `partita`.
+"""
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from typing import Any
+
+PARTITA = os.path.abspath(sys.argv.pop(1))
+HERE = pathlib.Path(__file__).resolve().parent
+EXAMPLES = HERE.parents[1] / "examples" / "processes"
+IMPORTS = "import ctypes, os, socket, sys, time\n"
+os.environ["PATH"] = "/usr/bin:/bin"
+
+
+class Case(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self) -> None:
+        os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def partita(self, *words: str, code: int = 0) -> str:
+        result = subprocess.run([PARTITA, *words], capture_output=True, text=True)
+        self.assertEqual(result.returncode, code, result.stdout + result.stderr)
+        return result.stdout + result.stderr
+
+    def cluster(self, *lines: str) -> str:
+        pathlib.Path("a.cluster").write_text("\n".join(["app processes", *lines]))
+        return "a.cluster"
+
+    def servers(self, *programs: str) -> str:
+        """A cluster of Python programs that keep running."""
+        for index, program in enumerate(programs):
+            pathlib.Path(f"{index}.py").write_text(IMPORTS + program + "\ntime.sleep(1e6)\n")
+        return self.cluster(*(f"node: python3 -u {index}.py" for index in range(len(programs))))
+
+    def printed(self, file: str, *steps: str, seed: int | None = None) -> list[str]:
+        """The lines that the nodes print."""
+        words = [f"--with={it}" for it in steps] + ([] if seed is None else [f"--set=seed={seed}"])
+        text = self.partita("run", file, "--set=logs=on", *words)
+        return re.findall(r"^n\d prints (.*)  \(", text, re.MULTILINE)
+
+    def doctor(self, program: str, code: int = 0) -> dict[str, Any]:
+        words = ["doctor", "--json", "--", "python3", "-c", IMPORTS + program]
+        return json.loads(self.partita(*words, code=code))
