@@ -29,8 +29,8 @@ class program_network {
 
     /// Requires: the record is from the guest kernel, and has the subject `network`.
     void apply(context&, const protocol::record&);
-    /// apply() may hold a write back to join it with the next one. Call this before any other effect
-    /// of the program that has a site, so that both keep their order.
+    /// apply() may hold a write back to join it with the next one. Call this before any other
+    /// effect of the program that has a site, so that both keep their order.
     void send_held(context&);
     /// Handles a packet or the timer, and returns not_accepted for other messages.
     [[nodiscard]] handling receive(context&, const envelope&);

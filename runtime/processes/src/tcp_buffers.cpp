@@ -73,8 +73,8 @@ void receive_buffer::append_early_data() {
 std::string receive_buffer::take(position limit) {
     const position end = std::min(next_, finish_);
     if (limit >= end) return std::exchange(ordered_, {});
-    const std::size_t kept = std::min<std::size_t>(end - limit, ordered_.size());
-    std::string bytes = ordered_.substr(0, ordered_.size() - kept);
+    const std::size_t withheld = std::min<std::size_t>(end - limit, ordered_.size());
+    std::string bytes = ordered_.substr(0, ordered_.size() - withheld);
     ordered_.erase(0, bytes.size());
     return bytes;
 }

@@ -17,8 +17,8 @@ inline constexpr std::uint64_t segment_bytes = 1448;
 /// Network cards cut and merge segments, so a kernel handles this many bytes as one packet.
 inline constexpr std::uint64_t merged_bytes_max = 64 << 10;
 
-/// The bytes that the peer has not acknowledged, in pieces. A packet ends where a piece ends, unless
-/// the piece is too large for it.
+/// The bytes that the peer has not acknowledged, in pieces. A packet ends where a piece ends,
+/// unless the piece is too large for it.
 class send_buffer {
    public:
     explicit send_buffer(position start) : start_(start) {}
@@ -26,7 +26,7 @@ class send_buffer {
     [[nodiscard]] position start() const { return start_; }
     [[nodiscard]] position end() const { return start_ + (bytes_.size() - discarded_); }
 
-    /// Adds a piece. If `is_cut`, it is never joined to the next one. Requires: `bytes` is not empty.
+    /// Adds a piece. If `is_cut`, the next one never joins it. Requires: `bytes` is not empty.
     void append(std::string_view bytes, bool is_cut);
     /// These require a position from start() to end().
     void discard_before(position);

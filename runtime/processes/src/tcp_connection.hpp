@@ -91,7 +91,7 @@ class connection {
     void advance(time_point now);
     /// Keeps the stream from `from` on out of take_changes() for a moment. Call after receive().
     void split_at(position from, time_point now);
-    /// Likewise for all data that it has not returned, until more arrives or a short time has passed.
+    /// Likewise for all data that it has not returned, until more arrives or a short time passes.
     void join_with_next(time_point now);
 
     // ---- results ----
