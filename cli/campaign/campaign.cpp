@@ -58,7 +58,7 @@ random_search read_explore(const session& invocation, const line_arguments& args
 
 exhaustive_search read_exhaust(const session& invocation, const line_arguments& args) {
     subject target = subject_of(invocation, args.trial);
-    const fault_plan plan = exhaustive_plan_of(args.plan, target.app);
+    const fault_plan plan = exhaustive_plan_of(args.plan, target);
     if (kinds_of(plan).empty())
         throw failure("expected --kinds and its bounds to allow at least one fault");
     return {std::move(target), plan, args.parts};

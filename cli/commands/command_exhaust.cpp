@@ -17,6 +17,7 @@
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/findings.hpp>
+#include <cli/searches/power_loss.hpp>
 #include <cli/searches/resumable_runner.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -145,6 +146,7 @@ struct search_result {
     std::vector<schedule> minimal;
     std::vector<nullable<violation>> violations;  ///< one per minimal schedule
     std::vector<std::string> never_crashed;
+    flattened<power_loss_report> power_loss;  ///< of the first minimal schedule
     double seconds = 0;
     double trials_per_second = 0;
 };
@@ -263,6 +265,10 @@ search_result search(const exhaust_arguments& args, const subject& target, const
         if (std::ranges::none_of(each.decisions, is_wait) || interruptions::came() != 0) continue;
         one = with_named_events(one, trials.run_one({&one, {}, wanted::sites}));
     }
+    if (!result.minimal.empty() && !result.leak) {
+        result.power_loss = power_loss_of(target.app, result.minimal.front(),
+                                          found.minimal_failing.front().report.verdict, trials);
+    }
     return result;
 }
 
@@ -304,14 +310,16 @@ struct exhaust_report : search_result {
     std::optional<cli::nondeterminism> nondeterminism = leak;
 };
 PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part, worklist,
-                        minimal_failing, violations, sometimes, counterexamples, interrupted, jobs,
-                        seconds, trials_per_second, nondeterminism, not_controlled)
+                        minimal_failing, violations, power_loss, sometimes, counterexamples,
+                        interrupted, jobs, seconds, trials_per_second, nondeterminism,
+                        not_controlled)
 
 std::string text_of(const search_result& result, const certificate_frame& frame,
                     const findings& store) {
     std::string text = headline(result.found);
     if (!result.minimal.empty())
-        text += "minimal counterexamples:\n" + store.format(result.minimal.size());
+        text += "minimal counterexamples:\n" + store.format(result.minimal.size()) +
+                format_power_loss(result.power_loss, "the first ");
     else if (frame.is_part && result.found.failing != 0)
         text += "this part found no minimal counterexample; see the other parts\n";
     text += "\n" + format_certificate(result.found, frame);
@@ -347,11 +355,11 @@ std::string workload_of(const subject& target) {
 }
 
 /// The usual kinds of fault that the plan does not allow, and the orders that are out of bounds.
-std::string not_tried(const fault_plan& plan, const certificate& found) {
+std::string not_tried(const application& app, const fault_plan& plan, const certificate& found) {
     const bool delays = plan.reverses(fault_kind::delay);
     const bool passes_timers = delays || plan.reverses(fault_kind::reordering);
     std::vector<std::string_view> gaps;
-    for (const fault_kind each : usual_fault_kinds()) {
+    for (const fault_kind each : usual_fault_kinds(app)) {
         if (!plan.allows(each) && !(each == fault_kind::order && delays))
             gaps.push_back(row_of(each).plural);
     }
@@ -382,7 +390,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     frame.faults = bound_lines(bounds);
     if (!together.empty()) frame.faults.push_back(together);
     if (args.space == "static") frame.faults.emplace_back("only at sites of the undisturbed run");
-    frame.not_tried = not_tried(plan, result.found);
+    frame.not_tried = not_tried(target.app, plan, result.found);
     frame.settings = shared_settings(trials);
     frame.limits = format_limits(trials.limits);
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +
@@ -399,7 +407,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
 
 int exhaust(const session& invocation, const exhaust_arguments& args) {
     const subject target = subject_of(invocation, args.trial);
-    fault_plan plan = exhaustive_plan_of(args.plan, target.app);
+    fault_plan plan = exhaustive_plan_of(args.plan, target);
     plan.skips_commuting = args.commuting;
     plan.skips_unobservable = !args.all_faults && args.space != "static";
     if (args.space == "static") {

@@ -102,6 +102,7 @@ struct explore_report {
     partita::verdict verdict = verdict_of(result, args);
     flattened<finding_report> finding{
         report_on<finding_report>(result.smallest, result.outcome.found)};
+    flattened<power_loss_report> power_loss = result.power_loss;
     coverage_report tested = coverage_of(target.app, bounds.plan, result.outcome);
     std::vector<occurrence_report> sometimes = occurrences_of(target.app, result.outcome.occurred);
     double seconds = result.seconds;
@@ -109,9 +110,9 @@ struct explore_report {
     std::optional<std::string> not_controlled = uncontrolled_in(target.app);
 };
 PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
-                        first_inconclusive, interrupted, failing, verdict, finding, bounds, tested,
-                        sometimes, counterexamples, seconds, trials_per_second, nondeterminism,
-                        not_controlled)
+                        first_inconclusive, interrupted, failing, verdict, finding, power_loss,
+                        bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
+                        nondeterminism, not_controlled)
 
 std::string workload_of(const subject& target, std::size_t commands_max) {
     if (target.has_schedule) return "the given schedule";
@@ -139,7 +140,8 @@ std::string format_result(const explore_report& report) {
     if (finding) {
         text += "found with " + counted(fault_count(*finding->generated), "fault") +
                 ", shrunk to " + grouped(fault_count(finding->schedule)) + " in " +
-                counted(finding->shrink_trials, "trial") + ":\n" + indented(finding->schedule);
+                counted(finding->shrink_trials, "trial") + ":\n" + indented(finding->schedule) +
+                format_power_loss(report.power_loss);
         const application& app = report.target.app;
         const isolation_options isolation = isolation_of(report.args.workers);
         if (!app.told.empty())

@@ -5,6 +5,7 @@
 #include <cli/report/terminal.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/programs.hpp>
 
 #include "commands.hpp"
 
@@ -23,7 +24,10 @@ PARTITA_PARTIAL_MESSAGE(fault_report, usage, kind, about)
 std::vector<fault_line> lines_for(const application* application) {
     std::vector<fault_line> all = fault_lines();
     if (application == nullptr) return all;
-    std::erase_if(all, [](const fault_line& each) { return each.kind == "custom"; });
+    std::erase_if(all, [&](const fault_line& each) {
+        const auto kind = parse_fault_kind(each.kind);
+        return kind && (*kind == fault_kind::custom || !check_fault_kind(*application, *kind));
+    });
     for (const custom_fault& each : application->custom_faults)
         all.push_back({"fault [end] " + each.usage, "custom", each.about});
     for (const message_rewrite& each : application->rewrites)
@@ -49,7 +53,7 @@ int print_faults(const session& invocation, const faults_arguments& args) {
     print(
         "\nMESSAGE  n1 -> n2 commit #1\n"
         "EVENT    with 'at': send|receive MESSAGE, VERB FILE or timer TYPE #1;\n"
-        "             for crash and restart also command #1 and end #1\n"
+        "             for crash, restart, kill and stop also command #1 and end #1\n"
         "         with 'after' or 'until': MESSAGE, NODE at timer TYPE #1,\n"
         "             NODE at command #1, and others in docs/schedules.md\n"
         "VERB     " +

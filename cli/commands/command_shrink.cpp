@@ -8,6 +8,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/findings.hpp>
+#include <cli/searches/power_loss.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -43,6 +44,7 @@ std::string text_of(const schedule& before, const replayed& replay, const shrink
 struct shrink_report : shrink_outcome {
     const schedule& before;
     std::vector<std::string> edits;
+    flattened<power_loss_report> power_loss;
     std::optional<std::string> id{};  ///< if saved
     schedule after = smallest;
     std::size_t faults_before = fault_count(before);
@@ -52,7 +54,7 @@ struct shrink_report : shrink_outcome {
     std::string trace_hash = to_hex(report.trace_hash);
 };
 PARTITA_PARTIAL_MESSAGE(shrink_report, before, after, faults_before, faults_after, trials, minimal,
-                        verdict, violation, trace_hash, edits, id)
+                        verdict, violation, trace_hash, edits, power_loss, id)
 
 int shrink_one(const session& invocation, const shrink_arguments& args) {
     const stored_schedule input = find_schedule(args.target, args.corpus);
@@ -72,7 +74,9 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     options.last_resort = less_in_other_worlds;
     process_runner trials(*baseline.app, {}, isolation);
     const shrink_outcome result = shrink(baseline.outcome.replayed, trials, options);
-    shrink_report report{result, before, baseline.outcome.edits};
+    shrink_report report{
+        result, before, baseline.outcome.edits,
+        power_loss_of(*baseline.app, result.smallest, result.report.verdict, trials)};
     std::string name;
     findings store(*baseline.app, isolation, {args.corpus, args.save, 1, "shrink", {}});
     if (args.save) {
@@ -84,7 +88,7 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     if (args.json) {
         print_json(report);
     } else {
-        print(text_of(before, baseline, result));
+        print(text_of(before, baseline, result) + format_power_loss(report.power_loss));
         print(name.empty()
                   ? "replay: " + run_document(invocation, result.smallest, baseline.property)
                   : replay_line(invocation, name, args.corpus));

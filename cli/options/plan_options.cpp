@@ -8,6 +8,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/programs.hpp>
 
 namespace partita::cli {
 namespace {
@@ -44,10 +45,38 @@ std::optional<duration> size_in(const std::string& word) {
     return read && *read > duration{0} ? std::optional(*read) : std::nullopt;
 }
 
-/// Allows the kinds of a list such as `omission=2,delay:500ms` or `all,crash=1`.
-void allow_kinds(fault_plan& plan, const std::string& list) {
+/// Parses `500ms+3s`. The error states what was expected.
+result<std::vector<duration>> sizes_in(const std::string& list, fault_kind kind) {
+    if (row_of(kind).sizes.empty())
+        return fail(error_code::bad_input, "expected no sizes: faults of that kind have none");
+    const bool is_crash = kind == fault_kind::crash;
+    const bool may_be_permanent = is_crash || kind == fault_kind::partition ||
+                                  kind == fault_kind::kill || kind == fault_kind::stop;
+    std::vector<duration> sizes;
+    std::istringstream words(list);
+    for (std::string word; std::getline(words, word, '+');) {
+        const auto size = size_in(word);
+        const bool needs_crash = size && (*size == until_quiet || *size == at_once);
+        if (!size || (needs_crash && !is_crash) || (*size == duration{0} && !may_be_permanent)) {
+            return fail(error_code::bad_input,
+                        "expected sizes such as 500ms+3s after ':'" +
+                            std::string(may_be_permanent ? ", or permanent" : "") +
+                            (is_crash ? ", once (restart immediately), or quiet "
+                                        "(restart when no event is pending)"
+                                      : "") +
+                            "; a bound comes first: delay=1:3s");
+        }
+        sizes.push_back(*size);
+    }
+    return sizes;
+}
+
+/// Allows the kinds of a list such as `omission=2,delay:500ms` or `all,crash=1`. `origin` names the
+/// list in errors.
+void allow_kinds(fault_plan& plan, const std::string& list, const application& app,
+                 std::string_view origin) {
     const auto refuse = [&](const std::string& reason) {
-        throw failure("--kinds " + list + ": " + reason);
+        throw failure(std::string(origin) + " " + list + ": " + reason);
     };
     if (list.empty() || list.back() == ',') refuse("expected a kind of fault after each comma");
     for (const kind_part& each : parts_of(list)) {
@@ -56,39 +85,24 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
         if (!most) refuse("expected a number from 0 to 1000000 after '='");
         if ((each.name == "all" || each.name == "usual") && each.sizes.empty()) {
             for (const fault_kind one :
-                 each.name == "all" ? all_fault_kinds() : usual_fault_kinds())
+                 each.name == "all" ? all_fault_kinds(app) : usual_fault_kinds(app))
                 (void)plan.allow(one, *most);
             continue;
         }
         const auto kind = parse_fault_kind(each.name);
         if (!kind) {
             std::vector<std::string> choices{"all", "usual"};
-            for (const fault_kind one : all_fault_kinds()) choices.emplace_back(to_text(one));
+            for (const fault_kind one : all_fault_kinds(app)) choices.emplace_back(to_text(one));
             refuse("unknown fault '" + each.name + "': expected one or more of " + joined(choices) +
                    ", separated by commas, each with an optional bound: omission=2");
         }
+        if (const auto status = check_fault_kind(app, *kind); !status)
+            refuse(status.error().message);
         (void)plan.allow(*kind, *most);
         if (each.sizes.empty()) continue;
-        if (row_of(*kind).sizes.empty()) refuse("expected no sizes: faults of that kind have none");
-        std::vector<duration> sizes;
-        std::istringstream words(each.sizes);
-        for (std::string word; std::getline(words, word, '+');) {
-            const auto size = size_in(word);
-            const bool may_be_permanent =
-                *kind == fault_kind::crash || *kind == fault_kind::partition;
-            const bool needs_crash = size && (*size == until_quiet || *size == at_once);
-            if (!size || (needs_crash && *kind != fault_kind::crash) ||
-                (*size == duration{0} && !may_be_permanent)) {
-                refuse("expected sizes such as 500ms+3s after ':'" +
-                       std::string(may_be_permanent ? ", or permanent" : "") +
-                       (*kind == fault_kind::crash ? ", once (restart immediately), or quiet "
-                                                     "(restart when no event is pending)"
-                                                   : "") +
-                       "; a bound comes first: delay=1:3s");
-            }
-            sizes.push_back(*size);
-        }
-        (void)plan.sized(*kind, std::move(sizes));
+        auto sizes = sizes_in(each.sizes, *kind);
+        if (!sizes) refuse(sizes.error().message);
+        (void)plan.sized(*kind, std::move(*sizes));
     }
 }
 
@@ -106,18 +120,26 @@ void exclude(fault_plan& plan, fault_kind kind, const plan_options& options,
     (void)plan.allow(kind, 0);
 }
 
-fault_plan plan_of(const plan_options& options, const application& app,
+fault_plan plan_of(const plan_options& options, const subject& target,
                    const std::vector<fault_kind>& usual) {
+    const application& app = target.app;
+    const declared_faults declared =
+        app.usual_faults ? app.usual_faults(target.config()) : declared_faults{};
     fault_plan plan;
     if (options.kinds) {
-        allow_kinds(plan, *options.kinds);
+        allow_kinds(plan, *options.kinds, app, "--kinds");
+    } else if (!declared.kinds.empty()) {
+        allow_kinds(plan, declared.kinds, app, "faults:");
     } else {
         for (const fault_kind kind : usual) (void)plan.allow(kind);
     }
     limit(plan, fault_kind::omission, options.omissions);
     limit(plan, fault_kind::crash, options.crashes);
-    const std::uint32_t crashes = plan.most_of(fault_kind::crash);
-    if (crashes != fault_plan::unbounded) plan.tolerance = std::max<std::uint32_t>(1, crashes);
+    for (const fault_kind kind : {fault_kind::crash, fault_kind::kill, fault_kind::stop}) {
+        if (plan.most_of(kind) != fault_plan::unbounded)
+            plan.tolerance = std::max(plan.tolerance, plan.most_of(kind));
+    }
+    plan.tolerance = declared.tolerance.value_or(plan.tolerance);
     if (options.tolerance) plan.tolerance = static_cast<std::uint32_t>(*options.tolerance);
     plan.membership = options.membership;
     if (std::ranges::none_of(app.custom_faults, [](const auto& it) { return bool(it.words); })) {
@@ -128,15 +150,17 @@ fault_plan plan_of(const plan_options& options, const application& app,
     return plan;
 }
 
-/// Crashes and partitions can repeat indefinitely, and any subset of unsynced writes can survive,
-/// so these kinds get a small default bound.
+/// Crashes, partitions and the faults of programs can repeat indefinitely, and any subset of
+/// unsynced writes can survive, so these kinds get a small default bound.
 fault_plan with_usual_bounds(fault_plan plan) {
     constexpr std::uint32_t few = 2;
     const std::uint32_t most =
         plan.tolerance == fault_plan::unbounded ? few : std::max(few, plan.tolerance);
-    for (const fault_kind kind :
-         {fault_kind::crash, fault_kind::partition, fault_kind::writeback}) {
-        if (plan.most_of(kind) == fault_plan::unbounded) (void)plan.allow(kind, most);
+    for (const fault_kind kind : all_fault_kinds()) {
+        const bool needs_bound = kind == fault_kind::crash || kind == fault_kind::partition ||
+                                 kind == fault_kind::writeback || row_of(kind).needs_program;
+        if (needs_bound && plan.most_of(kind) == fault_plan::unbounded)
+            (void)plan.allow(kind, most);
     }
     return plan;
 }
@@ -161,7 +185,7 @@ void declare(declaration& parser, plan_options& options) {
 }
 
 fault_plan random_plan_of(const plan_options& options, const subject& target) {
-    fault_plan plan = plan_of(options, target.app, usual_fault_kinds());
+    fault_plan plan = plan_of(options, target, usual_fault_kinds(target.app));
     if (target.config().is("overlay", "none")) {
         exclude(plan, fault_kind::overlay_change, options,
                 "the nodes have no overlay to change: expected --set overlay=full-mesh or another");
@@ -169,8 +193,8 @@ fault_plan random_plan_of(const plan_options& options, const subject& target) {
     return plan;
 }
 
-fault_plan exhaustive_plan_of(const plan_options& options, const application& app) {
-    fault_plan plan = plan_of(options, app, {fault_kind::omission});
+fault_plan exhaustive_plan_of(const plan_options& options, const subject& target) {
+    fault_plan plan = plan_of(options, target, {fault_kind::omission});
     plan.skips_unobservable = true;
     for (const fault_kind kind : kinds_of(plan)) {
         if (!row_of(kind).sites.empty()) continue;

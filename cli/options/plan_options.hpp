@@ -21,14 +21,15 @@ struct plan_options {
 };
 void declare(declaration&, plan_options&);
 
-/// Builds the plan of a random search, by default with the usual kinds. A bound for a kind also
-/// allows that kind, and the bound on crashes is the default for --tolerance. Removes kinds that
-/// cannot affect the subject, or throws failure if --kinds names them.
+/// Builds the plan of a random search, by default with the faults that the subject declares, or
+/// else with the usual kinds. A bound for a kind also allows that kind, and the largest bound on
+/// crashes, kills or stops is the default for --tolerance. Removes kinds that cannot affect the
+/// subject, or throws failure if --kinds names them.
 [[nodiscard]] fault_plan random_plan_of(const plan_options&, const subject&);
-/// Builds the plan of an exhaustive search, by default with omissions only. Removes faults between
-/// steps, or throws failure if --kinds names them. Faults that could repeat indefinitely get a
-/// default bound of two.
-[[nodiscard]] fault_plan exhaustive_plan_of(const plan_options&, const application&);
+/// Builds the plan of an exhaustive search, by default with the declared faults, or else with
+/// omissions only. Removes faults between steps, or throws failure if --kinds names them. Faults
+/// that could repeat indefinitely get a default bound of two.
+[[nodiscard]] fault_plan exhaustive_plan_of(const plan_options&, const subject&);
 /// The maximum number of decisions per schedule under a plan.
 [[nodiscard]] std::uint32_t decisions_most(const fault_plan&);
 /// Returns the plan for the runner. With a single kind, the search applies the bound itself so that

@@ -88,6 +88,8 @@ exploration explore_isolated(const exploration_request& request,
     } catch (const interrupted&) {
         result.smallest = shrink_outcome{*result.outcome.found, *result.outcome.report, 0, false};
     }
+    result.power_loss = power_loss_of(request.app, result.smallest->smallest,
+                                      result.smallest->report.verdict, trials);
     result.shrink_seconds = bar.seconds() - result.seconds;
     return result;
 }
@@ -109,14 +111,21 @@ struct effect_names {
     const char* plural;
 };
 /// In the order of trial_tally::effect.
-constexpr effect_names effects[] = {{"lost", "lost message", "lost messages"},
-                                    {"late", "delayed message", "delayed messages"},
-                                    {"doubled", "duplicated message", "duplicated messages"},
-                                    {"altered", "corrupted message", "corrupted messages"},
-                                    {"crashes", "crash", "crashes"},
-                                    {"restarts", "restart", "restarts"},
-                                    {"pauses", "pause", "pauses"},
-                                    {"disk_faults", "disk fault", "disk faults"}};
+constexpr effect_names effects[] = {
+    {"lost", "lost message", "lost messages"},
+    {"late", "delayed message", "delayed messages"},
+    {"doubled", "duplicated message", "duplicated messages"},
+    {"altered", "corrupted message", "corrupted messages"},
+    {"crashes", "crash", "crashes"},
+    {"restarts", "restart", "restarts"},
+    {"pauses", "pause", "pauses"},
+    {"disk_faults", "disk fault", "disk faults"},
+    {"kills", "kill", "kills"},
+    {"stops", "stop", "stops"},
+    {"freezes", "freeze", "freezes"},
+    {"resets", "reset", "resets"},
+    {"segmentations", "split or joined packet", "split or joined packets"}};
+static_assert(std::size(effects) == trial_tally::effect_count);
 
 constexpr std::uint32_t bit_of(event_kind kind) { return 1U << static_cast<unsigned>(kind); }
 
@@ -195,7 +204,10 @@ coverage_report coverage_of(const application& app, const fault_plan& plan,
         report.commands.push_back(
             {app.commands[index].name, {{"ok", ok}, {"failed", failed}, {"unknown", unknown}}});
     }
-    for (std::size_t index = 0; index < std::size(effects); ++index)
+    // The effects on programs come last.
+    const std::size_t effect_count =
+        app.runs_programs ? std::size(effects) : std::size_t{trial_tally::killed};
+    for (std::size_t index = 0; index < effect_count; ++index)
         report.faults.emplace_back(effects[index].key, result.effects[index]);
     report.behaviours = result.behaviours;
     report.last_new_behaviour = result.last_fresh;
@@ -219,7 +231,7 @@ std::string format_coverage(const coverage_report& report) {
     }
     if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
     std::vector<std::string> totals;  // a partition appears as the messages that it drops
-    for (std::size_t index = 0; index < std::size(effects); ++index) {
+    for (std::size_t index = 0; index < report.faults.size(); ++index) {
         const std::uint64_t count = report.faults[index].second;
         const char* const noun = count == 1 ? effects[index].singular : effects[index].plural;
         if (count != 0) totals.push_back(grouped(count) + " " + noun);

@@ -9,6 +9,7 @@
 #include <partita/trials/explore.hpp>
 
 #include <cli/report/progress_bar.hpp>
+#include <cli/searches/power_loss.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {
@@ -20,6 +21,7 @@ struct exploration {
     double seconds = 0;  ///< search time, up to the first failure
     double shrink_seconds = 0;
     std::optional<nondeterminism> leak{};
+    flattened<power_loss_report> power_loss{};  ///< of `smallest`
 };
 
 struct exploration_request {

@@ -23,6 +23,28 @@ bool is_for_runtime(const traced_event& event) {
            (is_runtime_message(event) || event.type->name == "tcp_ack");
 }
 
+/// Describes a fault of a program, which has no other event that shows its effect.
+std::string program_fault_text(const std::string& line) {
+    struct wording {
+        std::string_view verb;
+        const char* before_node;
+        const char* after_node;
+    };
+    constexpr wording wordings[] = {{"kill", "the program of ", " is killed (SIGKILL)"},
+                                    {"stop", "the program of ", " is asked to stop (SIGTERM)"},
+                                    {"freeze", "the program of ", " is frozen (SIGSTOP)"},
+                                    {"thaw", "the program of ", " continues (SIGCONT)"},
+                                    {"reset", "a connection of ", " is reset"},
+                                    {"split", "", " receives the next packet in two parts"},
+                                    {"join", "", " receives the next two packets as one"}};
+    const std::vector<std::string> words = words_in(line);
+    const std::size_t verb = line.starts_with("fault ") ? 1 : 0;
+    if (words.size() < verb + 2) return line;
+    const wording* const match = std::ranges::find(wordings, words[verb], &wording::verb);
+    if (match == std::end(wordings)) return line;
+    return match->before_node + words[verb + 1] + match->after_node;
+}
+
 std::string text_of(const traced_event& event, const std::string& words) {
     using enum event_kind;
     const std::string node = event.node.name();
@@ -290,6 +312,8 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
         if (const auto words = each.kind == note ? note_text(app.told, log, each) : "";
             !words.empty())
             run.events.back().text = legible(words) + ":";
+        if (each.kind == fault && app.runs_programs)
+            run.events.back().text = program_fault_text(run.events.back().text);
         if (each.kind == invoke || each.kind == respond) run.positions.push_back(each.id.value);
     }
     mark_minor(run, log);

@@ -24,6 +24,10 @@ bool is_site_of(site_place place, std::string_view label) {
     const bool names_file = event.find(' ') != event.rfind(' ');
     const bool of_disk =
         names_file && std::find(disk_verbs.begin(), disk_verbs.end(), verb) != disk_verbs.end();
+    if (place >= site_place::packet)
+        return names_message() &&
+               (verb == site_of(event_kind::deliver).verb ||
+                (verb == site_of(event_kind::send).verb && place == site_place::packet));
     if (event.starts_with("end #") || event.starts_with("command #") ||
         event.starts_with("sync batch #") || event.starts_with("sync #"))
         return place == site_place::node_end || place == site_place::moment;
@@ -62,12 +66,26 @@ std::vector<std::pair<fault_kind, const site_form*>> all_site_forms() {
     return all;
 }
 
+/// How a kind of site appears in a usage line, and in an error.
+struct place_words {
+    std::string_view usage;
+    std::string_view examples;
+};
+
+place_words words_for(site_place place) {
+    constexpr std::string_view packet = "'n2 at receive n1 -> n2 tcp_data #1'";
+    constexpr std::string_view write = "'n1 at write db #1'";
+    if (place == site_place::received_packet) return {"NODE at receive MESSAGE", packet};
+    if (place == site_place::packet) return {"NODE at send|receive MESSAGE", packet};
+    if (place == site_place::writing) return {"NODE at write FILE", write};
+    if (place >= site_place::disk) return {"NODE at VERB FILE", write};
+    if (place >= site_place::node)
+        return {"NODE at|after EVENT", "'n2 at receive n1 -> n2 commit #1' or 'n1 at sync db #1'"};
+    return {"MESSAGE", "'n1 -> n2 commit #1'"};
+}
+
 std::string usage_of(const site_form& form) {
-    const std::string_view place = form.place == site_place::writing ? " NODE at write FILE"
-                                   : form.place >= site_place::disk  ? " NODE at VERB FILE"
-                                   : form.at_node()                  ? " NODE at|after EVENT"
-                                                                     : " MESSAGE";
-    std::string text = std::string(form.verb) + std::string(place);
+    std::string text = std::string(form.verb) + " " + std::string(words_for(form.place).usage);
     if (form.argument == fault_word::none) return text;
     const std::string_view placeholder = form.argument == fault_word::time     ? "DURATION"
                                          : form.argument == fault_word::bit    ? "N"
@@ -160,12 +178,8 @@ result<site_action> parse_action(const deviation& words) {
     }
     const site_form& form = *action.form;
     if (!is_site_of(form.place, words.site.text())) {
-        return reject(
-            words,
-            form.place >= site_place::disk ? "expected a site such as 'n1 at write db #1'"
-            : form.at_node()
-                ? "expected a site such as 'n2 at receive n1 -> n2 commit #1' or 'n1 at sync db #1'"
-                : "expected a site such as 'n1 -> n2 commit #1'");
+        return reject(words,
+                      "expected a site such as " + std::string(words_for(form.place).examples));
     }
     if (words.arguments.empty() && !form.required) return action;
     if (form.keyword.empty()) return reject(words, "expected nothing after the ordinal");

@@ -54,11 +54,12 @@ fault_step resolve_all_with_crash() { return {"resolve_all_with_crash", {}}; }
 read_fault read_fault::ending() const {
     read_fault fault = *this;
     fault.ends = true;
-    if (!form->ended_by.empty()) {
-        fault.name = fault.words.name = form->ended_by;
-        return fault;
+    if (form->ended_by.empty()) {
+        fault.words = {"end", {words.name}};
+    } else {
+        fault.name = form->ended_by;
+        fault.words = {fault.name, {}};
     }
-    fault.words = {"end", {words.name}};
     // The end step omits the duration.
     const bool is_timed = std::ranges::count(form->words, fault_word::time) != 0;
     for (const std::string& each : words.arguments) {

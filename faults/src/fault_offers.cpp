@@ -13,12 +13,18 @@ const fault_plan& no_plan() {
     return none;
 }
 
+/// Whether the fault halts or ends the program of its node.
+bool halts_program(fault_kind kind) {
+    return kind == fault_kind::crash || kind == fault_kind::pause || kind == fault_kind::kill ||
+           kind == fault_kind::stop || kind == fault_kind::freeze;
+}
+
 /// Whether a search may add `second` at a site that has `first`. Each pair is offered in one order
 /// only, the order of a stored schedule.
 bool combines(const site_action& first, const site_action& second) {
     const auto has = [&](fault_kind kind) { return first.kind == kind || second.kind == kind; };
     if (first.kind == second.kind || has(fault_kind::omission)) return false;
-    if (has(fault_kind::crash) && has(fault_kind::pause)) return false;
+    if (halts_program(first.kind) && halts_program(second.kind)) return false;
     return std::pair(first.form->verb, first.kind) < std::pair(second.form->verb, second.kind);
 }
 
@@ -27,6 +33,7 @@ bool applies_at(site_place here, site_place place) {
     const bool at_disk = here == site_place::disk || here == site_place::writing;
     return place == here || (at_disk && place >= site_place::node && place < here) ||
            (here == site_place::node && place >= here && place <= site_place::moment) ||
+           (here == site_place::node && place >= site_place::packet) ||
            (here == site_place::node_end && place == site_place::moment);
 }
 
@@ -59,6 +66,7 @@ std::span<const action_id> fault_offers::at(const passing& context, site_place h
         const site_action& action = *alternative.second;
         const auto precedes = [&](const site_action* each) { return combines(*each, action); };
         if (!applies_at(here, action.form->place) ||
+            (context.is_outside && !row_of(action.kind).needs_program) ||
             (!allows_restarts_ && action.form->place == site_place::moment) ||
             !std::ranges::all_of(chosen, precedes) ||
             !budget_.permits(action.kind, affected_by(action, context)) ||

@@ -28,11 +28,13 @@ bool finishes_batch(const disk_operation& operation) {
 
 void asked_sites::add(site_place place) {
     const bool is_unsynced = place == site_place::unsynced;
-    add(asked_sites{.messages = place == site_place::leaving,
-                    .nodes = place >= site_place::node && place <= site_place::moment,
-                    .arrivals = place == site_place::arriving,
-                    .disks = place >= site_place::node && !is_unsynced,
-                    .unsynced = is_unsynced});
+    const bool is_packet = place >= site_place::packet;
+    add(asked_sites{
+        .messages = place == site_place::leaving,
+        .nodes = (place >= site_place::node && place <= site_place::moment) || is_packet,
+        .arrivals = place == site_place::arriving,
+        .disks = place >= site_place::node && !is_unsynced && !is_packet,
+        .unsynced = is_unsynced});
 }
 
 void asked_sites::add(const asked_sites& other) {
@@ -68,7 +70,10 @@ fault_sites::fault_sites(nemesis& injector, const std::vector<message_rewrite>& 
 // ---- calling the chooser -----------------------------------------------------------------------
 
 passing fault_sites::context_of(node_id here, direction way, const envelope& message, site_id id) {
-    return {here, way, message, id, random_, rewrites_, active_.all(), injector_.is_settling()};
+    passing context{here,    way,       message,       id,
+                    random_, rewrites_, active_.all(), injector_.is_settling()};
+    if (environment_.has_programs) context.machine = injector_.programs().machine_of(here);
+    return context;
 }
 
 /// Calls the chooser until it has no more answers, and adds their effects to `sum`.
@@ -144,6 +149,21 @@ void fault_sites::attach(node& target) {
         happened(numbered({.kind = event_kind::restart, .node = here}));
 }
 
+void fault_sites::attach_machine(node& target) {
+    const node_id here = target.id();
+    // The machine did not exist yet when attach() set the node's clock.
+    if (target.machine() != nullptr) active_.apply_to(target);
+    if (!environment_.has_programs || !asked_sites_.nodes) return;
+    const auto* const boundary = dynamic_cast<const cluster_boundary*>(environment_.control);
+    if (boundary == nullptr || !boundary->is_outside(here)) return;
+    // A client does not fail, but its streams are cut and joined like any other.
+    target.hooks().install("nemesis", [this, here](direction way, const envelope& message) {
+        return way == direction::receive
+                   ? choose_at_outside_packet(here, way, message, site_place::received_packet)
+                   : disposition{};
+    });
+}
+
 disposition fault_sites::hold(const passing& context, site_id other) {
     if (injector_.is_settling()) return {};
     awaited_.emplace_back(context.here, other);
@@ -155,8 +175,23 @@ void fault_sites::release_held() {
         if (node* const target = environment_.find(id)) (void)target->release(message.value);
 }
 
-/// A message from or to a node outside the cluster is not a site, but its arrival is an event.
+disposition fault_sites::choose_at_outside_packet(node_id here, direction way,
+                                                  const envelope& message, site_place place) {
+    const auto point = site_at(here, way, message);
+    passing context = context_of(here, way, message, point.id);
+    context.is_outside = true;
+    disposition sum;
+    decide(point, context, place, sum);
+    return sum;
+}
+
+/// A message from or to a node outside the cluster is a site only for the faults of programs. Its
+/// arrival is always an event.
 disposition fault_sites::at_outside_message(node_id here, direction way, const envelope& message) {
+    if (environment_.has_programs && asked_sites_.nodes) {
+        disposition effect = choose_at_outside_packet(here, way, message, site_place::node);
+        if (effect.dropped) return effect;
+    }
     if (way == direction::receive) {
         if (environment_.arrivals != nullptr)
             environment_.arrivals->happened(label_of(message), {});

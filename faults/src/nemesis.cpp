@@ -118,6 +118,33 @@ result<void> nemesis::inject(const read_fault& fault) {
     return {};
 }
 
+void nemesis::crash(node_id id) {
+    programs_.forget(id);
+    nodes_.crash(id);
+}
+
+void nemesis::restart_at_once(node_id id) {
+    programs_.forget(id);
+    nodes_.restart_at_once(id);
+}
+
+bool nemesis::end_program(node_id id, program_action action, duration grace) {
+    if (!programs_.end(id, action, grace)) return false;
+    nodes_.count_crash(id);
+    return true;
+}
+
+void nemesis::restart(node_id id) {
+    // In this order: a node that boots can reach a site at which its program is killed.
+    programs_.start(id);
+    nodes_.restart(id);
+}
+
+void nemesis::resume(node_id id) {
+    nodes_.resume(id);
+    programs_.thaw(id);
+}
+
 void nemesis::change_overlay(node_id id, std::string_view overlay) {
     node* const target = environment_.find(id);
     if (target == nullptr) return;
@@ -198,6 +225,7 @@ void nemesis::resolve(bool crash) {
         }
         return;
     }
+    programs_.start_all();
     nodes_.restart_all();
 }
 

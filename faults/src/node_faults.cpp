@@ -11,7 +11,7 @@ bool node_faults::is_crashed(node_id id) const { return std::ranges::count(crash
 void node_faults::crash(node_id id) {
     if (!is_crashed(id)) crashed_.push_back(id);
     std::erase(returning_, id);
-    last_crashes_.insert_or_assign(id, ++crash_count_);
+    count_crash(id);
     waits_.lose(id);
     environment_.control->crash(id);
 }
@@ -20,7 +20,7 @@ void node_faults::restart_at_once(node_id id) {
     if (environment_.recorded) return crash(id);  // the recording has the restart
     std::erase(crashed_, id);
     std::erase(returning_, id);
-    last_crashes_.insert_or_assign(id, ++crash_count_);
+    count_crash(id);
     waits_.lose(id);
     environment_.control->restart_at_once(id);
 }

@@ -255,8 +255,10 @@ result<read_fault> parse_fault(const fault_step& words, const std::vector<std::s
         if (!values) return tl::unexpected(values.error());
         return read_fault{name, window.kind, window.form, std::move(*values), ends, words};
     };
-    std::string expected;
+    const bool is_custom = std::ranges::count(custom, name) != 0;
+    std::vector<std::string_view> expected;
     for (const step_form& window : all_step_forms()) {
+        if (is_custom && row_of(window.kind).needs_program) continue;
         const window_form& form = *window.form;
         const bool ends = !form.ended_by.empty() && form.ended_by != form.name;
         if (has_end && !form.ended_by.empty() && (name == form.name || name == form.ended_by)) {
@@ -267,14 +269,14 @@ result<read_fault> parse_fault(const fault_step& words, const std::vector<std::s
         }
         if (name == form.name) return read(window, has_end);
         if (ends && name == form.ended_by && !has_end) return read(window, true);
-        expected += (expected.empty() ? "" : ", ") + std::string(form.name);
-        if (ends) expected += ", " + std::string(form.ended_by);
+        expected.push_back(form.name);
+        if (ends && std::ranges::count(expected, form.ended_by) == 0)
+            expected.push_back(form.ended_by);
     }
-    if (std::find(custom.begin(), custom.end(), name) != custom.end())
-        return read({fault_kind::custom, &custom_row.windows.front()}, has_end);
-    for (const std::string& own : custom) expected += ", " + own;
+    if (is_custom) return read({fault_kind::custom, &custom_row.windows.front()}, has_end);
+    expected.insert(expected.end(), custom.begin(), custom.end());
     return fail(error_code::unknown_name,
-                "unknown fault '" + name + "': expected one of " + expected, name);
+                "unknown fault '" + name + "': expected one of " + joined(expected), name);
 }
 
 // ---- documentation -----------------------------------------------------------------------------
@@ -286,8 +288,10 @@ std::vector<fault_line> fault_lines() {
         const bool own_end = !form.ended_by.empty() && form.ended_by != form.name;
         const bool lifts = std::any_of(lifting_forms.begin(), lifting_forms.end(),
                                        [&](const window_form& one) { return &one == &form; });
+        // The end step takes no duration, so it cannot share the line of a fault that does.
+        const bool shares_line = own_end && std::ranges::count(form.words, fault_word::time) == 0;
         const std::string name =
-            std::string(form.name) + (own_end ? "|" + std::string(form.ended_by) : std::string());
+            std::string(form.name) + (shares_line ? "|" + std::string(form.ended_by) : "");
         all.push_back({(form.ended_by.empty() ? "fault [end] " : "fault ") + name + usage_of(form),
                        std::string(lifts ? "" : to_text(each.kind)), std::string(form.about)});
     }

@@ -79,7 +79,97 @@ void add_weaker_deviations(const schedule& base, std::size_t index, std::vector<
     }
 }
 
+// ---- the faults of programs ----
+
+/// Returns the step if it is a fault of that name, otherwise null. Const if the step is.
+auto* fault_named(auto& each, std::string_view name) {
+    auto* const fault = std::get_if<fault_step>(&each);
+    return fault != nullptr && fault->name == name ? fault : nullptr;
+}
+
+bool is_crash(const deviation& line) { return line.action == "crash" || line.action == "restart"; }
+
+/// A program has no immediate restart and none at quiescence, so those become durations.
+deviation kill_for(const deviation& crash) {
+    if (crash.action == "restart") return {"kill", crash.site, {"for", "1ms"}};
+    const bool is_until_quiet = !crash.arguments.empty() && crash.arguments.front() == "until";
+    if (is_until_quiet) return {"kill", crash.site, {"for", "5s"}};
+    return {"kill", crash.site, crash.arguments};
+}
+
+/// A crash prevents the send or the disk operation at its site, but a kill lets it complete. The
+/// kill that prevents it is at the previous site of the node. Returns `kill` if there is none.
+deviation one_site_earlier(deviation kill, const label_list& sites) {
+    const std::string& target = kill.site.text();
+    if (!is_site_of(site_place::disk, target) && target.find(" at send ") == std::string::npos)
+        return kill;
+    const std::string prefix = target.substr(0, target.find(' ') + 1);
+    std::string_view previous;
+    for (const std::string_view label : sites) {
+        if (label == target) {
+            if (!previous.empty()) kill.site = site_label(previous);
+            break;
+        }
+        if (label.starts_with(prefix) && is_site_of(site_place::node_end, label)) previous = label;
+    }
+    return kill;
+}
+
+/// Replaces the pause at `index` with a freeze, and the step that ends it with a thaw.
+void freeze_for_pause(std::vector<step>& steps, std::size_t index) {
+    fault_step& start = std::get<fault_step>(steps[index]);
+    start.name = "freeze";
+    const step ending = fault_step{"resume", start.arguments};
+    const auto last =
+        std::find(steps.begin() + static_cast<std::ptrdiff_t>(index), steps.end(), ending);
+    if (last != steps.end()) std::get<fault_step>(*last).name = "thaw";
+}
+
 }  // namespace
+
+std::vector<schedule> milder_for_programs(const schedule& base, const label_list& sites) {
+    std::vector<schedule> all;
+    for (std::size_t index = 0; index < base.steps.size(); ++index) {
+        if (const auto* const crash = fault_named(base.steps[index], "crash"))
+            all.emplace_back(base).steps[index] = fault_step{"kill", crash->arguments};
+        if (fault_named(base.steps[index], "pause") != nullptr)
+            freeze_for_pause(all.emplace_back(base).steps, index);
+    }
+    for (std::size_t index = 0; index < base.deviations.size(); ++index) {
+        const deviation& line = base.deviations[index];
+        if (line.action == "pause") all.emplace_back(base).deviations[index].action = "freeze";
+        if (!is_crash(line)) continue;
+        all.emplace_back(base).deviations[index] = kill_for(line);
+        deviation earlier = one_site_earlier(kill_for(line), sites);
+        if (!has_deviation_at(base, earlier.site))
+            all.emplace_back(base).deviations[index] = std::move(earlier);
+    }
+    return all;
+}
+
+bool has_crash(const schedule& base) {
+    return std::ranges::any_of(base.deviations, is_crash) ||
+           std::ranges::any_of(base.steps, [](const step& each) {
+               return fault_named(each, "crash") != nullptr ||
+                      fault_named(each, "resolve_all_with_crash") != nullptr;
+           });
+}
+
+std::vector<schedule> with_kills_for_crashes(const schedule& base, const label_list& sites) {
+    schedule same_sites = base;
+    for (step& each : same_sites.steps) {
+        if (fault_named(each, "resolve_all_with_crash") != nullptr) return {};
+        if (fault_step* const crash = fault_named(each, "crash")) crash->name = "kill";
+    }
+    schedule earlier = same_sites;
+    for (std::size_t index = 0; index < base.deviations.size(); ++index) {
+        if (!is_crash(base.deviations[index])) continue;
+        same_sites.deviations[index] = kill_for(base.deviations[index]);
+        earlier.deviations[index] = one_site_earlier(same_sites.deviations[index], sites);
+    }
+    if (earlier == same_sites) return {same_sites};
+    return {same_sites, earlier};
+}
 
 std::vector<schedule> weaker(const schedule& base, const std::vector<std::string>& lost,
                              const std::vector<std::string>& late) {

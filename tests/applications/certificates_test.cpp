@@ -18,6 +18,7 @@ using namespace std::chrono_literals;
 fault_plan every_kind() {
     fault_plan plan;
     for (const fault_kind each : all_fault_kinds()) {
+        if (row_of(each).needs_program) continue;
         if (!row_of(each).sites.empty() && each != fault_kind::order) plan.allow(each);
     }
     plan.sized(fault_kind::delay, 3s).sized(fault_kind::reordering, 10ms);

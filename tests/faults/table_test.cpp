@@ -83,8 +83,10 @@ deviation drawn_deviation() {
     const std::string message = drawn_node() + " -> " + drawn_node() +
                                 (drawn_coin() ? " on at" : "") + " commit #" +
                                 std::to_string(*rc::gen::inRange(1, 9));
-    const std::string site_prefix = drawn_node() + (drawn_coin() ? " at send " : " at receive ");
-    const bool of_disk = form.place >= site_place::disk || (form.at_node() && drawn_coin());
+    const bool is_sent = form.place != site_place::received_packet && drawn_coin();
+    const std::string site_prefix = drawn_node() + (is_sent ? " at send " : " at receive ");
+    const bool of_disk = form.place < site_place::packet &&
+                         (form.place >= site_place::disk || (form.at_node() && drawn_coin()));
     const std::string label = of_disk          ? drawn_node() + " at write db #2"
                               : form.at_node() ? site_prefix + message
                                                : message;
@@ -118,7 +120,8 @@ RC_GTEST_PROP(fault_table, every_fault_and_its_end_can_be_parsed, ()) {
     if (parsed->ends || parsed->form->ended_by == parsed->form->name) return;
     const auto over = read(end(words));
     RC_ASSERT(over.has_value());
-    RC_ASSERT(over->ends && over->form == parsed->form);
+    // `restart` ends faults of several kinds.
+    RC_ASSERT(over->ends && (over->form == parsed->form || over->name == parsed->form->ended_by));
 }
 
 RC_GTEST_PROP(fault_table, every_action_round_trips, ()) {
@@ -182,14 +185,31 @@ TEST(fault_table, invalid_deviations_are_refused) {
         const auto read = parse_schedule("app x\n" + line + "\n");
         return read && !parse_action(read->deviations.at(0)).has_value();
     };
-    for (const char* line :
-         {"forget n1 -> n2 a #1", "omit n1 -> n2 a #1 by 3s", "delay n1 -> n2 a #1",
-          "delay n1 -> n2 a #1 for 3s", "delay n1 -> n2 a #1 by soon", "crash n1 -> n2 a #1",
-          "omit n1 at send n1 -> n2 a #1", "corrupt n1 -> n2 a #1 bit x",
-          "pause n1 at send n1 -> n2 a #1", "rewrite n1 -> n2 a #1", "pause n1 at sync #1",
-          "hold n1 -> n2 a #1 until n2", "hold n1 -> n2 a #1 until n2 at sync #1",
-          "crash n1 at read db #1", "keep n1 at sync db #1", "fill n1 at sync db #1",
-          "keep n1 at write db #1 sectors 0", "keep n1 at write db #1 sectors 3..2"}) {
+    for (const char* line : {"forget n1 -> n2 a #1",
+                             "omit n1 -> n2 a #1 by 3s",
+                             "delay n1 -> n2 a #1",
+                             "delay n1 -> n2 a #1 for 3s",
+                             "delay n1 -> n2 a #1 by soon",
+                             "crash n1 -> n2 a #1",
+                             "omit n1 at send n1 -> n2 a #1",
+                             "corrupt n1 -> n2 a #1 bit x",
+                             "pause n1 at send n1 -> n2 a #1",
+                             "rewrite n1 -> n2 a #1",
+                             "pause n1 at sync #1",
+                             "hold n1 -> n2 a #1 until n2",
+                             "hold n1 -> n2 a #1 until n2 at sync #1",
+                             "crash n1 at read db #1",
+                             "keep n1 at sync db #1",
+                             "fill n1 at sync db #1",
+                             "keep n1 at write db #1 sectors 0",
+                             "keep n1 at write db #1 sectors 3..2",
+                             "split n1 -> n2 a #1",
+                             "split n1 at send n1 -> n2 a #1",
+                             "join n1 at write db #1",
+                             "reset n1 at timer a #1",
+                             "reset n1 after n1 -> n2 a #1",
+                             "freeze n1 at timer a #1",
+                             "kill n1 at timer a #1 for 0s"}) {
         EXPECT_TRUE(refused(line)) << line;
     }
     for (const char* line :
@@ -209,6 +229,8 @@ TEST(fault_table, shorthands_print_as_the_matching_fault_lines) {
     EXPECT_EQ(line(egress_delay("n1", "", 5s)), "fault egress_delay n1 5s");
     EXPECT_EQ(line(end(crash("n1"))), "fault restart n1");
     EXPECT_EQ(line(end(pause("n1"))), "fault resume n1");
+    EXPECT_EQ(line(end({"stop", {"n1", "3s"}})), "fault restart n1");
+    EXPECT_EQ(line(end({"freeze", {"n1"}})), "fault thaw n1");
     EXPECT_EQ(line(resolve_all_with_crash()), "fault resolve_all_with_crash");
 }
 
@@ -347,6 +369,38 @@ TEST(weaker, turns_a_crash_into_isolation_then_omission_then_delay) {
               "isolate n2 at receive n1 -> n2 commit #1\n"
               "omit n1 -> n2 commit #1\n"
               "delay n1 -> n2 commit #1 by 3s\n");
+}
+
+std::vector<std::string> lines_of(const std::vector<schedule>& all) {
+    std::vector<std::string> lines;
+    for (const schedule& each : all) {
+        const std::string text = to_text(each);
+        lines.push_back(text.substr(text.find("app x\n") + std::string_view("app x\n").size()));
+    }
+    return lines;
+}
+
+TEST(milder_for_programs, turns_crashes_into_kills_and_pauses_into_freezes) {
+    const schedule base =
+        *parse_schedule("app x\nfault pause n2\nfault resume n2\nrestart n1 at write db #2\n");
+    const label_list sites{"n1 at write db #1\nn2 at write db #1\nn1 at write db #2\n"};
+    EXPECT_EQ(lines_of(milder_for_programs(base, sites)),
+              (std::vector<std::string>{
+                  "fault freeze n2\nfault thaw n2\nrestart n1 at write db #2\n",
+                  "fault pause n2\nfault resume n2\nkill n1 at write db #2 for 1ms\n",
+                  "fault pause n2\nfault resume n2\nkill n1 at write db #1 for 1ms\n"}));
+}
+
+RC_GTEST_PROP(milder_for_programs, terminates_together_with_weaker, ()) {
+    schedule now = drawn_schedule();
+    for (int steps = 0;; ++steps) {
+        RC_ASSERT(steps < 100);
+        std::vector<schedule> all = milder_for_programs(now, {});
+        std::ranges::move(weaker(now, {}), std::back_inserter(all));
+        if (all.empty()) break;
+        now = *rc::gen::elementOf(all);
+        for (const deviation& each : now.deviations) RC_ASSERT(parse_action(each).has_value());
+    }
 }
 
 }  // namespace table_test

@@ -134,7 +134,8 @@ def check_applications(pages: Pages) -> None:
 
 
 def check_faults(pages: Pages) -> None:
-    for kind in {it.split(")")[0] for it in pages.call("faults").split("(--kinds ")[1:]}:
+    # The faults of actors; those of programs are drawn as plain fault rows.
+    for kind in {it.split(")")[0] for it in pages.call("faults", "kv").split("(--kinds ")[1:]}:
         schedule, shape = FAULTS[kind]
         check_against_trace(pages, schedule)
         assert pages.count("#sheet " + shape) > 0, kind

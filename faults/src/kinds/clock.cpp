@@ -3,6 +3,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
+#include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
 #include <partita/text/duration.hpp>
@@ -13,7 +14,7 @@ namespace {
 
 /// A clock error: `+3s` is ahead, `-2s` is behind, `x1.01` runs 1% fast.
 struct clock_error {
-    static constexpr std::int64_t right_rate = 1'000'000;
+    static constexpr std::int64_t right_rate = machine_port::right_rate;
     duration ahead{0};
     std::int64_t rate = right_rate;  ///< microseconds reported per real second
 };
@@ -108,6 +109,8 @@ constexpr std::array clock_windows{window_form{
         const auto error = parse_clock_error(arguments.text);
         target.set_clock(enabled ? std::make_shared<wrong_clock>(target.real_clock(), *error)
                                  : nullptr);
+        if (machine_port* const machine = target.machine())
+            machine->clock_changed(enabled ? error->rate : clock_error::right_rate);
     }},
     .weaker = [](const fault_arguments& arguments, const std::vector<node_id>&) {
         const auto half = half_of(arguments.text);
@@ -151,6 +154,7 @@ constinit const fault_row clock_row{
     .plural = "clock faults",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = clock_sizes,
     .windows = clock_windows,

@@ -91,6 +91,7 @@ constinit const fault_row corruption_row{
     .plural = "corruptions",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = {},
     .windows = corruption_windows,

@@ -127,6 +127,7 @@ constinit const fault_row crash_row{
     .plural = "crashes",
     .usual = true,
     .makes_faulty = true,
+    .needs_program = false,
     .scope = "between any two events of the node",
     .sizes = crash_sizes,
     .windows = crash_windows,

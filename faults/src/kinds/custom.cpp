@@ -62,6 +62,7 @@ constinit const fault_row custom_row{
     .plural = "custom faults",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = {},
     .windows = custom_windows,

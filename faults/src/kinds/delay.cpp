@@ -52,6 +52,7 @@ constinit const fault_row delay_row{
     .plural = "delays",
     .usual = true,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = delay_sizes,
     .windows = delay_windows,

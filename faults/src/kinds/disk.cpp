@@ -90,6 +90,7 @@ constinit const fault_row disk_row{
     .plural = "disk faults",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = "failing, full, slow",
     .sizes = disk_sizes,
     .windows = disk_windows,

@@ -52,6 +52,7 @@ constinit const fault_row disk_corruption_row{
     .plural = "writes lost, misdirected or rotten",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = {},
     .windows = {},

@@ -38,6 +38,7 @@ constinit const fault_row duplication_row{
     .plural = "duplications",
     .usual = true,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = {},
     .windows = duplication_windows,

@@ -37,6 +37,7 @@ constinit const fault_row heal_row{
     .plural = "heals",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = {},
     .windows = {},

@@ -51,6 +51,7 @@ constinit const fault_row late_copy_row{
     .plural = "late copies",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = late_copy_sizes,
     .windows = late_copy_windows,

@@ -19,7 +19,7 @@ constexpr window_form lift(std::string_view name, std::string_view summary,
 constexpr std::array forms{
     lift("heal", "ends all partitions",
          [](const fault_arguments&, nemesis& injector) { injector.lift(fault_kind::partition); }),
-    lift("resolve_all", "ends all faults and restarts crashed nodes",
+    lift("resolve_all", "ends all faults, and restarts crashed nodes and ended programs",
          [](const fault_arguments&, nemesis& injector) { injector.resolve(false); }),
     lift("resolve_all_with_crash",
          "ends all faults; nodes that omitted messages or were cut off crash",

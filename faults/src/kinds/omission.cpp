@@ -68,6 +68,7 @@ constinit const fault_row omission_row{
     .plural = "omissions",
     .usual = true,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = {},
     .windows = omission_windows,

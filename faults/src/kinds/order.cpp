@@ -14,6 +14,7 @@ constinit const fault_row order_row{
     .plural = "orders of messages",
     .usual = true,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = {},
     .windows = {},

@@ -31,6 +31,7 @@ constinit const fault_row overlay_change_row{
     .plural = "changes of the overlay",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = {},
     .windows = overlay_windows,

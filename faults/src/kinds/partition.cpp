@@ -238,6 +238,7 @@ constinit const fault_row partition_row{
     .plural = "partitions",
     .usual = true,
     .makes_faulty = true,
+    .needs_program = false,
     .scope =
         "one node in one or both directions, or a group of up to 3 without a duration; all end "
         "after the last step",

@@ -49,6 +49,7 @@ constinit const fault_row pause_row{
     .plural = "pauses",
     .usual = true,
     .makes_faulty = true,
+    .needs_program = false,
     .scope = {},
     .sizes = pause_sizes,
     .windows = pause_windows,

@@ -53,6 +53,7 @@ constinit const fault_row reordering_row{
     .plural = "reorderings",
     .usual = true,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = {},
     .sizes = reordering_sizes,
     .windows = reordering_windows,

@@ -114,6 +114,7 @@ constinit const fault_row writeback_row{
     .plural = "unsynced changes that survive a crash",
     .usual = false,
     .makes_faulty = false,
+    .needs_program = false,
     .scope = "whole, the first sector, all but the first, all but the second",
     .sizes = {},
     .windows = writeback_windows,

@@ -102,8 +102,12 @@ class plan_filter {
             return open_.size() != old_size;
         }
         if (fault->ends) {
-            const auto match = std::ranges::find_if(
-                open_, [&](const auto& each) { return end(each.fault.words) == words; });
+            const auto is_ended = [&](const open_fault& each) {
+                return each.fault.ending().words == words;
+            };
+            // One restart ends a kill and the crash that followed it.
+            if (kind == fault_kind::crash) return std::erase_if(open_, is_ended) != 0;
+            const auto match = std::ranges::find_if(open_, is_ended);
             if (match == open_.end()) return false;
             open_.erase(match);
             return true;

@@ -14,6 +14,7 @@
 #include <partita/sim/link_model.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/programs.hpp>
 #include <partita/trials/worklist_notes.hpp>
 
 namespace partita {
@@ -136,7 +137,10 @@ result<read_fault> parse_fault(const application& application, const fault_step&
     std::vector<std::string> names;
     for (const custom_fault& each : application.custom_faults) names.push_back(each.name);
     auto fault = parse_fault(line, names);
-    if (!fault || fault->kind != fault_kind::custom) return fault;
+    if (!fault) return fault;
+    if (const auto status = check_fault_kind(application, fault->kind); !status)
+        return tl::unexpected(status.error());
+    if (fault->kind != fault_kind::custom) return fault;
     const custom_fault& definition = *application.find_custom_fault(fault->name);
     std::vector<std::string>& words = fault->arguments.words;
     const bool arity_fits =
@@ -296,8 +300,8 @@ application_builder& application_builder::custom_fault(const partita::custom_fau
                                     reason);
     };
     if (!fault.strike) refuse("expected a function 'strike'");
-    const auto builtin = parse_fault(fault_step{fault.name, {}});
-    const bool is_builtin = builtin || builtin.error().code != error_code::unknown_name;
+    const auto parsed = parse_fault(fault_step{fault.name, {}}, {fault.name});
+    const bool is_builtin = !parsed || parsed->kind != fault_kind::custom;
     if (is_builtin || application_.find_custom_fault(fault.name) != nullptr)
         refuse("a fault with this name already exists");
     fault.words_least = usage.arguments_min;

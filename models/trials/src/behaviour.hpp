@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <partita/faults/program_faults.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/sim/event_groups.hpp>
 #include <partita/text/digest_table.hpp>
@@ -53,8 +54,15 @@ class behaviour_meter final : public observer {
     }
 
     /// Buckets counts by powers of two, as fuzzers do for edges (Zalewski, AFL). Call once.
-    [[nodiscard]] trial_tally take_tally() {
+    [[nodiscard]] trial_tally take_tally(const program_fault_counts& programs) {
         constexpr std::uint64_t bucket_max = 7;
+        // The machine keeps running, so these have no events of their own kind.
+        tally_.effects[trial_tally::killed] = programs.kills;
+        tally_.effects[trial_tally::stopped] = programs.stops;
+        tally_.effects[trial_tally::restarted] += programs.starts;
+        tally_.effects[trial_tally::frozen] = programs.freezes;
+        tally_.effects[trial_tally::reset] = programs.resets;
+        tally_.effects[trial_tally::segmented] = programs.segmentations;
         tally_.events = static_cast<std::uint32_t>(causes_.size());
         for (const std::uint64_t each : shapes_) {
             const auto width = static_cast<std::uint64_t>(std::bit_width(*counts_.find(each)));

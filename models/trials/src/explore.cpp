@@ -168,12 +168,24 @@ bool fits_plan(const fault_plan& plan, const schedule& input) {
     for (const step& each : input.steps) {
         const auto* const fault = std::get_if<fault_step>(&each);
         if (fault == nullptr) continue;
-        if (const auto spec = parse_fault(*fault); spec && !plan.allows(spec->kind)) return false;
+        const auto spec = parse_fault(*fault);
+        // `restart` belongs to the kind crash, but also ends a kill or a stop.
+        if (spec && spec->ends && spec->kind == fault_kind::crash && plan.allows(fault_kind::stop))
+            continue;
+        if (spec && !plan.allows(spec->kind)) return false;
     }
     return std::ranges::all_of(input.deviations, [&](const deviation& each) {
         const auto action = parse_action(each);
         return action && plan.allows(action->kind);
     });
+}
+
+/// A system that should survive a power loss should also survive the milder ends of a program.
+fault_plan with_milder_kinds(fault_plan plan) {
+    if (plan.allows(fault_kind::crash)) (void)plan.allow(fault_kind::kill);
+    if (plan.allows(fault_kind::kill)) (void)plan.allow(fault_kind::stop);
+    if (plan.allows(fault_kind::pause)) (void)plan.allow(fault_kind::freeze);
+    return plan;
 }
 
 /// Adds variants without one command and with lower ordinals in the deviations, because the
@@ -351,11 +363,16 @@ std::vector<schedule> less_in_other_worlds(const schedule& failing) {
 }
 
 reduction_function weakenings(const application& application, std::optional<fault_plan> plan) {
+    if (plan && application.runs_programs) plan = with_milder_kinds(std::move(*plan));
     return [&application, plan = std::move(plan)](const schedule& failing) {
         const outcome report = run(application, failing, {.detail = trace_detail::events});
         std::vector<schedule> candidates =
             weaker(failing, messages_of(event_kind::drop, report.trace),
                    messages_of(event_kind::delay, report.trace));
+        if (application.runs_programs) {
+            const std::vector<schedule> milder = milder_for_programs(failing, report.sites);
+            candidates.insert(candidates.begin(), milder.begin(), milder.end());
+        }
         add_faults_at_events(failing, report.sites, candidates);
         add_waits_for_events(failing, report.sites, candidates);
         add_without_commands(failing, candidates);

@@ -7,6 +7,7 @@
 
 #include <rapidcheck/Random.h>
 #include <partita/text/number.hpp>
+#include <partita/trials/programs.hpp>
 
 #include "argument_source.hpp"
 
@@ -36,6 +37,19 @@ std::size_t clients_max_of(const application& application) {
     return application.clients_most != 0 || !overlaps ? application.clients_most : clients_default;
 }
 
+fault_plan applicable_part_of(fault_plan plan, const application& application) {
+    for (const fault_kind kind : all_fault_kinds()) {
+        if (!check_fault_kind(application, kind)) (void)plan.allow(kind, 0);
+    }
+    return plan;
+}
+
+bool allows_program_faults(const fault_plan& plan) {
+    return std::ranges::any_of(all_fault_kinds(), [&](fault_kind kind) {
+        return plan.allows(kind) && row_of(kind).needs_program;
+    });
+}
+
 void append(std::vector<step>& steps, std::vector<step> more) {
     std::ranges::move(more, std::back_inserter(steps));
 }
@@ -46,9 +60,14 @@ bool names_object(const command& request) {
     return !request.arguments.empty() && !parse_number(request.arguments.front());
 }
 
-void insert_fault(std::vector<step>& steps, const fault_step& fault, std::size_t from,
-                  std::size_t to) {
-    steps.insert(iterator_at(steps, to), step{end(fault)});
+fault_step ending_of(const application& application, const fault_step& start) {
+    const auto fault = parse_fault(application, start);
+    return fault ? fault->ending().words : end(start);
+}
+
+void schedule_generator::insert_fault(std::vector<step>& steps, const fault_step& fault,
+                                      std::size_t from, std::size_t to) const {
+    steps.insert(iterator_at(steps, to), step{ending_of(application_, fault)});
     steps.insert(iterator_at(steps, from), step{fault});
 }
 
@@ -77,7 +96,7 @@ schedule_generator::schedule_generator(const application& application,
                                        const fault_plan& plan, const options& config)
     : application_(application),
       reference_(reference),
-      plan_(plan),
+      plan_(applicable_part_of(plan, application)),
       base_(config.base),
       nodes_(nodes_of(*settings_of(application, reference))),
       commands_max_(config.commands_max == 0 ? application.commands_most : config.commands_max),
@@ -87,7 +106,7 @@ schedule_generator::schedule_generator(const application& application,
         if (each.arguments && !application.script) commands_.push_back(&each);
     }
     if (plan.allows(fault_kind::custom)) custom_ = sample_custom_faults(application);
-    actions_ = actions_of({plan, application.rewrites, nodes_, custom_});
+    actions_ = actions_of({plan_, application.rewrites, nodes_, custom_});
     // The event that a message waits for is drawn later, with its site.
     for (const fault_kind kind : {fault_kind::order, fault_kind::reordering}) {
         if (!plan.reverses(kind)) continue;
@@ -120,10 +139,12 @@ schedule schedule_generator::draw() {
     const bool tests_overlap =
         clients_max_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
     // Trials of external programs are slow, so a search would rarely draw a long split by chance.
-    const bool splits = application_.outside_nodes && lasting_only && !tests_overlap &&
+    const bool splits = application_.has_slow_trials && lasting_only && !tests_overlap &&
                         !commands_.empty() && plan_.allows(fault_kind::partition) &&
                         nodes_.size() > 1 && random_.chance(1, 2);
-    schedule draft = splits                           ? draw_split()
+    const bool is_for_programs = allows_program_faults(plan_) && random_.chance(1, 3);
+    schedule draft = is_for_programs                  ? draw_for_programs()
+                     : splits                         ? draw_split()
                      : lasting_only && !tests_overlap ? draw_with_faults(kinds)
                                                       : draw_any_shape(kinds, tests_overlap);
     draft = restrict_to_plan(application_, plan_, {commands_max_, clients_}, std::move(draft));
@@ -146,7 +167,9 @@ schedule schedule_generator::draw_any_shape(const kind_list& kinds, bool without
 schedule schedule_generator::draw_with_faults(const kind_list& kinds) {
     const bool varies = !recent_.all.empty() && random_.chance(1, 2);
     const bool has_acts = !varies && !commands_.empty() && random_.chance(3, 4);
-    const fault_kind kind = random_.chance(2, 3) ? fault_kind::partition : fault_kind::crash;
+    fault_kind kind = random_.chance(2, 3) ? fault_kind::partition : fault_kind::crash;
+    if (kind == fault_kind::crash && plan_.allows(fault_kind::kill) && random_.chance(1, 2))
+        kind = fault_kind::kill;
     const bool rotates =
         plan_.allows(kind) && nodes_.size() > 1 && !commands_.empty() && random_.chance(1, 4);
     return rotates    ? draw_rotation(kind)
@@ -337,7 +360,7 @@ std::vector<step> schedule_generator::draw_scene(const kind_list& kinds) {
         if (const auto fault = draw_fault(kinds, target)) {
             if (random_.chance(1, 3)) steps.insert(steps.begin(), draw_wait());
             steps.insert(steps.begin(), step{*fault});
-            steps.emplace_back(end(*fault));
+            steps.emplace_back(ending_of(application_, *fault));
         }
         auto next = random_.chance(1, 2) ? draw_command() : std::nullopt;
         if (next) run_on_several_nodes(std::move(*next), steps);
@@ -369,10 +392,13 @@ std::vector<step> schedule_generator::draw_act(const kind_list& kinds) {
     act.push_back(draw_wait());
     const auto fault = random_.chance(3, 4) ? draw_fault(kinds) : std::nullopt;
     if (!fault) return act;
-    // A fault usually spans the whole act. A crash needs no duration and follows the commands.
+    // A fault usually spans the whole act. A crash or a kill needs no duration and follows the
+    // commands.
     std::size_t from = 0;
     std::size_t to = act.size();
-    if (fault->name == "crash" && random_.chance(2, 3)) {
+    const bool is_instant =
+        fault->name == "crash" || (application_.runs_programs && fault->name == "kill");
+    if (is_instant && random_.chance(2, 3)) {
         from = to = act.size() - random_.below(2);
     } else if (injects_late_) {
         from = random_.below(act.size() + 1);
@@ -433,7 +459,7 @@ schedule schedule_generator::draw_rotation(fault_kind kind) {
             draft.steps.emplace_back(draw_command_at(victim));
             draft.steps.emplace_back(draw_command_at(pick(nodes_, random_)));
             add_wait();
-            draft.steps.emplace_back(crash(victim.name()));
+            draft.steps.emplace_back(fault_step{std::string(to_text(kind)), {victim.name()}});
             draft.steps.emplace_back(restart(victim.name()));
             run_on_several_nodes(*draw_command(), draft.steps);
         }
@@ -458,12 +484,12 @@ schedule schedule_generator::draw_story(const kind_list& kinds) {
             open.push_back(*fault);
         } else {
             const std::size_t choice = random_.below(open.size());
-            draft.steps.emplace_back(end(open[choice]));
+            draft.steps.emplace_back(ending_of(application_, open[choice]));
             open.erase(iterator_at(open, choice));
         }
     }
     if (random_.chance(1, 2)) {
-        for (const fault_step& each : open) draft.steps.emplace_back(end(each));
+        for (const fault_step& each : open) draft.steps.emplace_back(ending_of(application_, each));
         append(draft.steps, draw_scene(kinds));
     }
     return draft;

@@ -37,8 +37,8 @@ inline constexpr std::uint64_t long_wait_events_max = 10'000;
 /// repeating it would hide which command wrote it.
 [[nodiscard]] bool names_object(const command&);
 
-/// Injects the fault before the step at `from` and ends it before the step at `to`.
-void insert_fault(std::vector<step>&, const fault_step&, std::size_t from, std::size_t to);
+/// Returns the step that ends a fault. Unlike end(), it knows the application's custom faults.
+[[nodiscard]] fault_step ending_of(const application&, const fault_step&);
 
 const auto& pick(const auto& items, random_source& random) {
     return items[random.below(items.size())];
@@ -106,6 +106,13 @@ class schedule_generator {
     [[nodiscard]] schedule draw_split();
     [[nodiscard]] schedule draw_network_faults(const tried_schedule& origin);
     [[nodiscard]] schedule draw_around_base();
+    [[nodiscard]] schedule draw_for_programs();
+    [[nodiscard]] schedule draw_recoveries(const kind_list& ends);
+    [[nodiscard]] kind_list allowed_of(kind_list) const;
+    [[nodiscard]] bool suits_programs(const site_action&, std::string_view label) const;
+    /// Injects the fault before the step at `from` and ends it before the step at `to`.
+    void insert_fault(std::vector<step>&, const fault_step&, std::size_t from,
+                      std::size_t to) const;
     void add_lasting_fault(const kind_list&, schedule&);
     void vary_world(std::map<std::string, std::string>& parameters);
     [[nodiscard]] schedule draw_empty();
@@ -132,7 +139,7 @@ class schedule_generator {
 
     const application& application_;
     const application_reference& reference_;
-    const fault_plan& plan_;
+    fault_plan plan_;  // without the kinds that do not apply to the application
     const schedule* base_;
     std::vector<node_id> nodes_;
     std::size_t commands_max_;

@@ -167,11 +167,9 @@ schedule schedule_generator::draw_between_events() {
     const bool extends = !novel_.all.empty() && random_.chance(1, 4);
     const tried_schedule& origin = pick(extends ? novel_.all : fault_free_.all, random_);
     schedule draft = origin.schedule;
-    // Prefer crashes and late messages, which apply to every node.
-    kind_list kinds;
-    for (const fault_kind each :
-         {fault_kind::crash, fault_kind::writeback, fault_kind::order, fault_kind::reordering})
-        if (plan_.allows(each)) kinds.push_back(each);
+    // Prefer crashes, kills and late messages, which apply to every node.
+    const kind_list kinds = allowed_of({fault_kind::crash, fault_kind::writeback, fault_kind::order,
+                                        fault_kind::reordering, fault_kind::kill});
     for (std::uint64_t left = 1 + random_.below(1 + random_.below(4)); left > 0; --left)
         add_deviation(kinds.empty() || random_.chance(1, 4) ? draw_kinds() : kinds, origin, draft);
     return draft;
@@ -230,7 +228,8 @@ void schedule_generator::add_deviation(const kind_list& kinds, const tried_sched
     if (actions.empty()) return;
     site_action action = *pick(actions, random_);
     const auto site = draw_label(origin.sites, random_, [&](std::string_view label) {
-        return is_site_of(action.form->place, label) && may_affect(label);
+        return is_site_of(action.form->place, label) && may_affect(label) &&
+               (!application_.runs_programs || suits_programs(action, label));
     });
     if (!site) return;
     if (action.form->argument == fault_word::event) {

@@ -9,6 +9,7 @@
 
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/programs.hpp>
 
 namespace partita {
 namespace detail {
@@ -106,8 +107,12 @@ std::string node_of_site(const site_label& site) {
     return site.text().substr(0, site.text().find(' '));
 }
 
-/// Checks the rewrite or custom fault that a deviation names.
+/// Checks that a deviation applies to the application, and the rewrite or custom fault it names.
 result<void> resolve_action(const application& app, const site_label& site, site_action& action) {
+    if (auto status = check_fault_kind(app, action.kind); !status) return status;
+    if (app.runs_programs && action.form->at_node() && node_of_site(site).starts_with('c') &&
+        action.form->place != site_place::received_packet)
+        return fail(error_code::bad_input, "expected a node: a client has only split and join");
     if (action.form->verb == "rewrite" &&
         std::ranges::count(app.rewrites, action.arguments.text, &message_rewrite::name) == 0)
         return undeclared(app, "rewrite", action.arguments.text);

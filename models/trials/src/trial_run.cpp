@@ -194,6 +194,7 @@ class trial_run final : private venue {
                 if (!boundary_.is_outside(host.id())) nemesis_.attach(host);
                 if (!application.overlays.empty()) know_overlays(host, application.overlays);
                 if (application.start) application.start(host, schedule_.settings);
+                nemesis_.attach_machine(host);
             });
             if (player_) {
                 player_->start();  // also determines when the first step begins
@@ -278,6 +279,7 @@ class trial_run final : private venue {
         hooks.after_others =
             !player_ && (query.contents != wanted::tally || schedule_.after_others);
         hooks.arrivals = races_;
+        hooks.has_programs = schedule_.application->runs_programs;
         hooks.control = &boundary_.around(world_.control());
         hooks.events = &world_.events();
         hooks.now = [this] { return world_.now(); };
@@ -294,7 +296,7 @@ class trial_run final : private venue {
     }
 
     void fill_tally(outcome& report) {
-        report.tally = meter_->take_tally();
+        report.tally = meter_->take_tally(nemesis_.programs().counts());
         report.tally.time = world_.now().time_since_epoch();
         const std::vector<command_definition>& commands = schedule_.application->commands;
         report.tally.commands.resize(commands.size());

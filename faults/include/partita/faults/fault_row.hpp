@@ -20,6 +20,7 @@
 /// The definition of a fault kind. No field has a default, so omitting one is a compile error.
 namespace partita {
 
+class machine_port;
 class nemesis;
 struct read_fault;
 class node;
@@ -78,6 +79,8 @@ struct passing {
     bool settling = false;                ///< if true, no new fault becomes active
     time_point now{};                     ///< set where a fault may be chosen
     disk_operation* operation = nullptr;  ///< null for a message
+    machine_port* machine = nullptr;      ///< of `here`, if the faults of programs apply to it
+    bool is_outside = false;              ///< the message is from or to a node outside the cluster
 
     /// Whether the message is at the fault's node and, if the fault names a peer, has these two as
     /// its endpoints, regardless of relays. To block a link, use a partition.
@@ -136,14 +139,16 @@ struct site_offer {
 
 /// The kinds of site at which the chooser is called.
 enum class site_place : std::uint8_t {
-    leaving,   ///< at `MESSAGE`, as it leaves its node
-    arriving,  ///< at `MESSAGE`, as it would reach its actor
-    node,      ///< at `NODE at send|receive MESSAGE` or `NODE at VERB FILE`, just before
-    node_end,  ///< as `node`, plus `NODE at sync|command|end` (end: when quiescent)
-    moment,    ///< as `node_end`, `NODE after EVENT` of any node, and sends to NODE
-    disk,      ///< at `NODE at VERB FILE` only, where VERB is one of disk_verbs
-    writing,   ///< at `NODE at write FILE` only
-    unsynced,  ///< at `NODE at VERB FILE`, when the node crashes before it is synced
+    leaving,          ///< at `MESSAGE`, as it leaves its node
+    arriving,         ///< at `MESSAGE`, as it would reach its actor
+    node,             ///< at `NODE at send|receive MESSAGE` or `NODE at VERB FILE`, just before
+    node_end,         ///< as `node`, plus `NODE at sync|command|end` (end: when quiescent)
+    moment,           ///< as `node_end`, `NODE after EVENT` of any node, and sends to NODE
+    disk,             ///< at `NODE at VERB FILE` only, where VERB is one of disk_verbs
+    writing,          ///< at `NODE at write FILE` only
+    unsynced,         ///< at `NODE at VERB FILE`, when the node crashes before it is synced
+    packet,           ///< at `NODE at send|receive MESSAGE` only
+    received_packet,  ///< at `NODE at receive MESSAGE` only; NODE may be outside the cluster
 };
 /// Whether `label`, such as `n1 at sync db #3`, names a site of this kind.
 [[nodiscard]] bool is_site_of(site_place, std::string_view label);
@@ -186,6 +191,7 @@ struct fault_row {
     std::string_view plural;          ///< `omissions`
     bool usual;                       ///< see usual_fault_kinds
     bool makes_faulty;                ///< its nodes count against the plan's tolerance
+    bool needs_program;               ///< it affects only nodes that have a machine_port
     std::string_view scope;           ///< what a search applies it to, if not obvious
     std::span<const duration> sizes;  ///< see fault_plan::sizes
     std::span<const window_form> windows;
@@ -245,7 +251,8 @@ struct read_fault {
     /// The nodes that it makes faulty: for a partition, all outside the largest group.
     [[nodiscard]] std::vector<node_id> faulty() const;
 };
-/// Errors state what was expected. `custom` lists application-defined fault names.
+/// Errors state what was expected. `custom` lists application-defined fault names, which
+/// hide those of the faults of programs.
 [[nodiscard]] result<read_fault> parse_fault(const fault_step&,
                                              const std::vector<std::string>& custom = {});
 

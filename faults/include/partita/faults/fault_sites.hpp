@@ -38,6 +38,7 @@ class fault_sites final : private event_gate {
     [[nodiscard]] bool is_acting() const { return is_acting_; }
 
     void attach(node&);
+    void attach_machine(node&);
     [[nodiscard]] disposition hold(const passing&, site_id other);
     /// Releases all messages of hold().
     void release_held();
@@ -68,6 +69,8 @@ class fault_sites final : private event_gate {
     [[nodiscard]] passing context_of(node_id here, direction, const envelope&, site_id);
     [[nodiscard]] disposition at_message(node_id here, direction, const envelope&);
     [[nodiscard]] disposition at_outside_message(node_id here, direction, const envelope&);
+    [[nodiscard]] disposition choose_at_outside_packet(node_id here, direction, const envelope&,
+                                                       site_place);
     void choose_at_disk(node_id, disk_operation&);
     void choose_between_sent_to(const envelope&);
     void choose_at_moment(node_id, const site&, const envelope&);

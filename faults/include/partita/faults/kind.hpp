@@ -28,7 +28,12 @@
     row(writeback) \
     row(disk) \
     row(disk_corruption) \
-    row(overlay_change)
+    row(overlay_change) \
+    row(kill) \
+    row(stop) \
+    row(freeze) \
+    row(reset) \
+    row(segmentation)
 // clang-format on
 
 namespace partita {
@@ -47,7 +52,8 @@ inline constexpr std::size_t fault_kinds = 0 PARTITA_FAULTS(PARTITA_ONE_MORE);
 [[nodiscard]] result<fault_kind> parse_fault_kind(std::string_view);
 /// In the order of the table.
 [[nodiscard]] const std::vector<fault_kind>& all_fault_kinds();
-/// The kinds that a search draws by default: those that occur on any network and machine.
+/// The kinds that a search draws by default: those that occur on any network and machine. The
+/// faults of programs are not among them; see trials/programs.hpp.
 [[nodiscard]] const std::vector<fault_kind>& usual_fault_kinds();
 
 }  // namespace partita

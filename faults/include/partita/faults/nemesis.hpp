@@ -9,6 +9,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/fault_sites.hpp>
+#include <partita/faults/program_faults.hpp>
 #include <partita/runtime/ports.hpp>
 #include <partita/schedules/chooser.hpp>
 
@@ -45,6 +46,8 @@ struct nemesis_environment {
     /// The number of observable events; see fault_plan::skips_unobservable. May be null.
     const std::uint64_t* observable = nullptr;
     arrival_listener* arrivals = nullptr;  ///< null unless a search explores message orders
+    /// Whether the faults of programs apply. The packets of outside nodes are then sites for them.
+    bool has_programs = false;
 };
 
 /// Begins and ends the faults of a trial, as steps or the chooser request. Faults are defined by
@@ -71,6 +74,8 @@ class nemesis final {
 
     /// Installs the hooks. Call at every start of a node.
     void attach(node& target) { sites_.attach(target); }
+    /// Call after the application has started on a node, also on one outside the cluster.
+    void attach_machine(node& target) { sites_.attach_machine(target); }
     /// Call before a disk operation of the node, and before one of its timers fires.
     void at_disk(node_id id, disk_operation& operation) { sites_.at_disk(id, operation); }
     void at_timer(node_id id, const envelope& timer) { sites_.at_timer(id, timer); }
@@ -87,8 +92,8 @@ class nemesis final {
     void apply(const fault_step&, duration time = {});
     /// Applies the action to the node as if it had been chosen at one of its sites.
     void strike(node_id id, const site_action& action) { sites_.strike(id, action); }
-    /// Begins the settle phase: ends all faults except crashes, which last until a restart (`fault
-    /// restart`, `crash ... for`, `fault resolve_all`).
+    /// Begins the settle phase: ends all faults except crashes, kills and stops, which last until a
+    /// restart (`fault restart`, `crash ... for`, `fault resolve_all`).
     void settle();
     [[nodiscard]] bool is_settling() const { return settling_; }
     /// When a fault last began or ended.
@@ -100,10 +105,15 @@ class nemesis final {
 
     // Operations used by the rows of the fault table.
     [[nodiscard]] node_control_port& control() { return *environment_.control; }
-    void crash(node_id id) { nodes_.crash(id); }
-    void restart(node_id id) { nodes_.restart(id); }
+    [[nodiscard]] program_faults& programs() { return programs_; }
+    void crash(node_id);
+    /// Kills or stops the node's program. Returns false if the node is down or runs none.
+    bool end_program(node_id, program_action, duration grace);
+    /// Restarts a crashed node, or else its program if a fault has ended that.
+    void restart(node_id);
     void pause(node_id id) { nodes_.pause(id); }
-    void resume(node_id id) { nodes_.resume(id); }
+    /// Ends a pause of the node and a freeze of its program.
+    void resume(node_id);
     /// Pauses the node. Messages sent by its current handler are held for the duration.
     void stall(node_id id, duration time) { nodes_.stall(id, time); }
     /// Makes the node switch the cluster to another overlay. No effect if it is down.
@@ -124,7 +134,7 @@ class nemesis final {
     /// Restarts the node when the world is quiescent.
     void restart_when_quiet(node_id id) { nodes_.restart_when_quiet(id); }
     /// Crashes the node if it is up, and restarts it before any other event.
-    void restart_at_once(node_id id) { nodes_.restart_at_once(id); }
+    void restart_at_once(node_id);
     /// Whether the node is down and will restart when the world is quiescent.
     [[nodiscard]] bool returns_when_quiet(node_id id) const {
         return nodes_.returns_when_quiet(id);
@@ -151,7 +161,7 @@ class nemesis final {
     /// Ends all faults of a kind.
     void lift(fault_kind);
     /// Ends all faults. If `crash`, nodes with omissions or partitions crash permanently; otherwise
-    /// crashed nodes restart (Partisan's two ways to resolve).
+    /// crashed nodes and ended programs restart (Partisan's two ways to resolve).
     void resolve(bool crash);
     /// Records a fault event in the trace.
     void note(std::string_view text);
@@ -167,6 +177,7 @@ class nemesis final {
     active_faults active_{environment_};
     message_waits waits_{environment_, actions_};
     node_faults nodes_{environment_, waits_};
+    program_faults programs_{environment_};
     fault_offers offers_{environment_, nodes_, waits_};
     fault_sites sites_;
     bool settling_ = false;      // no new fault becomes active

@@ -23,6 +23,8 @@ class node_faults {
     [[nodiscard]] bool is_crashed(node_id) const;
     [[nodiscard]] bool returns_when_quiet(node_id) const;
     [[nodiscard]] bool any_returns_when_quiet() const { return !returning_.empty(); }
+    /// Numbers the end of a program like a crash, so that only the latest of them sets the restart.
+    void count_crash(node_id id) { last_crashes_.insert_or_assign(id, ++crash_count_); }
     /// Crashes of all nodes are numbered from 1.
     [[nodiscard]] std::uint64_t crash_count() const { return crash_count_; }
     [[nodiscard]] std::uint64_t last_crash(node_id id) { return last_crashes_[id]; }

@@ -62,9 +62,15 @@ struct trial_tally {
         crashed,
         restarted,
         paused,
-        at_disks
+        at_disks,
+        killed,
+        stopped,
+        frozen,
+        reset,
+        segmented
     };
-    std::array<std::uint32_t, 8> effects{};
+    static constexpr std::size_t effect_count = segmented + 1;
+    std::array<std::uint32_t, effect_count> effects{};
     /// For each command of the application, in order: counts of ok, failed and unknown outcomes.
     std::vector<std::array<std::uint32_t, 3>> commands;
     std::chrono::nanoseconds slowest{0};  ///< the longest latency of a successful command

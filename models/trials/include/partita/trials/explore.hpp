@@ -41,7 +41,7 @@ struct explore_outcome {
     /// of faults and outcomes of commands (see trial_tally).
     std::uint64_t behaviours = 0;
     std::uint64_t last_fresh = 0;
-    std::array<std::uint64_t, 8> effects{};
+    std::array<std::uint64_t, trial_tally::effect_count> effects{};
     std::vector<std::array<std::uint64_t, 3>> commands;
     /// The maximum time and clients of any trial, and the union of their event kinds.
     trial_tally most{};
@@ -76,8 +76,8 @@ struct explore_outcome {
 [[nodiscard]] std::vector<schedule> less_in_other_worlds(const schedule& failing);
 
 /// For shrink_options::weaken: the reductions of faults/weaken.hpp. Runs the schedule in this
-/// process to find the messages that faults dropped. Adds no fault kind that `plan` forbids. The
-/// application must outlive the returned function.
+/// process to find the messages that faults dropped. Adds no fault kind that `plan` forbids, except
+/// that programs get the milder forms of its faults. The application must outlive the result.
 [[nodiscard]] reduction_function weakenings(const application&,
                                             std::optional<fault_plan> plan = {});
 

@@ -1,0 +1,40 @@
+#include <cli/searches/power_loss.hpp>
+
+#include <cli/report/layout.hpp>
+#include <partita/workers/interruptions.hpp>
+
+namespace partita::cli {
+namespace {
+
+const char* sentence_of(power_loss_role role) {
+    switch (role) {
+        case power_loss_role::no_crash:
+            return "needs no power loss: the schedule has no crash";
+        case power_loss_role::kill_suffices:
+            return "needs no power loss: it also fails with kill in place of crash";
+        case power_loss_role::needed:
+            return "needs a power loss: with kill in place of crash the trial does not fail";
+        case power_loss_role::unknown:
+            break;
+    }
+    return "may need a power loss: kill in place of crash did not give this failure";
+}
+
+}  // namespace
+
+flattened<power_loss_report> power_loss_of(const application& app, const schedule& failing,
+                                           verdict result, runner& trials) {
+    if (!app.runs_programs || result != verdict::violated || interruptions::came() != 0) return {};
+    try {
+        return {power_loss_report{power_loss_in(failing, trials)}};
+    } catch (const interrupted&) {
+        return {};
+    }
+}
+
+std::string format_power_loss(const flattened<power_loss_report>& report,
+                              const std::string& subject) {
+    return report.group ? wrapped(subject + sentence_of(report.group->role)) : "";
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include <cli/report/json_report.hpp>
+#include <partita/trials/programs.hpp>
+
+namespace partita::cli {
+
+/// Whether a counterexample of programs needs a power loss.
+struct power_loss_report {
+    power_loss_role role = power_loss_role::unknown;
+    nullable<bool> needs_power_loss{
+        only_if(role != power_loss_role::unknown, role == power_loss_role::needed)};
+};
+PARTITA_PARTIAL_MESSAGE(power_loss_report, needs_power_loss)
+
+/// Runs the counterexample with kills in place of its crashes. The result is empty if the nodes run
+/// no programs, if `result` is not a violation, or if the user interrupts the trials.
+[[nodiscard]] flattened<power_loss_report> power_loss_of(const application&, const schedule&,
+                                                         verdict result, runner&);
+/// Returns one line that begins with `subject`, or nothing for an empty report.
+[[nodiscard]] std::string format_power_loss(const flattened<power_loss_report>&,
+                                            const std::string& subject = "");
+
+}  // namespace partita::cli

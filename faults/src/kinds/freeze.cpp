@@ -1,0 +1,57 @@
+#include "programs.hpp"
+
+namespace partita {
+namespace {
+
+constexpr std::array freeze_windows{window_form{
+    .name = "freeze",
+    .ended_by = "thaw",
+    .words = {fault_word::node, fault_word::none, fault_word::none},
+    .own = nullptr,
+    .usual_time = {},
+    .about = "SIGSTOP halts the node's program; the machine still accepts connections and data",
+    .effect = on_nodes{[](const fault_arguments& arguments, nemesis& injector) {
+                           injector.programs().freeze(arguments.node);
+                       },
+                       [](const fault_arguments& arguments, nemesis& injector) {
+                           injector.programs().thaw(arguments.node);
+                       }},
+    .weaker = nothing_weaker}};
+
+constexpr std::array freeze_sites{site_form{
+    .verb = "freeze",
+    .place = site_place::node,
+    .keyword = "for",
+    .argument = fault_word::time,
+    .required = true,
+    .own = nullptr,
+    .about = "SIGSTOP halts the program at the event, and SIGCONT follows after that time",
+    .offered = offered_by_size<fault_kind::freeze>,
+    .fits = fits_running_program,
+    .act =
+        [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
+            injector.note("freeze " + context.here.name());
+            injector.programs().freeze(context.here);
+            injector.inject_after(arguments.time, {"thaw", {context.here.name()}});
+            return disposition::pass();
+        },
+    .weaker = nothing_weaker}};
+
+constexpr std::array freeze_sizes{duration(std::chrono::seconds(3))};
+
+}  // namespace
+
+constinit const fault_row freeze_row{
+    .plural = "freezes",
+    .usual = false,
+    .makes_faulty = true,
+    .needs_program = true,
+    .scope = {},
+    .sizes = freeze_sizes,
+    .windows = freeze_windows,
+    .sites = freeze_sites,
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return fault_step{"freeze", {draw.node.name()}};
+    }};
+
+}  // namespace partita

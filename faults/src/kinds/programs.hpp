@@ -1,0 +1,49 @@
+#pragma once
+
+#include <partita/faults/fault_row.hpp>
+#include <partita/faults/nemesis.hpp>
+
+/// The parts that the faults of programs share.
+namespace partita {
+
+/// The time between SIGTERM and SIGKILL unless a step names another, as in `docker stop`.
+inline constexpr duration usual_grace = std::chrono::seconds(10);
+
+[[nodiscard]] inline bool fits_running_program(const fault_arguments&, const passing& context) {
+    return context.machine != nullptr && context.machine->is_running();
+}
+
+/// Ends the program at a site, and starts it again after `downtime` unless that is 0.
+inline disposition end_program_here(program_action action, duration downtime, node_id here,
+                                    nemesis& injector) {
+    injector.note((action == program_action::kill ? "kill " : "stop ") + here.name());
+    if (injector.end_program(here, action, usual_grace) && downtime > duration{0})
+        injector.restart_after(here, downtime);
+    return disposition::pass();  // the machine still sends or receives the packet
+}
+
+/// Whether the site is that of a packet which its node sends or receives, and the action applies.
+template <stream_action action>
+[[nodiscard]] bool fits_stream(const fault_arguments&, const passing& context) {
+    const envelope& packet = context.message;
+    const node_id endpoint = context.is_sent() ? packet.source.node : packet.destination.node;
+    return context.machine != nullptr && packet.ordinal != 0 && !packet.is_timer &&
+           endpoint == context.here && (action == stream_action::reset || !context.is_sent()) &&
+           context.machine->fits(action, packet);
+}
+
+/// A schedule may name any packet, so the action has no effect unless it fits.
+template <stream_action action>
+disposition alter_stream_here(const fault_arguments& arguments, const passing& context,
+                              nemesis& injector) {
+    if (!fits_stream<action>(arguments, context)) return disposition::pass();
+    const char* const verb = action == stream_action::reset   ? "reset "
+                             : action == stream_action::split ? "split "
+                                                              : "join ";
+    injector.note(verb + context.here.name());
+    injector.programs().alter_stream(context.here, action, context.message,
+                                     arguments.bit.value_or(0));
+    return disposition::pass();
+}
+
+}  // namespace partita

@@ -1,0 +1,68 @@
+#include <partita/faults/program_faults.hpp>
+
+#include <partita/faults/nemesis.hpp>
+#include <partita/runtime/node.hpp>
+
+namespace partita {
+
+machine_port* program_faults::machine_of(node_id id) const {
+    const node* const host = environment_.find(id);
+    return host == nullptr ? nullptr : host->machine();
+}
+
+bool program_faults::end(node_id id, program_action action, duration grace) {
+    machine_port* const machine = machine_of(id);
+    if (machine == nullptr) return false;
+    const bool kills = action == program_action::kill;
+    if (machine->is_running()) ++(kills ? counts_.kills : counts_.stops);
+    // SIGKILL also ends a frozen program, but SIGTERM waits until it continues.
+    if (kills) frozen_.erase(id);
+    ended_.insert(id);
+    machine->control(action, grace);
+    return true;
+}
+
+void program_faults::start(node_id id) {
+    if (ended_.erase(id) == 0) return;
+    machine_port* const machine = machine_of(id);
+    if (machine == nullptr) return;
+    ++counts_.starts;
+    machine->control(program_action::start, {});
+}
+
+void program_faults::start_all() {
+    // A program that starts can reach a site and end again, so iterate over a copy.
+    for (const node_id id : std::set(ended_)) start(id);
+}
+
+void program_faults::freeze(node_id id) {
+    machine_port* const machine = machine_of(id);
+    if (machine == nullptr) return;
+    if (frozen_.insert(id).second && machine->is_running()) ++counts_.freezes;
+    machine->control(program_action::freeze, {});
+}
+
+void program_faults::thaw(node_id id) {
+    if (frozen_.erase(id) == 0) return;
+    if (machine_port* const machine = machine_of(id)) machine->control(program_action::thaw, {});
+}
+
+void program_faults::forget(node_id id) {
+    ended_.erase(id);
+    frozen_.erase(id);
+}
+
+void program_faults::reset_connection(node_id id, node_id peer) {
+    machine_port* const machine = machine_of(id);
+    if (machine == nullptr) return;
+    ++counts_.resets;
+    machine->reset_connection(peer);
+}
+
+void program_faults::alter_stream(node_id id, stream_action action, const envelope& packet,
+                                  std::uint64_t bytes) {
+    ++(action == stream_action::reset ? counts_.resets : counts_.segmentations);
+    machine_of(id)->alter_stream(action, packet, bytes);
+}
+
+}  // namespace partita

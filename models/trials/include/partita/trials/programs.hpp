@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include <partita/faults/kind.hpp>
+#include <partita/schedules/runner.hpp>
+#include <partita/trials/application.hpp>
+
+/// What searches need to know about applications whose nodes run programs.
+namespace partita {
+
+/// The kinds of fault that apply to the application, in the order of the table.
+[[nodiscard]] std::vector<fault_kind> all_fault_kinds(const application&);
+/// Those of them that a random search draws by default.
+[[nodiscard]] std::vector<fault_kind> usual_fault_kinds(const application&);
+/// Returns an error of one line unless faults of this kind apply to the application.
+[[nodiscard]] result<void> check_fault_kind(const application&, fault_kind);
+
+/// What a counterexample has to do with power losses.
+enum class power_loss_role : std::uint8_t {
+    no_crash,       ///< its schedule has no crash
+    kill_suffices,  ///< it fails in the same way with kills in place of its crashes
+    needed,         ///< it holds with kills in place of its crashes
+    unknown,        ///< with kills, it is inconclusive or fails differently
+};
+
+/// Runs at most three trials. Requires: the application runs programs, and `failing` is violated.
+[[nodiscard]] power_loss_role power_loss_in(const schedule& failing, runner&);
+
+}  // namespace partita

@@ -1,0 +1,49 @@
+#include <partita/trials/programs.hpp>
+
+#include <algorithm>
+
+#include <partita/faults/fault_row.hpp>
+#include <partita/faults/weaken.hpp>
+
+namespace partita {
+
+std::vector<fault_kind> all_fault_kinds(const application& application) {
+    std::vector<fault_kind> kinds = all_fault_kinds();
+    if (!application.runs_programs)
+        std::erase_if(kinds, [](fault_kind kind) { return row_of(kind).needs_program; });
+    return kinds;
+}
+
+std::vector<fault_kind> usual_fault_kinds(const application& application) {
+    std::vector<fault_kind> kinds = all_fault_kinds(application);
+    std::erase_if(
+        kinds, [](fault_kind kind) { return !row_of(kind).usual && !row_of(kind).needs_program; });
+    return kinds;
+}
+
+result<void> check_fault_kind(const application& application, fault_kind kind) {
+    if (!row_of(kind).needs_program || application.runs_programs) return {};
+    const std::string name(to_text(kind));
+    return fail(error_code::unknown_name,
+                name + " is a fault of the programs of a cluster file, not of application " +
+                    application.name,
+                name);
+}
+
+power_loss_role power_loss_in(const schedule& failing, runner& trials) {
+    if (!has_crash(failing)) return power_loss_role::no_crash;
+    const trial_report original = trials.run_one({&failing, {}, wanted::sites});
+    const std::vector<schedule> variants = with_kills_for_crashes(failing, original.sites);
+    if (!original.violation || variants.empty()) return power_loss_role::unknown;
+    power_loss_role role = power_loss_role::needed;
+    for (const schedule& each : variants) {
+        const trial_report report = trials.run_one({&each, {}, wanted::verdict});
+        if (report.verdict == verdict::holds) continue;
+        if (report.violation && same_failure(*report.violation, *original.violation))
+            return power_loss_role::kill_suffices;
+        role = power_loss_role::unknown;
+    }
+    return role;
+}
+
+}  // namespace partita
