@@ -1,0 +1,253 @@
+#include "content.hpp"
+
+#include "../base/heap.hpp"
+#include "../tasks/signals.hpp"
+#include "disk.hpp"
+#include "stores.hpp"
+
+namespace partita::guest::tree {
+namespace {
+
+/// Beyond this many contents that could be loaded again, the least recently used one is dropped.
+constexpr std::size_t cached_contents_max = 512;
+constexpr unsigned write_seals = F_SEAL_WRITE | F_SEAL_FUTURE_WRITE;
+
+struct content_cache {
+    std::list<inode*> by_use;  // the most recent is last
+    inode* loading = nullptr;
+};
+constinit shared_state<content_cache> contents;
+
+[[noreturn]] void run_out_of_file_memory() {
+    reach_limit("memory limit: the real machine has no memory for a node's files");
+}
+
+void resize_real(long descriptor, long size) {
+    if (real(SYS_ftruncate, descriptor, size) != 0) run_out_of_file_memory();
+}
+
+void make_room_in_cache() {
+    constexpr int candidates_max = 8;  // so that many mapped files do not slow down each load
+    std::list<inode*>& by_use = contents->by_use;
+    for (int tried = 0; tried < candidates_max && by_use.size() >= cached_contents_max; ++tried) {
+        if (by_use.front()->content.use_count() == 1) {
+            drop_content(*by_use.front());
+        } else {
+            by_use.splice(by_use.end(), by_use, by_use.begin());
+        }
+    }
+}
+
+void load_from_disk(inode& node) {
+    if (node.has_unknown_holes) node.pages = {};
+    contents->loading = &node;
+    ask(protocol::load_file{node.number});
+    contents->loading = nullptr;
+    node.has_unknown_holes = false;
+}
+
+/// Fails, after SIGXFSZ if the process has a limit, unless a file may grow to this size.
+long check_size(long size) {
+    if (as<rlim_t>(size) > this_process().limits[RLIMIT_FSIZE].rlim_cur) {
+        signal_caller(SIGXFSZ);
+        return -EFBIG;
+    }
+    return size > file_bytes_max ? -EFBIG : 0;
+}
+
+long prepare_change(inode& node) {
+    TRY(adopt(node));
+    count_own_progress();
+    const unsigned mode = without_set_id(node.attributes.mode);
+    if (mode != node.attributes.mode && !is_privileged()) {
+        node.attributes.mode = mode;
+        store_attributes(node);
+    }
+    return 0;
+}
+
+long write_piece(inode& node, std::string_view bytes, long offset) {
+    const long end = offset + std::ssize(bytes);
+    const long time = wall_time();
+    TRY(write_back(node, offset, end));
+    TRY(node.system.store(protocol::write_file{node.number, as<std::uint64_t>(offset), time},
+                          bytes));
+    if (node.content || !node.is_on_disk()) write_real(open_content(node), bytes, offset);
+    node.size = std::max(node.size, end);
+    node.pages.add(offset, end);
+    mark_modified(node, time);
+    mark_clean(node, offset, end);
+    return 0;
+}
+
+long set_size(inode& node, long size, bool allocates) {
+    const long time = wall_time();
+    const long kept = std::min(size, node.size);
+    TRY(write_back(node, kept, kept + 1));
+    TRY(node.system.store(
+        protocol::resize_file{node.number, as<std::uint64_t>(size), time, allocates}));
+    if (node.content) resize_real(**node.content, size);
+    if (size <= node.size && !allocates) node.pages.remove(size, never);
+    node.size = size;
+    mark_modified(node, time);
+    mark_clean(node, kept, never);
+    return 0;
+}
+
+long punch_hole(inode& node, long start, long end) {
+    const long bytes = std::min(end, node.size) - start;
+    if (bytes > 0) {
+        const long time = wall_time();
+        TRY(write_back(node, start, end));
+        TRY(node.system.store(protocol::punch_file{.inode = node.number,
+                                                   .offset = as<std::uint64_t>(start),
+                                                   .bytes = as<std::uint64_t>(bytes),
+                                                   .time = time}));
+        constexpr int mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+        if (node.content && real(SYS_fallocate, **node.content, mode, start, bytes) != 0)
+            run_out_of_file_memory();
+        mark_modified(node, time);
+        mark_clean(node, start, end);
+    }
+    node.pages.remove(start, end);
+    return 0;
+}
+
+}  // namespace
+
+long check_real_descriptor(long outcome) {
+    if (outcome == -EMFILE || outcome == -ENFILE)
+        reach_limit("file limit: a node needs more real descriptors than this machine allows");
+    if (outcome == -ENOMEM) run_out_of_file_memory();
+    return outcome;
+}
+
+void write_real(long descriptor, std::string_view bytes, long offset) {
+    if (real(SYS_pwrite64, descriptor, bytes.data(), bytes.size(), offset) != std::ssize(bytes))
+        run_out_of_file_memory();
+}
+
+long open_content(inode& node) {
+    std::list<inode*>& by_use = contents->by_use;
+    if (node.content) {
+        if (node.cache_position) by_use.splice(by_use.end(), by_use, *node.cache_position);
+        return **node.content;
+    }
+    make_room_in_cache();
+    if (node.is_own()) leave_snapshot();
+    const long descriptor = TRY(check_real_descriptor(
+        node.is_own() ? real(SYS_memfd_create, "file", 0)
+                      : real(SYS_open, node.origin.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK)));
+    node.content = std::make_shared<real_file>(descriptor);
+    if (node.is_own() && node.size > 0) {
+        resize_real(descriptor, node.size);
+        if (node.is_on_disk()) load_from_disk(node);
+    }
+    if (!node.is_own() || node.is_on_disk())
+        node.cache_position = by_use.insert(by_use.end(), &node);
+    return descriptor;
+}
+
+void pin_content(inode& node) {
+    if (node.cache_position) contents->by_use.erase(*node.cache_position);
+    node.cache_position.reset();
+}
+
+void drop_content(inode& node) {
+    pin_content(node);
+    node.content.reset();
+}
+
+void receive_content(const protocol::file_content& record, std::string_view bytes) {
+    inode* const node = contents->loading;
+    GUEST_ASSERT(node != nullptr && node->number == record.inode);
+    const auto offset = as<long>(record.offset);
+    write_real(**node->content, bytes, offset);
+    if (node->has_unknown_holes) node->pages.add(offset, offset + std::ssize(bytes));
+}
+
+void remove_user(inode& node) {
+    if (--node.users == 0 && !node.is_own()) drop_content(node);
+}
+
+long read_content(inode& node, io_buffer& buffer, long offset) {
+    if (offset >= node.size || buffer.remaining() == 0) return 0;
+    const long descriptor = TRY(open_content(node));
+    count_own_progress();
+    long total = 0;
+    while (buffer.remaining() > 0 && offset + total < node.size) {
+        const std::span<char> part = buffer.next();
+        const long wanted = std::min(std::ssize(part), node.size - offset - total);
+        const long count = real(SYS_pread64, descriptor, part.data(), wanted, offset + total);
+        if (count <= 0) return total > 0 ? total : count;
+        buffer.advance(as<std::size_t>(count));
+        total += count;
+    }
+    return total;
+}
+
+long write_content(inode& node, io_buffer& buffer, long offset) {
+    if (buffer.remaining() == 0) return 0;
+    if (offset > never - as<long>(buffer.remaining())) return -EINVAL;
+    TRY(check_size(offset + 1));
+    const rlim_t limit =
+        std::min(this_process().limits[RLIMIT_FSIZE].rlim_cur, rlim_t{file_bytes_max});
+    buffer.limit(limit - as<rlim_t>(offset));
+    const bool grows = offset + as<long>(buffer.remaining()) > node.size;
+    if (has(node.seals, write_seals) || (grows && has(node.seals, F_SEAL_GROW))) return -EPERM;
+    TRY(prepare_change(node));
+    long total = 0;
+    while (buffer.remaining() > 0) {
+        const std::size_t position = buffer.position();
+        auto piece = buffer.take(protocol::data_bytes_max);
+        const long error = piece.ok() ? write_piece(node, *piece, offset + total) : piece.error();
+        if (error != 0) {
+            buffer.seek(position);
+            return total > 0 ? total : error;
+        }
+        total += std::ssize(*piece);
+    }
+    return total;
+}
+
+long resize_content(inode& node, long size) {
+    if (size > node.size) TRY(check_size(size));
+    if (size != node.size && has(node.seals, size > node.size ? F_SEAL_GROW : F_SEAL_SHRINK))
+        return -EPERM;
+    TRY(prepare_change(node));
+    // ext4 writes a file back when it is closed after any truncation to 0.
+    if (size != node.size || size == 0) return set_size(node, size, false);
+    node.pages.remove(size, never);
+    mark_modified(node, wall_time());
+    store_attributes(node);
+    return 0;
+}
+
+long allocate_content(inode& node, int mode, long offset, long bytes) {
+    const long end = offset + bytes;
+    if (end > file_bytes_max) return -EFBIG;
+    const long size = has(mode, FALLOC_FL_KEEP_SIZE) ? node.size : std::max(node.size, end);
+    const bool erases = has(mode, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE);
+    if (size > node.size) TRY(check_size(size));
+    if (size > node.size && has(node.seals, F_SEAL_GROW)) return -EPERM;
+    if (erases && has(node.seals, write_seals)) return -EPERM;
+    TRY(prepare_change(node));
+    if (erases) TRY(punch_hole(node, offset, end));
+    if (has(mode, FALLOC_FL_PUNCH_HOLE)) return 0;
+    if (size > node.size || node.pages.next_hole(offset) < end) TRY(set_size(node, size, true));
+    node.pages.add(offset, end);
+    return 0;
+}
+
+long seek_content(inode& node, long offset, int whence) {
+    if (offset < 0 || offset >= node.size) return -ENXIO;
+    if (node.has_unknown_holes) TRY(open_content(node));
+    // Linux may report a hole as data, but never the reverse.
+    if (node.has_unseen_stores || node.tracker != nullptr)
+        return whence == SEEK_DATA ? offset : node.size;
+    if (whence == SEEK_HOLE) return std::min(node.pages.next_hole(offset), node.size);
+    const long data = node.pages.next_data(offset);
+    return data < node.size ? data : -ENXIO;
+}
+
+}  // namespace partita::guest::tree

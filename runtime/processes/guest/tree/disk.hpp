@@ -1,0 +1,22 @@
+#pragma once
+
+#include "file_system.hpp"
+
+// How inodes get onto the simulator's disk, and back into the tree at a boot.
+namespace partita::guest::tree {
+
+/// Makes an image and its ancestors the node's own inodes. Call before any change.
+long adopt(inode&);
+/// Repeats the extended attributes on the disk.
+void store_extended(const inode&);
+
+/// fsync and fdatasync.
+long sync_inode(inode&, bool data_only);
+/// sync and syncfs.
+long sync_disk();
+
+/// Joins two parts of a record's data with a null byte.
+std::string join_data(std::string_view first, std::string_view rest);
+void receive_disk_record(const protocol::record&);
+
+}  // namespace partita::guest::tree

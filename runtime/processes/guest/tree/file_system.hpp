@@ -1,0 +1,74 @@
+#pragma once
+
+#include <dirent.h>
+
+#include "../host/link.hpp"
+#include "inode.hpp"
+
+namespace partita::guest::tree {
+
+struct listed_entry {
+    std::string name;
+    unsigned char type = DT_UNKNOWN;
+    ino_t serial = 0;
+    long offset = 0;  ///< its position in the open directory
+};
+
+/// Supplies the images below one mount point, and keeps the changes to them. Paths are absolute and
+/// have no links.
+class file_system {
+   public:
+    enum class storage {
+        disk,      ///< changes are repeated on the simulator's disk
+        memory,    ///< changes last until a power loss
+        computed,  ///< there are no changes, and each lookup asks again
+    };
+
+    file_system(storage own_storage, long type_number);
+    file_system(const file_system&) = delete;
+    file_system& operator=(const file_system&) = delete;
+    virtual ~file_system() = default;
+
+    /// Returns a new image.
+    virtual result<inode_pointer> find(const std::string& path) = 0;
+    /// The names and types of a directory's images, without `.` and `..`.
+    virtual result<std::vector<listed_entry>> list(const std::string& path) = 0;
+    /// Opens a regular file. The caller has checked the permissions.
+    virtual result<std::shared_ptr<description>> open(const entry_pointer&, int flags);
+
+    [[nodiscard]] bool is_durable() const { return kind == storage::disk; }
+    [[nodiscard]] bool accepts_changes() const { return kind != storage::computed; }
+
+    /// Repeats a change on the disk, if this is the disk. The change must not be applied if that
+    /// fails.
+    template <protocol::record_body Body>
+    [[nodiscard]] long store(const Body& change, std::string_view data = {}) const {
+        return is_durable() ? ask(change, data) : 0;
+    }
+    /// The same for a change that results in a new inode. Returns its number.
+    template <protocol::record_body Body>
+    long store_new(const Body& change, std::string_view data) {
+        return is_durable() ? ask(change, data) : ++last_number_;
+    }
+
+    /// Returns an image without a name.
+    inode_pointer make_image(const std::string& path, const protocol::inode_attributes&);
+    /// Returns an own inode without a name.
+    inode_pointer make_inode(long number, const protocol::inode_attributes&);
+
+    const storage kind;
+    const long type;  ///< as from statfs()
+    const dev_t device;
+
+   private:
+    long last_number_ = 0;
+};
+
+/// The inode number of an image. It depends only on the path.
+ino_t serial_of(std::string_view path);
+
+/// A file system whose images are the files of the real machine.
+std::unique_ptr<file_system> make_overlay(file_system::storage, long type);
+std::unique_ptr<file_system> make_devices();
+
+}  // namespace partita::guest::tree

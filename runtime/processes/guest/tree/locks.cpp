@@ -1,0 +1,246 @@
+#include "locks.hpp"
+
+#include <linux/magic.h>
+#include <sys/file.h>
+
+#include <algorithm>
+
+#include "../base/heap.hpp"
+#include "../files/descriptor_table.hpp"
+#include "../tasks/gaps.hpp"
+
+namespace partita::guest::tree {
+
+struct file_lock {
+    const void* owner = nullptr;
+    int process = -1;  ///< -1 if a description owns it
+    short type = F_UNLCK;
+    long first = 0;
+    long last = never;  ///< inclusive
+
+    [[nodiscard]] bool overlaps(const file_lock& other) const {
+        return first <= other.last && other.first <= last;
+    }
+    [[nodiscard]] bool conflicts_with(const file_lock& other) const {
+        return owner != other.owner && overlaps(other) &&
+               (type == F_WRLCK || other.type == F_WRLCK);
+    }
+};
+
+struct lock_table {
+    std::vector<file_lock> ranges;
+    std::vector<file_lock> whole;
+    wait_queue releases;
+};
+
+namespace {
+
+constexpr int deadlock_steps_max = 10;  // as on Linux
+
+struct blocked_lock;
+constinit shared_state<std::list<const blocked_lock*>> blocked_locks;
+
+/// A call of F_SETLKW, while it waits.
+struct blocked_lock {
+    blocked_lock(std::shared_ptr<lock_table> locks, const file_lock& wanted)
+        : table(std::move(locks)),
+          request(wanted),
+          position(blocked_locks->insert(blocked_locks->end(), this)) {}
+    blocked_lock(const blocked_lock&) = delete;
+    blocked_lock& operator=(const blocked_lock&) = delete;
+    ~blocked_lock() { blocked_locks->erase(position); }
+
+    std::shared_ptr<lock_table> table;
+    file_lock request;
+    std::list<const blocked_lock*>::iterator position;
+};
+
+lock_table& locks_of(inode& node) {
+    if (!node.locks) node.locks = std::make_shared<lock_table>();
+    return *node.locks;
+}
+
+const file_lock* find_conflict(const std::vector<file_lock>& locks, const file_lock& request) {
+    for (const file_lock& lock : locks) {
+        if (lock.conflicts_with(request)) return &lock;
+    }
+    return nullptr;
+}
+
+/// Follows the chain of owners that wait for each other.
+bool would_deadlock(const file_lock& request, const file_lock* obstacle) {
+    for (int step = 0; step < deadlock_steps_max && obstacle != nullptr; ++step) {
+        if (obstacle->owner == request.owner) return true;
+        const auto it = std::find_if(
+            blocked_locks->begin(), blocked_locks->end(),
+            [&](const blocked_lock* other) { return other->request.owner == obstacle->owner; });
+        if (it == blocked_locks->end()) return false;
+        obstacle = find_conflict((*it)->table->ranges, (*it)->request);
+    }
+    return false;
+}
+
+/// Replaces what the owner holds of the range. Its adjacent locks of the same type are joined.
+void apply_lock(std::vector<file_lock>& locks, file_lock request) {
+    std::vector<file_lock> changed;
+    for (const file_lock& lock : locks) {
+        const bool touches = lock.first - 1 <= request.last && request.first - 1 <= lock.last;
+        if (lock.owner != request.owner || !touches) {
+            changed.push_back(lock);
+        } else if (lock.type == request.type) {
+            request.first = std::min(request.first, lock.first);
+            request.last = std::max(request.last, lock.last);
+        } else {
+            if (lock.first < request.first) changed.emplace_back(lock).last = request.first - 1;
+            if (lock.last > request.last) changed.emplace_back(lock).first = request.last + 1;
+        }
+    }
+    if (request.type != F_UNLCK) {
+        // F_GETLK reports the first conflict, and Linux keeps an owner's locks in order.
+        const auto later = [&](const file_lock& lock) {
+            return lock.owner == request.owner && lock.first > request.first;
+        };
+        changed.insert(std::find_if(changed.begin(), changed.end(), later), request);
+    }
+    locks = std::move(changed);
+}
+
+void release_owner(lock_table& table, std::vector<file_lock>& locks, const void* owner) {
+    if (std::erase_if(locks, [&](const file_lock& lock) { return lock.owner == owner; }) > 0)
+        table.releases.wake();
+}
+
+result<file_lock> lock_from(const open_file& file, const struct flock& argument,
+                            bool of_description) {
+    if (argument.l_whence < SEEK_SET || argument.l_whence > SEEK_END) return -EINVAL;
+    const long base = argument.l_whence == SEEK_CUR   ? file.position
+                      : argument.l_whence == SEEK_END ? file.node().size
+                                                      : 0;
+    if (argument.l_start > never - base) return -EOVERFLOW;
+    file_lock lock{.type = argument.l_type, .first = base + argument.l_start};
+    if (lock.first < 0 || argument.l_len < -lock.first) return -EINVAL;
+    if (argument.l_len > 0) {
+        if (argument.l_len - 1 > never - lock.first) return -EOVERFLOW;
+        lock.last = lock.first + (argument.l_len - 1);
+    } else if (argument.l_len < 0) {
+        lock.last = lock.first - 1;
+        lock.first += argument.l_len;
+    }
+    if (lock.type != F_RDLCK && lock.type != F_WRLCK && lock.type != F_UNLCK) return -EINVAL;
+    if (of_description) {
+        if (argument.l_pid != 0) return -EINVAL;
+        lock.owner = &file;
+    } else {
+        lock.owner = this_process().descriptors.get();
+        lock.process = this_process().id;
+    }
+    return lock;
+}
+
+long test_lock(open_file& file, user<struct flock> argument, bool of_description) {
+    struct flock answer = TRY(argument.read());
+    if (answer.l_type == F_UNLCK) return -EINVAL;
+    const file_lock request = TRY(lock_from(file, answer, of_description));
+    answer.l_type = F_UNLCK;
+    if (const file_lock* const lock = find_conflict(locks_of(file.node()).ranges, request)) {
+        answer.l_type = lock->type;
+        answer.l_whence = SEEK_SET;
+        answer.l_start = lock->first;
+        answer.l_len = lock->last == never ? 0 : lock->last - lock->first + 1;
+        answer.l_pid = lock->process;
+    }
+    return argument.write(answer);
+}
+
+long set_lock(open_file& file, user<struct flock> argument, bool of_description, bool waits) {
+    const file_lock request = TRY(lock_from(file, TRY(argument.read()), of_description));
+    if (request.type == F_RDLCK && !file.is_readable()) return -EBADF;
+    if (request.type == F_WRLCK && !file.is_writable()) return -EBADF;
+    lock_table& table = locks_of(file.node());
+    const file_lock* const obstacle =
+        request.type == F_UNLCK ? nullptr : find_conflict(table.ranges, request);
+    if (obstacle == nullptr) {
+        apply_lock(table.ranges, request);
+        if (request.type != F_WRLCK) table.releases.wake();
+        return 0;
+    }
+    if (!waits) return wait_until(0, -EAGAIN);
+    if (!of_description) {
+        if (would_deadlock(request, obstacle)) return -EDEADLK;
+        this_thread().call.scratch = std::make_shared<blocked_lock>(file.node().locks, request);
+    }
+    return wait_for(table.releases);
+}
+
+long add_seals(open_file& file, unsigned seals) {
+    constexpr unsigned all_seals =
+        F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE | F_SEAL_FUTURE_WRITE;
+    inode& node = file.node();
+    if (!file.is_writable()) return -EPERM;
+    if (has(seals, ~all_seals) || node.system.type != TMPFS_MAGIC) return -EINVAL;
+    if (has(node.seals, F_SEAL_SEAL)) return -EPERM;
+    if (has(seals & ~node.seals, F_SEAL_WRITE) && node.writable_mappings > 0) return -EBUSY;
+    node.seals |= seals;
+    return 0;
+}
+
+}  // namespace
+
+long lock_whole_file(open_file& file, int operation) {
+    const int kind = operation & ~LOCK_NB;
+    if (kind != LOCK_SH && kind != LOCK_EX && kind != LOCK_UN) return -EINVAL;
+    const file_lock request{.owner = &file, .type = as<short>(kind == LOCK_EX ? F_WRLCK : F_RDLCK)};
+    lock_table& table = locks_of(file.node());
+    const auto is_held = [&](const file_lock& lock) {
+        return lock.owner == request.owner && lock.type == request.type;
+    };
+    if (kind != LOCK_UN && std::any_of(table.whole.begin(), table.whole.end(), is_held)) return 0;
+    // As on Linux, a conversion gives up the old lock even if it does not get the new one.
+    release_owner(table, table.whole, request.owner);
+    if (kind == LOCK_UN) return 0;
+    if (find_conflict(table.whole, request) != nullptr)
+        return has(operation, LOCK_NB) ? wait_until(0, -EWOULDBLOCK) : wait_for(table.releases);
+    table.whole.push_back(request);
+    return 0;
+}
+
+void release_description_locks(open_file& file) {
+    lock_table* const table = file.node().locks.get();
+    if (table == nullptr) return;
+    release_owner(*table, table->ranges, &file);
+    release_owner(*table, table->whole, &file);
+}
+
+}  // namespace partita::guest::tree
+
+namespace partita::guest {
+
+long control_file(description& target, int command, long argument) {
+    auto* const file = as_kind<tree::open_file>(target);
+    if (command == F_GETLEASE) return F_UNLCK;
+    if (command == F_NOTIFY) {
+        const bool has_events = has(as<unsigned>(argument), ~unsigned{DN_MULTISHOT});
+        return has_events ? missing(row_family::fcntl, F_NOTIFY, "any event", -EINVAL) : 0;
+    }
+    if (command == F_ADD_SEALS || command == F_GET_SEALS) {
+        if (file == nullptr || !file->node().is_regular()) return -EINVAL;
+        if (command == F_ADD_SEALS) return tree::add_seals(*file, as<unsigned>(argument));
+        return file->node().system.type == TMPFS_MAGIC ? long{file->node().seals} : -EINVAL;
+    }
+    if (file == nullptr) return missing(row_family::fcntl, command, "a pipe or a socket", -ENOLCK);
+    const bool of_description =
+        command == F_OFD_GETLK || command == F_OFD_SETLK || command == F_OFD_SETLKW;
+    if (command == F_GETLK || command == F_OFD_GETLK)
+        return tree::test_lock(*file, {argument}, of_description);
+    return tree::set_lock(*file, {argument}, of_description,
+                          command == F_SETLKW || command == F_OFD_SETLKW);
+}
+
+void release_locks(const descriptor_table& owner, description& target) {
+    const auto* const file = as_kind<tree::open_file>(target);
+    if (file == nullptr || has(target.flags, O_PATH) || !file->node().locks) return;
+    tree::lock_table& table = *file->node().locks;
+    tree::release_owner(table, table.ranges, &owner);
+}
+
+}  // namespace partita::guest

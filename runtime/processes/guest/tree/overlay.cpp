@@ -1,0 +1,130 @@
+// The files of the real machine as images. Nothing here writes to the machine, and no image shows a
+// property that changes between trials, such as an access time or a real inode number.
+
+#include <limits.h>
+
+#include "../host/machine.hpp"
+#include "content.hpp"
+#include "file_system.hpp"
+
+namespace partita::guest::tree {
+namespace {
+
+/// The default corpus appears while a search runs.
+constexpr std::string_view corpus_prefix = "partita.db";
+
+/// Other programs of the machine create files in these directories all the time.
+bool is_scratch_directory(std::string_view path) {
+    return path == "/tmp" || path == "/var/tmp" || path == "/dev/shm";
+}
+
+/// The sockets and process ids in /run belong to the machine's servers, not to the node's.
+bool is_visible(std::string_view path, unsigned type) {
+    return !path.starts_with("/run/") || type == S_IFDIR || type == S_IFLNK ||
+           without_home(path) != path;
+}
+
+protocol::inode_attributes attributes_of(const struct stat& status) {
+    protocol::inode_attributes attributes = image_attributes(status.st_mode);
+    const bool is_real_users = machine().real_user != 0 && status.st_uid == machine().real_user;
+    if (machine().user == 0 && !is_real_users) {
+        attributes.user = status.st_uid;
+        attributes.group = status.st_gid;
+    }
+    attributes.device = as<unsigned>(status.st_rdev);
+    // Python and others compare the time of a source with the one recorded in its cache.
+    if (S_ISREG(status.st_mode)) {
+        attributes.access_time = attributes.modify_time = attributes.change_time =
+            status.st_mtim.tv_sec * second + status.st_mtim.tv_nsec;
+    }
+    return attributes;
+}
+
+class overlay final : public file_system {
+   public:
+    using file_system::file_system;
+
+    result<inode_pointer> find(const std::string& path) override {
+        struct stat status {};
+        const long error = real(SYS_lstat, path.c_str(), &status);
+        const bool is_mount_point = path == "/run" || path == "/dev/shm";
+        if (is_mount_point && (error != 0 || !S_ISDIR(status.st_mode)))
+            return make_image(path, image_attributes(S_IFDIR | S_ISVTX | ACCESSPERMS));
+        if (error != 0) return error;
+        if (!is_visible(path, status.st_mode & S_IFMT)) return -ENOENT;
+        inode_pointer image = make_image(path, attributes_of(status));
+        if (image->is_regular()) {
+            image->size = status.st_size;
+            image->pages.add(0, image->size);
+        } else if (image->is_link()) {
+            char target[PATH_MAX];
+            const long size = TRY(real(SYS_readlink, path.c_str(), target, sizeof target));
+            image->link_target.assign(target, as<std::size_t>(size));
+        }
+        return image;
+    }
+
+    result<std::vector<listed_entry>> list(const std::string& path) override {
+        std::vector<listed_entry> entries;
+        if (is_scratch_directory(path) && path != machine().home) {
+            const std::string& home = machine().home;
+            const std::size_t start = path.size() + 1;
+            if (home.starts_with(path + "/"))
+                entries.push_back({home.substr(start, home.find('/', start) - start), DT_DIR});
+            return entries;
+        }
+        const long opened = real(SYS_open, path.c_str(), O_DIRECTORY | O_NOFOLLOW);
+        if (opened == -ENOENT) return entries;
+        const real_file directory(TRY(check_real_descriptor(opened)));
+        alignas(dirent64) char buffer[2 * page_bytes];
+        while (const long size = TRY(real(SYS_getdents64, *directory, buffer, sizeof buffer))) {
+            for (long position = 0; position < size;) {
+                const auto* const entry = as<const dirent64*>(buffer + position);
+                add_listed(path, *entry, entries);
+                position += entry->d_reclen;
+            }
+        }
+        return entries;
+    }
+
+   private:
+    void add_listed(const std::string& directory, const dirent64& entry,
+                    std::vector<listed_entry>& entries) {
+        const std::string_view name(entry.d_name);
+        if (name == "." || name == ".." || name.starts_with(corpus_prefix)) return;
+        const std::string path = join_path(directory, name);
+        unsigned file_type = DTTOIF(entry.d_type);
+        if (entry.d_type == DT_UNKNOWN) {
+            auto image = find(path);
+            if (!image.ok()) return;
+            file_type = (*image)->type();
+        }
+        if (is_visible(path, file_type))
+            entries.push_back({std::string(name), as<unsigned char>(IFTODT(file_type))});
+    }
+};
+
+}  // namespace
+
+std::unique_ptr<file_system> make_overlay(file_system::storage kind, long type) {
+    return std::make_unique<overlay>(kind, type);
+}
+
+}  // namespace partita::guest::tree
+
+namespace partita::guest {
+
+std::string read_machine_file(const char* path) {
+    std::string text;
+    const long opened = real(SYS_open, path, O_RDONLY | O_NONBLOCK);
+    if (opened < 0) return text;
+    const tree::real_file file(opened);
+    char buffer[page_bytes];
+    for (;;) {
+        const long size = real(SYS_read, *file, buffer, sizeof buffer);
+        if (size <= 0) return text;
+        text.append(buffer, as<std::size_t>(size));
+    }
+}
+
+}  // namespace partita::guest
