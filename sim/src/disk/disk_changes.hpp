@@ -39,9 +39,9 @@ struct content_change {
     change_header header;
     kind effect = kind::write;
     inode_number file = 0;
-    byte_range range{};      ///< that was written or punched
+    byte_range range{};      ///< that was written or punched; empty at the end of a resized file
     std::uint64_t size = 0;  ///< of the file after the change
-    /// Of a write: the whole sectors or blocks that it touched, as they were after it.
+    /// The whole sectors or blocks that the range touches, as they were after the change.
     std::vector<content_extent> extents{};
 };
 

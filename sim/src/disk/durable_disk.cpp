@@ -39,7 +39,7 @@ void for_each_sector(const content_change& write, const durable_disk::kept_secto
                      const Visitor& visit) {
     std::uint64_t sector = 1;
     for (std::uint64_t offset = unit_start(write.range.begin, sector_bytes);
-         offset < std::min(write.range.end, write.size); offset += sector_bytes)
+         offset < write.range.end; offset += sector_bytes)
         visit(offset, is_kept(sector++));
 }
 
@@ -60,8 +60,7 @@ void durable_disk::follow(volume_rules rules) {
 
 byte_range durable_disk::units_of(byte_range written) const {
     if (written.begin == written.end) return written;
-    const std::uint64_t unit = rules_ == volume_rules::ext4 ? ext4_block_bytes : sector_bytes;
-    return {unit_start(written.begin, unit), unit_ceiling(written.end, unit)};
+    return widened(written, rules_ == volume_rules::ext4 ? ext4_block_bytes : sector_bytes);
 }
 
 void durable_disk::add(inode_number inode, inode_state state) {
@@ -126,6 +125,7 @@ void durable_disk::record(name_change change) {
         }
         if (moves_directory(change)) moves_.insert(change.header.number);
     }
+    if (change.from.directory == 0) inodes_.at(change.inode).linked_by = change.header.number;
     append(std::move(change));
 }
 
@@ -190,10 +190,9 @@ void durable_disk::apply(const name_change& change) {
     state_of(change.inode).description.attributes.change_time = change.header.time;
 }
 
-/// Under ext4 this change overtakes the writes before it, which must not undo it later.
+/// Under ext4, a change that removes data must not overtake a write that would bring it back.
 void durable_disk::apply(const content_change& change) {
-    if (change.effect == content_change::kind::punch) write_back(change.file, change.header.number);
-    if (change.effect == content_change::kind::shrink) clip_writes(change);
+    if (change.effect != content_change::kind::grow) write_back(change.file, change.header.number);
     store(change);
 }
 
@@ -223,8 +222,14 @@ void durable_disk::store(const content_change& change) {
         return store_range(change, units_of(change.range));
     inode_state& file = state_of(change.file);
     file.touch(change.header);
-    if (change.effect == content_change::kind::punch) return file.content.erase(change.range);
-    file.content.resize(change.size);
+    const bool is_punch = change.effect == content_change::kind::punch;
+    const bool removes_data = is_punch || change.size < file.content.size();
+    if (!is_punch) file.content.resize(change.size);
+    if (!removes_data) return;
+    // Clearing a part of a sector writes all of it.
+    const byte_range sectors = widened(change.range, sector_bytes);
+    file.content.assign({sectors.begin, std::min(sectors.end, file.content.size())},
+                        change.extents);
 }
 
 /// Gives whole sectors the content that they had after a write.
@@ -235,17 +240,6 @@ void durable_disk::store_range(const content_change& write, byte_range range) {
     file.touch(write.header);
     file.content.assign({range.begin, data_end}, write.extents);
     file.content.erase({data_end, range.end});
-}
-
-void durable_disk::clip_writes(const content_change& shrink) {
-    std::list<content_change>& queue = inodes_.at(shrink.file).queue;
-    if (queue.empty()) return;
-    dirty_.erase(queue.front().header.number);
-    for (auto it = queue.begin(); it != queue.end() && it->header.number < shrink.header.number;) {
-        it->size = std::min(it->size, shrink.size);
-        it = it->range.begin < it->size ? std::next(it) : queue.erase(it);
-    }
-    if (!queue.empty()) dirty_.emplace(queue.front().header.number, shrink.file);
 }
 
 // ---- syncs -------------------------------------------------------------------------------------
@@ -270,12 +264,14 @@ void durable_disk::sync(inode_number inode, bool is_data_only, change_number las
         return;
     }
     if (rules_ == volume_rules::ext4) {
-        // Every write changes the modification time, which only fdatasync does not wait for.
+        // fdatasync does not wait for a rename or for attributes, such as the time of a write.
         const stored_inode& file = inodes_.at(inode);
+        const change_number awaited =
+            is_data_only ? std::max(file.linked_by, file.resized_by) : file.journalled_by;
         const auto needs_journal = [&](const content_change& write) {
             return !is_data_only || !is_in_place(write);
         };
-        if (journal_.contains(file.journalled_by) || std::ranges::any_of(file.queue, needs_journal))
+        if (journal_.contains(awaited) || std::ranges::any_of(file.queue, needs_journal))
             commit(last);
     }
     write_back(inode, last);

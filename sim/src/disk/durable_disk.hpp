@@ -69,6 +69,7 @@ class durable_disk {
         std::uint64_t references = 1;
         change_number journalled_by = 0;  ///< its latest change that entered the journal
         change_number resized_by = 0;     ///< the same, for its size and holes
+        change_number linked_by = 0;      ///< the same, for its creation and links
         bool was_emptied = false;         ///< truncated to nothing since its last close
     };
     using journal_entry =
@@ -95,7 +96,6 @@ class durable_disk {
     void write_back(inode_number file, change_number last);
     void store(const content_change&);
     void store_range(const content_change& write, byte_range);
-    void clip_writes(const content_change& shrink);
 
     // Losses.
     void lose(const std::vector<inode_number>& files, const change_set& metadata,

@@ -318,11 +318,14 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::resize
     if (shrinks || request.size > file.content.size()) file.content.resize(request.size);
     const change_header header = next_change(site, request.time);
     file.touch(header);
+    const byte_range end{file.content.size(), file.content.size()};
     durable_.record(content_change{
         .header = header,
         .effect = shrinks ? content_change::kind::shrink : content_change::kind::grow,
         .file = request.file,
-        .size = file.content.size()});
+        .range = end,
+        .size = file.content.size(),
+        .extents = file.content.extents(widened(end, sector_bytes))});
     return 0;
 }
 
@@ -341,7 +344,8 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::punch&
                                    .effect = content_change::kind::punch,
                                    .file = request.file,
                                    .range = range,
-                                   .size = file.content.size()});
+                                   .size = file.content.size(),
+                                   .extents = file.content.extents(widened(range, sector_bytes))});
     return 0;
 }
 

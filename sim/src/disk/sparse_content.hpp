@@ -22,6 +22,11 @@ struct byte_range {
     std::uint64_t end = 0;
 };
 
+/// Rounds both ends outward to multiples of `unit`.
+[[nodiscard]] constexpr byte_range widened(byte_range range, std::uint64_t unit) {
+    return {unit_start(range.begin, unit), unit_ceiling(range.end, unit)};
+}
+
 /// Consecutive bytes of a file. A buffer only grows at its end, so an extent never changes its
 /// value, and any number of states of a file can share it.
 struct content_extent {
