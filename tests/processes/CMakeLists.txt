@@ -16,3 +16,5 @@ foreach(group Kernel Isolation Network Disk Input Servers Fuzzing)
     set_tests_properties(processes.${group} PROPERTIES LABELS processes TIMEOUT 600
                                                        SKIP_REGULAR_EXPRESSION "OK \\(skipped")
 endforeach()
+
+add_subdirectory(calls)

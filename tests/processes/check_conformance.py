@@ -1,0 +1,67 @@
+"""check_conformance.py PARTITA CALLS [TEST...]. CALLS is the program that calls/ builds.
+
+The same tests must pass on Linux and simulated, and must reach every row that is supported.
+"""
+import functools
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import unittest
+
+from case import HERE, PARTITA, Case
+
+CALLS = os.path.abspath(sys.argv.pop(1))
+PLAIN_USER = 65534
+SOURCES = sorted((HERE / "calls").glob("*.cpp"))
+SUBJECTS = [it.stem for it in SOURCES if it.stem != "main" and not it.stem.endswith("support")]
+
+
+class Conformance(Case):
+    def assert_passed(self, command: list[str], user: int | None = None) -> None:
+        result = subprocess.run(command, user=user, group=user, text=True, errors="replace",
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        problems = [it for it in result.stdout.splitlines() if " OK ]" not in it]
+        self.assertEqual(result.returncode, 0, "\n" + "\n".join(problems))
+        self.assertRegex(result.stdout, r"\d+ tests, 0 failed")
+
+
+class Linux(Conformance):
+    def test_the_tests_pass_for_this_user(self) -> None:
+        self.assert_passed([CALLS])
+
+    def test_the_tests_pass_without_privileges(self) -> None:
+        if os.geteuid() == 0:  # otherwise the other test shows it
+            os.chown(".", PLAIN_USER, PLAIN_USER)
+            self.assert_passed([shutil.copy(CALLS, "./calls")], user=PLAIN_USER)
+
+
+class Simulated(Conformance):
+    """Has one test for each subject, such as Simulated.test_pipes."""
+
+    def check_subject(self, subject: str) -> None:
+        client = f"client: sh -c '{CALLS} --gtest_filter={subject}.* >&2'"
+        for settings in [], ["user: root"]:
+            with self.subTest(settings=settings):
+                file = self.cluster(*settings, "node: sleep 100000", client)
+                self.assert_passed([PARTITA, "run", file, "--set=logs=on"])
+
+
+for name in SUBJECTS:
+    setattr(Simulated, f"test_{name}", functools.partialmethod(Simulated.check_subject, name))
+
+
+class Table(Case):
+    def test_every_supported_row_is_reached(self) -> None:
+        table = self.partita("doctor", "--table")
+        supported = re.findall(r"^\| `?(.+?)`? \| (?:complete|partial|ignored)\b", table, re.M)
+        self.assertIn("openat", supported)
+        command = [PARTITA, "doctor", "--json", "--", CALLS]
+        report = json.loads(subprocess.run(command, stdout=subprocess.PIPE).stdout)
+        self.assertEqual(sorted(set(supported) - set(report["rows"])), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
