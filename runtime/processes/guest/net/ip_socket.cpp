@@ -2,8 +2,6 @@
 
 #include <netinet/tcp.h>
 
-#include "../tasks/gaps.hpp"
-
 namespace partita::guest {
 
 ip_socket::ip_socket(const socket_kind& own, unsigned owner, port_table& ports)
@@ -40,8 +38,7 @@ long ip_socket::set_option(option_name key, std::string_view value) {
     if (key == option_name{SOL_IPV6, IPV6_V6ONLY} && has_port_) return -EINVAL;
     if (key == option_name{SOL_IP, IP_OPTIONS}) {
         if (value.empty()) return 0;
-        return missing(row_family::socket_option, protocol::option_key(SOL_IP, IP_OPTIONS),
-                       "options in the header of a packet", -EINVAL);
+        return missing_option_part(key, "options in the header of a packet", -EINVAL);
     }
     TRY(socket::set_option(key, value));
     if (has_port_) claim_port();

@@ -4,7 +4,6 @@
 #include <sys/ioctl.h>
 
 #include "../base/heap.hpp"
-#include "../tasks/gaps.hpp"
 #include "../tasks/signals.hpp"
 #include "interfaces.hpp"
 
@@ -104,10 +103,18 @@ long socket::set_option(option_name key, std::string_view value) {
     if (key == option_name{SOL_SOCKET, SO_SNDTIMEO}) return set_socket_timeout(send_timeout, value);
     if (key == option_name{SOL_SOCKET, SO_BINDTODEVICE}) {
         if (value.empty() || value.front() == '\0') return 0;
-        return missing(row_family::socket_option, protocol::option_key(key.level, key.number),
-                       "binding to an interface", -EPERM);
+        return missing_option_part(key, "binding to an interface", -EPERM);
     }
-    return options_.set(key, value);
+    TRY(options_.set(key, value));
+    if (key.level != SOL_SOCKET || type != SOCK_STREAM) return 0;
+    if (key.number == SO_RCVLOWAT && family == AF_UNIX && options_.low_water > 1) {
+        return missing_option_part(key, "a low-water mark on a Unix stream", 0);
+    }
+    const bool is_timestamp = key.number == SO_TIMESTAMP || key.number == SO_TIMESTAMPNS;
+    if (is_timestamp && family != AF_UNIX && options_.is_on(key)) {
+        return missing_option_part(key, "timestamps on TCP", 0);
+    }
+    return 0;
 }
 
 result<std::string> socket::option(option_name key) {

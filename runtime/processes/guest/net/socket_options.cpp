@@ -113,6 +113,11 @@ const option_rule* find_option_rule(option_name key) {
 
 }  // namespace
 
+long missing_option_part(option_name key, std::string_view part, long outcome) {
+    return missing(row_family::socket_option, protocol::option_key(key.level, key.number), part,
+                   outcome);
+}
+
 long socket_options::set(option_name key, std::string_view value) {
     // IPv4 also accepts a single byte.
     if (value.size() < sizeof(int) && key.level != SOL_IP) return -EINVAL;
@@ -127,6 +132,9 @@ long socket_options::set(option_name key, std::string_view value) {
         case SO_RCVLOWAT:
             low_water = requested < 0 ? INT_MAX : std::max(requested, 1);
             return 0;
+        case SO_MARK:
+            if (!this_process().credentials.is_root()) return -EPERM;
+            break;
         case SO_LINGER:
             if (value.size() < sizeof lingering) return -EINVAL;
             lingering = {requested != 0, requested != 0 ? from_raw_bytes<linger>(value).l_linger

@@ -19,6 +19,9 @@ std::string option_bytes(const Value& value) {
     return std::string(raw_bytes(value));
 }
 
+/// missing() for the row of an option.
+long missing_option_part(option_name, std::string_view part, long outcome);
+
 /// The options of a socket that are plain values. An accepted TCP socket gets a copy.
 class socket_options {
    public:
