@@ -46,9 +46,9 @@ struct disk_fixture : testing::Test {
     void sync_data(inode_number file) { disk.submit(request::sync{file, true}); }
 
     /// Keeps the changes with these labels: all of their sectors, or only one.
-    listing after_crash(const std::set<std::string>& kept = {}, std::uint64_t sector = 0) {
+    listing after_crash(const std::set<std::string>& labels = {}, std::uint64_t sector = 0) {
         disk.watcher = [&](node_id, disk_operation& operation) {
-            if (kept.contains(label_of(operation)))
+            if (labels.contains(label_of(operation)))
                 operation.kept = [sector](std::uint64_t it) { return sector == 0 || it == sector; };
         };
         disk.crash();

@@ -324,13 +324,13 @@ std::map<inode_number, inode_state> durable_disk::crash(std::span<const inode_nu
 /// durable, together with what that implies.
 void durable_disk::lose(const std::vector<inode_number>& files, const change_set& metadata,
                         change_number last, const keeper& keep) {
-    const kept_changes kept = ask(files, metadata, last, keep);
+    const kept_changes selection = ask(files, metadata, last, keep);
     if (rules_ == volume_rules::posix) {
-        keep_posix(files, metadata, kept);
-    } else if (last == all_changes && keeps_everything(kept)) {
+        keep_posix(files, metadata, selection);
+    } else if (last == all_changes && keeps_everything(selection)) {
         sync_all(last);  // includes the changes that have no site
     } else {
-        keep_ext4(files, kept);
+        keep_ext4(files, selection);
     }
     for (const inode_number file : files)
         drain(file, [last](const content_change& it) { return it.header.number <= last; });
@@ -349,13 +349,13 @@ durable_disk::kept_changes durable_disk::ask(const std::vector<inode_number>& fi
         }
     }
     std::ranges::sort(changes, {}, [](const auto& it) { return it.first->number; });
-    kept_changes kept;
+    kept_changes selection;
     for (const auto& [header, range] : changes) {
         if (header->number > last || header->ordinal == 0) continue;
         kept_sectors sectors = keep(*header, range);
-        if (sectors) kept.emplace_hint(kept.end(), header->number, std::move(sectors));
+        if (sectors) selection.emplace_hint(selection.end(), header->number, std::move(sectors));
     }
-    return kept;
+    return selection;
 }
 
 // ---- ext4 --------------------------------------------------------------------------------------
@@ -382,15 +382,15 @@ bool durable_disk::is_in_place(const content_change& write) const {
     return true;
 }
 
-bool durable_disk::keeps_everything(const kept_changes& kept) const {
+bool durable_disk::keeps_everything(const kept_changes& selection) const {
     for (const auto& [number, entry] : journal_) {
-        if (header_of(entry).ordinal != 0 && !kept.contains(number)) return false;
+        if (header_of(entry).ordinal != 0 && !selection.contains(number)) return false;
     }
     bool is_whole = true;
     for (const auto& [number, file] : dirty_) {
         for (const content_change& write : inodes_.at(file).queue) {
-            const auto it = kept.find(write.header.number);
-            if (it == kept.end()) return false;
+            const auto it = selection.find(write.header.number);
+            if (it == selection.end()) return false;
             for_each_sector(write, it->second,
                             [&](std::uint64_t, bool is_kept) { is_whole = is_whole && is_kept; });
         }
@@ -398,26 +398,27 @@ bool durable_disk::keeps_everything(const kept_changes& kept) const {
     return is_whole;
 }
 
-void durable_disk::keep_ext4(const std::vector<inode_number>& files, const kept_changes& kept) {
+void durable_disk::keep_ext4(const std::vector<inode_number>& files,
+                             const kept_changes& selection) {
     change_number committed = 0;
-    for (const auto& [number, sectors] : kept) {
+    for (const auto& [number, sectors] : selection) {
         if (journal_.contains(number)) committed = number;
     }
     for (const inode_number file : files) {
         for (const content_change& write : inodes_.at(file).queue) {
-            if (kept.contains(write.header.number) && !is_in_place(write))
+            if (selection.contains(write.header.number) && !is_in_place(write))
                 committed = std::max(committed, write.header.number);
         }
     }
     commit(committed);
     for (const inode_number file : files) {
-        if (inodes_.contains(file)) keep_blocks(file, kept);
+        if (inodes_.contains(file)) keep_blocks(file, selection);
     }
 }
 
 /// Only a block that is already on the disk can be torn; a new one appears when all of it has been
 /// written. Writeback extends a file in ascending order, so a new size covers all earlier appends.
-void durable_disk::keep_blocks(inode_number file, const kept_changes& kept) {
+void durable_disk::keep_blocks(inode_number file, const kept_changes& selection) {
     const std::list<content_change>& queue = inodes_.at(file).queue;
     const sparse_content& content = content_of(file);
     const std::uint64_t old_size = content.size();
@@ -427,7 +428,7 @@ void durable_disk::keep_blocks(inode_number file, const kept_changes& kept) {
     new_ends.reserve(queue.size());
     for (auto write = queue.rbegin(); write != queue.rend(); ++write) {
         std::uint64_t end = new_ends.empty() ? 0 : new_ends.back();
-        if (const auto it = kept.find(write->header.number); it != kept.end()) {
+        if (const auto it = selection.find(write->header.number); it != selection.end()) {
             for_each_sector(*write, it->second, [&](std::uint64_t offset, bool is_kept) {
                 if (is_kept && std::min(offset + sector_bytes, write->size) > old_size)
                     end = std::max(end, block_at(offset).end);
@@ -441,8 +442,8 @@ void durable_disk::keep_blocks(inode_number file, const kept_changes& kept) {
                                   std::min(blocks.end, new_ends.back())};
         new_ends.pop_back();
         store_range(write, appended);
-        const auto it = kept.find(write.header.number);
-        if (it == kept.end()) continue;
+        const auto it = selection.find(write.header.number);
+        if (it == selection.end()) continue;
         for_each_sector(write, it->second, [&](std::uint64_t offset, bool is_kept) {
             if (!is_kept || (offset >= appended.begin && offset < appended.end)) return;
             const bool is_new = !content.has_data(block_at(offset));
@@ -485,11 +486,11 @@ durable_disk::change_set durable_disk::with_prerequisites(change_set changes) co
 }
 
 void durable_disk::keep_posix(const std::vector<inode_number>& files, const change_set& names,
-                              const kept_changes& kept) {
+                              const kept_changes& selection) {
     for (const inode_number file : files) {
         for (const content_change& change : inodes_.at(file).queue) {
-            const auto it = kept.find(change.header.number);
-            if (it == kept.end()) continue;
+            const auto it = selection.find(change.header.number);
+            if (it == selection.end()) continue;
             if (change.effect != content_change::kind::write) {
                 store(change);
                 continue;
@@ -501,12 +502,12 @@ void durable_disk::keep_posix(const std::vector<inode_number>& files, const chan
     }
     change_set of_directories;
     for (const change_number each : names) {
-        if (kept.contains(each) && std::get<name_change>(journal_.at(each)).is_of_directory)
+        if (selection.contains(each) && std::get<name_change>(journal_.at(each)).is_of_directory)
             of_directories.insert(each);
     }
     const change_set implied = with_prerequisites(std::move(of_directories));
     for (const change_number each : names)
-        retire(each, kept.contains(each) || implied.contains(each));
+        retire(each, selection.contains(each) || implied.contains(each));
 }
 
 }  // namespace partita

@@ -1,0 +1,111 @@
+"""check_disks.py PARTITA [TEST...]. As root, PARTITA_MOUNT_EXT4=1 also tests a real ext4 image."""
+import contextlib
+import os
+import pathlib
+import shutil
+import subprocess
+import unittest
+from typing import Iterator
+
+from case import HERE, Case
+from programs.disk_rules import CASES
+
+RULES = HERE / "programs" / "disk_rules.py"
+POWER_LOSS = "fault crash n1", "fault restart n1", "sleep 1"
+
+
+class Ext4(Case):
+    def test_a_power_loss_leaves_what_ext4_leaves(self) -> None:
+        for name, (_, files) in CASES.items():
+            with self.subTest(name):
+                file = self.servers(f"""
+sys.path.append({str(RULES.parent)!r})
+import disk_rules
+is_first = not os.path.exists('work')
+os.makedirs('work', exist_ok=True), os.sync(), os.chdir('work')
+if is_first: disk_rules.CASES[{name!r}][0](), os.mkdir('../ended')
+else: disk_rules.show()""")
+                lines = self.printed(file, "crash n1 at create ended: #1 for 1ms", "sleep 20")
+                self.assertEqual(lines, [f"files: {files}".strip()])
+
+    @unittest.skipUnless(os.environ.get("PARTITA_MOUNT_EXT4"), "mounts an image")
+    def test_the_expected_files_are_those_of_a_real_ext4(self) -> None:
+        os.mkdir("disk")
+        for name, (_, files) in CASES.items():
+            with self.subTest(name):
+                subprocess.run(["/sbin/mkfs.ext4", "-qF", "-b4096", "image", "16M"], check=True,
+                               capture_output=True)
+                with self.mounted("image"):
+                    os.mkdir("disk/work")
+                    subprocess.run(["sync", "-f", "disk"], check=True)
+                    # The process stays alive, because closing a file can start its writeback.
+                    with subprocess.Popen(["python3", "-i", RULES, name], cwd="disk/work",
+                                          stdin=subprocess.PIPE, stderr=subprocess.PIPE) as case:
+                        assert case.stderr is not None
+                        self.assertEqual(case.stderr.read(3), b">>>")
+                        shutil.copy("image", "copy")
+                        case.communicate()
+                with self.mounted("copy"):
+                    text = subprocess.check_output(["python3", RULES, "show"], cwd="disk/work")
+                self.assertEqual(text.decode().strip(), f"files: {files}".strip())
+
+    @contextlib.contextmanager
+    def mounted(self, image: str) -> Iterator[None]:
+        subprocess.run(["mount", "-o", "loop", image, "disk"], check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["umount", "disk"], check=True)
+
+
+class Faults(Case):
+    LOG = """
+if os.path.exists('data/log'): print(open('data/log').read())
+else:
+    os.makedirs('data', exist_ok=True)
+    log = os.open('data/log', os.O_CREAT | os.O_WRONLY)
+    os.write(log, b'a'), os.fsync(log)
+    try: os.write(log, b'b')
+    except OSError as error: print(error.strerror)"""
+
+    def after_crash(self, *lines: str) -> list[str]:
+        return self.printed(self.servers(self.LOG), "sleep 1", *lines, *POWER_LOSS)
+
+    def test_unsynced_data_survives_if_it_is_kept_or_old(self) -> None:
+        self.assertEqual(self.after_crash(), ["a"])
+        self.assertEqual(self.after_crash("keep n1 at write data:log #2"), ["ab"])
+        self.assertEqual(self.after_crash("fault writeback n1"), ["ab"])
+        self.assertEqual(self.after_crash("sleep 25"), ["a"])
+        self.assertEqual(self.after_crash("sleep 35"), ["ab"])
+
+    def test_posix_needs_a_sync_of_the_directory(self) -> None:
+        steps = (f"--with={it}" for it in ("sleep 60", *POWER_LOSS))
+        words = "run", self.servers(self.LOG), "--set=logs=on", *steps
+        self.assertIn("n1 prints ab", self.partita(*words))
+        self.assertNotIn("n1 prints", self.partita(*words, "--set=disk=posix"))
+
+    def test_faults_reach_the_program(self) -> None:
+        self.assertEqual(self.after_crash("fill n1 at write data:log #2"),
+                         ["No space left on device", "a"])
+        self.assertEqual(self.after_crash("fail n1 at write data:log #2"),
+                         ["Input/output error", "a"])
+        self.assertEqual(self.after_crash("rot n1 at write data:log #1 bit 1"), ["c"])
+
+    def test_fallocate_fails_on_a_full_disk_but_ftruncate_does_not(self) -> None:
+        file = self.servers("""
+file = os.open('f', os.O_CREAT | os.O_WRONLY)
+time.sleep(2), os.ftruncate(file, 10)
+try: os.posix_fallocate(file, 0, 20)
+except OSError as error: print(error.strerror)""")
+        self.assertEqual(self.printed(file, "sleep 1", "fault full_disk n1", "sleep 2"),
+                         ["No space left on device"])
+
+    def test_a_changed_file_of_the_machine_keeps_its_old_content(self) -> None:
+        pathlib.Path("f").write_text("old")
+        file = self.servers("print(open('f').read())\nos.write(os.open('f', os.O_RDWR), b'n')")
+        self.assertEqual(self.printed(file, "sleep 1", *POWER_LOSS), ["old", "old"])
+        self.assertEqual(self.printed(file, "sleep 40", *POWER_LOSS), ["old", "nld"])
+
+
+if __name__ == "__main__":
+    unittest.main()
