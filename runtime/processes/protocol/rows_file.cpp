@@ -15,7 +15,6 @@ namespace partita::protocol {
 namespace {
 
 constexpr int fchmodat2_number = 452;  // older headers lack it
-constexpr std::string_view only_file_locks = "locks on a pipe or a socket";
 constexpr std::string_view only_user_attributes = "trusted and security attributes";
 constexpr std::string_view no_shared_blocks = "ext4 does not share blocks between files";
 constexpr std::string_view no_block_devices = "there are no block devices";
@@ -96,7 +95,7 @@ constexpr table_row file_rows[] = {
     PARTITA_CALL(sync_file_range).ignored("it makes nothing durable on Linux either"),
     PARTITA_CALL(fadvise64).ignored("advice only affects speed"),
     PARTITA_CALL(readahead).ignored("it only affects speed"),
-    PARTITA_CALL(flock).partial(only_file_locks),
+    PARTITA_CALL(flock),
     PARTITA_CALL(memfd_create),
     PARTITA_CALL(inotify_init),
     PARTITA_CALL(inotify_init1),
@@ -105,12 +104,12 @@ constexpr table_row file_rows[] = {
     PARTITA_CALL(fanotify_init).absent(EPERM, "a container may not use it"),
     PARTITA_CALL(fanotify_mark).absent(EPERM, "a container may not use it"),
 
-    PARTITA_FCNTL(F_GETLK).partial(only_file_locks),
-    PARTITA_FCNTL(F_SETLK).partial(only_file_locks),
-    PARTITA_FCNTL(F_SETLKW).partial(only_file_locks),
-    PARTITA_FCNTL(F_OFD_GETLK).partial(only_file_locks),
-    PARTITA_FCNTL(F_OFD_SETLK).partial(only_file_locks),
-    PARTITA_FCNTL(F_OFD_SETLKW).partial(only_file_locks),
+    PARTITA_FCNTL(F_GETLK),
+    PARTITA_FCNTL(F_SETLK),
+    PARTITA_FCNTL(F_SETLKW),
+    PARTITA_FCNTL(F_OFD_GETLK),
+    PARTITA_FCNTL(F_OFD_SETLK),
+    PARTITA_FCNTL(F_OFD_SETLKW),
     PARTITA_FCNTL(F_ADD_SEALS),
     PARTITA_FCNTL(F_GET_SEALS),
     PARTITA_FCNTL(F_GETLEASE),

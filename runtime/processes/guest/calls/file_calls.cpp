@@ -90,9 +90,7 @@ long check_read_ahead(int descriptor) {
 }
 
 long lock_descriptor(int descriptor, int operation) {
-    auto* const file = as_kind<open_file>(*TRY(description_of(descriptor)));
-    return file == nullptr ? missing("a pipe or a socket", -ENOLCK)
-                           : lock_whole_file(*file, operation);
+    return lock_whole_file(*TRY(description_of(descriptor)), operation);
 }
 
 long open_memory_file(user<char> name, unsigned flags) {

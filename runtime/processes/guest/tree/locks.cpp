@@ -55,11 +55,6 @@ struct blocked_lock {
     std::list<const blocked_lock*>::iterator position;
 };
 
-lock_table& locks_of(inode& node) {
-    if (!node.locks) node.locks = std::make_shared<lock_table>();
-    return *node.locks;
-}
-
 const file_lock* find_conflict(const std::vector<file_lock>& locks, const file_lock& request) {
     for (const file_lock& lock : locks) {
         if (lock.conflicts_with(request)) return &lock;
@@ -110,12 +105,72 @@ void release_owner(lock_table& table, std::vector<file_lock>& locks, const void*
         table.releases.wake();
 }
 
-result<file_lock> lock_from(const open_file& file, const struct flock& argument,
-                            bool of_description) {
+void release_description(lock_table& table, const description& owner) {
+    release_owner(table, table.ranges, &owner);
+    release_owner(table, table.whole, &owner);
+}
+
+using foreign_key = std::pair<dev_t, ino_t>;
+
+/// A pipe or a socket has no inode in the tree. This keeps its table while a description that has
+/// used it exists; the description's wait queue reports its end.
+struct foreign_user final : waiter {
+    void on_wake(unsigned /*events*/) override {}
+    void on_close() override;
+
+    const description* target = nullptr;
+    ino_t identity = 0;
+    foreign_key key;
+    std::shared_ptr<lock_table> table;
+};
+
+struct foreign_lock_tables {
+    std::map<foreign_key, std::shared_ptr<lock_table>> tables;
+    std::map<ino_t, foreign_user> users;  // by the identity of the description
+};
+constinit shared_state<foreign_lock_tables> foreign_locks;
+
+void foreign_user::on_close() {
+    release_description(*table, *target);
+    table.reset();
+    if (foreign_locks->tables[key].use_count() == 1) foreign_locks->tables.erase(key);
+    foreign_locks->users.erase(as<ino_t>(identity));  // destroys this object
+}
+
+foreign_key key_of(description& target) {
+    const struct stat status = target.status();
+    return {status.st_dev, status.st_ino};
+}
+
+const std::shared_ptr<lock_table>& locks_of(description& target) {
+    const auto* const file = as_kind<open_file>(target);
+    std::shared_ptr<lock_table>& table =
+        file != nullptr ? file->node().locks : foreign_locks->tables[key_of(target)];
+    if (!table) table = std::make_shared<lock_table>();
+    if (file == nullptr && !foreign_locks->users.contains(target.identity)) {
+        foreign_user& added = foreign_locks->users[target.identity];
+        added.target = &target;
+        added.identity = target.identity;
+        added.key = key_of(target);
+        added.table = table;
+        target.waiters.add(added);
+    }
+    return table;
+}
+
+/// Returns null if the file has never been locked.
+lock_table* find_locks(description& target) {
+    if (const auto* const file = as_kind<open_file>(target)) return file->node().locks.get();
+    if (foreign_locks->tables.empty()) return nullptr;
+    const auto it = foreign_locks->tables.find(key_of(target));
+    return it == foreign_locks->tables.end() ? nullptr : it->second.get();
+}
+
+result<file_lock> lock_from(description& file, const struct flock& argument, bool of_description) {
     if (argument.l_whence < SEEK_SET || argument.l_whence > SEEK_END) return -EINVAL;
-    const long base = argument.l_whence == SEEK_CUR   ? file.position
-                      : argument.l_whence == SEEK_END ? file.node().size
-                                                      : 0;
+    const long* const position = position_of(file);
+    long base = argument.l_whence == SEEK_CUR && position != nullptr ? *position : 0;
+    if (argument.l_whence == SEEK_END) base = file.status().st_size;
     if (argument.l_start > never - base) return -EOVERFLOW;
     file_lock lock{.type = argument.l_type, .first = base + argument.l_start};
     if (lock.first < 0 || argument.l_len < -lock.first) return -EINVAL;
@@ -137,12 +192,12 @@ result<file_lock> lock_from(const open_file& file, const struct flock& argument,
     return lock;
 }
 
-long test_lock(open_file& file, user<struct flock> argument, bool of_description) {
+long test_lock(description& file, user<struct flock> argument, bool of_description) {
     struct flock answer = TRY(argument.read());
     if (answer.l_type == F_UNLCK) return -EINVAL;
     const file_lock request = TRY(lock_from(file, answer, of_description));
     answer.l_type = F_UNLCK;
-    if (const file_lock* const lock = find_conflict(locks_of(file.node()).ranges, request)) {
+    if (const file_lock* const lock = find_conflict(locks_of(file)->ranges, request)) {
         answer.l_type = lock->type;
         answer.l_whence = SEEK_SET;
         answer.l_start = lock->first;
@@ -152,11 +207,11 @@ long test_lock(open_file& file, user<struct flock> argument, bool of_description
     return argument.write(answer);
 }
 
-long set_lock(open_file& file, user<struct flock> argument, bool of_description, bool waits) {
+long set_lock(description& file, user<struct flock> argument, bool of_description, bool waits) {
     const file_lock request = TRY(lock_from(file, TRY(argument.read()), of_description));
     if (request.type == F_RDLCK && !file.is_readable()) return -EBADF;
     if (request.type == F_WRLCK && !file.is_writable()) return -EBADF;
-    lock_table& table = locks_of(file.node());
+    lock_table& table = *locks_of(file);
     const file_lock* const obstacle =
         request.type == F_UNLCK ? nullptr : find_conflict(table.ranges, request);
     if (obstacle == nullptr) {
@@ -167,7 +222,7 @@ long set_lock(open_file& file, user<struct flock> argument, bool of_description,
     if (!waits) return wait_until(0, -EAGAIN);
     if (!of_description) {
         if (would_deadlock(request, obstacle)) return -EDEADLK;
-        this_thread().call.scratch = std::make_shared<blocked_lock>(file.node().locks, request);
+        this_thread().call.scratch = std::make_shared<blocked_lock>(locks_of(file), request);
     }
     return wait_for(table.releases);
 }
@@ -186,11 +241,11 @@ long add_seals(open_file& file, unsigned seals) {
 
 }  // namespace
 
-long lock_whole_file(open_file& file, int operation) {
+long lock_whole_file(description& file, int operation) {
     const int kind = operation & ~LOCK_NB;
     if (kind != LOCK_SH && kind != LOCK_EX && kind != LOCK_UN) return -EINVAL;
     const file_lock request{.owner = &file, .type = as<short>(kind == LOCK_EX ? F_WRLCK : F_RDLCK)};
-    lock_table& table = locks_of(file.node());
+    lock_table& table = *locks_of(file);
     const auto is_held = [&](const file_lock& lock) {
         return lock.owner == request.owner && lock.type == request.type;
     };
@@ -205,10 +260,7 @@ long lock_whole_file(open_file& file, int operation) {
 }
 
 void release_description_locks(open_file& file) {
-    lock_table* const table = file.node().locks.get();
-    if (table == nullptr) return;
-    release_owner(*table, table->ranges, &file);
-    release_owner(*table, table->whole, &file);
+    if (lock_table* const table = find_locks(file)) release_description(*table, file);
 }
 
 }  // namespace partita::guest::tree
@@ -227,20 +279,17 @@ long control_file(description& target, int command, long argument) {
         if (command == F_ADD_SEALS) return tree::add_seals(*file, as<unsigned>(argument));
         return file->node().system.type == TMPFS_MAGIC ? long{file->node().seals} : -EINVAL;
     }
-    if (file == nullptr) return missing(row_family::fcntl, command, "a pipe or a socket", -ENOLCK);
     const bool of_description =
         command == F_OFD_GETLK || command == F_OFD_SETLK || command == F_OFD_SETLKW;
     if (command == F_GETLK || command == F_OFD_GETLK)
-        return tree::test_lock(*file, {argument}, of_description);
-    return tree::set_lock(*file, {argument}, of_description,
+        return tree::test_lock(target, {argument}, of_description);
+    return tree::set_lock(target, {argument}, of_description,
                           command == F_SETLKW || command == F_OFD_SETLKW);
 }
 
 void release_locks(const descriptor_table& owner, description& target) {
-    const auto* const file = as_kind<tree::open_file>(target);
-    if (file == nullptr || has(target.flags, O_PATH) || !file->node().locks) return;
-    tree::lock_table& table = *file->node().locks;
-    tree::release_owner(table, table.ranges, &owner);
+    tree::lock_table* const table = has(target.flags, O_PATH) ? nullptr : tree::find_locks(target);
+    if (table != nullptr) tree::release_owner(*table, table->ranges, &owner);
 }
 
 }  // namespace partita::guest

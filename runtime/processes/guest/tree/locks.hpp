@@ -7,7 +7,7 @@
 namespace partita::guest::tree {
 
 /// flock. May return `blocked`.
-long lock_whole_file(open_file&, int operation);
+long lock_whole_file(description&, int operation);
 /// Call when the description ends.
 void release_description_locks(open_file&);
 
