@@ -87,7 +87,7 @@ def a_young_name_is_lost() -> None:
 @leaves("f=")
 def a_name_is_durable_after_5_seconds() -> None:
     write("f", b"a")
-    time.sleep(6)
+    time.sleep(8)  # the real timer can be more than a second late
 
 
 @leaves("f=n3")
