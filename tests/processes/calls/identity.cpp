@@ -1,5 +1,6 @@
 #include <grp.h>
 #include <linux/capability.h>
+#include <linux/securebits.h>
 #include <sys/personality.h>
 #include <sys/random.h>
 #include <sys/sysinfo.h>
@@ -179,6 +180,7 @@ TEST(identity, process_flags_read_back) {
         EQ(prctl(each.getter, 0L, 0L, 0L, 0L), each.value);
     }
     FAILS(prctl(PR_SET_DUMPABLE, 5L), EINVAL);
+    EQ(prctl(PR_GET_SECUREBITS), SECBIT_KEEP_CAPS);
     OK(prctl(PR_CAPBSET_READ, CAP_CHOWN));
     FAILS(prctl(PR_CAPBSET_READ, 99L), EINVAL);
     EQ(personality(0xffffffff) & PER_MASK, PER_LINUX);

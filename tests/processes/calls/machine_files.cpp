@@ -1,3 +1,4 @@
+#include <elf.h>
 #include <linux/random.h>
 #include <sys/sysinfo.h>
 #include <sys/sysmacros.h>
@@ -162,6 +163,62 @@ TEST(machine_files, a_generated_file_is_read_in_parts_and_again) {
     EQ(take(file), "nux\n");
     OK(lseek(file, 0, SEEK_SET));
     EQ(take(file), "Linux\n");
+}
+
+TEST(machine_files, files_have_the_text_that_their_readers_look_for) {
+    const std::pair<const char*, const char*> files[] = {
+        {"/proc/version", "Linux version "},
+        {"/proc/cmdline", "\n"},
+        {"/proc/filesystems", "nodev\tproc\n"},
+        {"/proc/meminfo", "\nMemAvailable: "},
+        {"/proc/stat", "\ncpu0 "},
+        {"/proc/stat", "\nbtime "},
+        {"/proc/vmstat", "\npgfault "},
+        {"/proc/mounts", " /proc proc "},
+        {"/proc/net/dev", " lo:"},
+        {"/proc/self/mountinfo", " / /proc "},
+        {"/proc/self/cgroup", ":/"},
+        {"/proc/self/io", "\nwrite_bytes: "},
+        {"/proc/self/limits", "\nMax open files  "},
+        {"/proc/sys/net/ipv4/ip_local_port_range", "\t"},
+        {"/sys/devices/system/cpu/online", "0"},
+        {"/sys/class/net/lo/mtu", "65536\n"},
+    };
+    for (const auto& [path, part] : files) {
+        SCOPED_TRACE(path);
+        CHECK(contains(contents(path), part));
+    }
+}
+
+TEST(machine_files, optional_files_can_be_read_if_they_exist) {
+    for (const char* path : {"/proc/swaps", "/proc/cgroups", "/proc/diskstats"}) {
+        const std::string text = contents(path);
+        CHECK(text.empty() || text.ends_with("\n") || text == "ENOENT");
+    }
+}
+
+TEST(machine_files, settings_are_numbers_that_a_user_cannot_change) {
+    drop_root();
+    for (const std::string name :
+         {"kernel/pid_max", "kernel/threads-max", "fs/file-max", "fs/nr_open", "fs/pipe-max-size",
+          "vm/max_map_count", "vm/overcommit_memory", "net/core/somaxconn"}) {
+        SCOPED_TRACE(name);
+        CHECK(std::isdigit(contents("/proc/sys/" + name)[0]) != 0);
+        FAILS(access(("/proc/sys/" + name).c_str(), W_OK), EACCES);
+    }
+}
+
+TEST(machine_files, a_process_changes_its_name_and_its_score) {
+    put(OK(open("/proc/self/oom_score_adj", O_WRONLY)), "1000\n");
+    EQ(contents("/proc/self/oom_score_adj"), "1000\n");
+    put(OK(open("/proc/self/comm", O_WRONLY)), "name");
+    EQ(field("/proc/self/status", "Name"), "name");
+}
+
+TEST(machine_files, auxv_has_the_page_size) {
+    const std::uint64_t entry[] = {AT_PAGESZ, page};
+    CHECK(contains(contents("/proc/self/auxv"),
+                   {reinterpret_cast<const char*>(entry), sizeof entry}));
 }
 
 }  // namespace

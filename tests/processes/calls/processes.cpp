@@ -246,5 +246,17 @@ TEST(processes, many_children_come_and_go) {
     EQ(run_shell("timeout .01 sleep 100"), 124);
 }
 
+TEST(processes, clone_shares_descriptors_until_unshare) {
+    const int child = OK(SYS(clone, CLONE_FILES | SIGCHLD, nullptr, nullptr, nullptr, 0L));
+    if (child == 0) {
+        OK(dup2(0, 10));
+        if (unshare(CLONE_FILES) == 0) OK(dup2(0, 11));  // a container may refuse it
+        _exit(0);
+    }
+    EQ(finish(child), 0);
+    OK(close(10));
+    FAILS(close(11), EBADF);
+}
+
 }  // namespace
 }  // namespace conformance

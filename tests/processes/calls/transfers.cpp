@@ -98,5 +98,18 @@ TEST(transfers, cp_preserves_data_mode_and_time) {
     EQ(to_nanoseconds(status("b").st_mtim), to_nanoseconds(status("a").st_mtim));
 }
 
+TEST(transfers, tee_copies_a_pipe_without_consuming_it) {
+    const auto source = make_pipe();
+    const auto target = make_pipe();
+    const std::string text = "abc";
+    const iovec part = buffer_of(text);
+    FAILS(tee(source.reader, target.writer, 2, SPLICE_F_NONBLOCK), EAGAIN);
+    EQ(vmsplice(source.writer, &part, 1, 0), 3);
+    EQ(tee(source.reader, target.writer, 2, 0), 2);
+    EQ(take(source.reader), "abc");
+    EQ(take(target.reader), "ab");
+    FAILS(tee(source.reader, create("a"), 1, 0), EINVAL);
+}
+
 }  // namespace
 }  // namespace conformance
