@@ -2,30 +2,51 @@ partita_add_library(processes COLD PUBLIC partita::actors)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     return()  # check_program() reports this
 endif()
+file(GLOB table_sources CONFIGURE_DEPENDS protocol/*.cpp)
+target_sources(partita_processes PRIVATE ${table_sources})
 
 # The guest kernel is an executable without a C library, embedded in this library. It is compiled
-# by a command of its own, because no flag of the project (sanitizers, hardening) may reach it.
-file(GLOB guest_sources CONFIGURE_DEPENDS guest/*.cpp)
-file(GLOB guest_headers CONFIGURE_DEPENDS guest/*.hpp)
-list(TRANSFORM guest_sources REPLACE "(.+)" "#include \"\\1\"\n" OUTPUT_VARIABLE includes)
-list(JOIN includes "" includes)
-file(CONFIGURE OUTPUT guest.cpp CONTENT "${includes}")
+# by commands of its own, because no flag of the project (sanitizers, hardening) may reach it.
 set(guest_flags -std=c++20 -O1 -fPIE -fno-exceptions -fno-rtti -fno-stack-protector
-                -fno-strict-aliasing -fwrapv -fcf-protection=none -U_FORTIFY_SOURCE)
+                -fno-strict-aliasing -fwrapv -fcf-protection=none -fno-threadsafe-statics
+                -fno-asynchronous-unwind-tables -U_FORTIFY_SOURCE
+                -fmacro-prefix-map=${CMAKE_CURRENT_SOURCE_DIR}/=)
 if(PARTITA_WERROR)
     list(APPEND guest_flags -Wall -Wextra -Wshadow -Wconversion -Werror)
 endif()
+
+# Each folder is one unit.
+set(guest_sources "")
+set(guest_objects "")
+foreach(folder protocol guest/base guest/host guest/tasks guest/files guest/tree guest/net
+               guest/memory guest/proc guest/calls)
+    file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
+    list(APPEND guest_sources ${sources})
+    list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")
+    list(JOIN sources "" includes)
+    string(REPLACE / _ unit ${folder})
+    file(CONFIGURE OUTPUT ${unit}.cpp CONTENT "${includes}")
+    add_custom_command(
+        OUTPUT ${unit}.o DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/${unit}.cpp DEPFILE ${unit}.d VERBATIM
+        COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} ${CMAKE_CXX_COMPILER} ${guest_flags}
+                -I${CMAKE_CURRENT_SOURCE_DIR} -I${PROJECT_SOURCE_DIR}/text/include
+                -MD -MF ${unit}.d -c ${unit}.cpp -o ${unit}.o)
+    list(APPEND guest_objects ${unit}.o)
+endforeach()
+# `guest` keeps its symbols, for finding the offset of a fault.
 add_custom_command(
-    OUTPUT guest_image.cpp BYPRODUCTS guest DEPENDS ${guest_sources} ${guest_headers} embed.cmake
-    COMMAND ${CMAKE_CXX_COMPILER} ${guest_flags} -I${PROJECT_SOURCE_DIR}/text/include guest.cpp -s
-            -static -nostdlib -Wl,-Ttext-segment=0x600000000000,--no-relax -lstdc++ -o guest
-    COMMAND ${CMAKE_CXX_COMPILER} -E -dM -include asm/unistd_64.h -x c++ /dev/null -o calls.txt
-    COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake VERBATIM)
+    OUTPUT guest_image.cpp BYPRODUCTS guest guest_image DEPENDS ${guest_objects} embed.cmake VERBATIM
+    COMMAND ${CMAKE_CXX_COMPILER} ${guest_objects} -static -nostdlib
+            -Wl,-Ttext-segment=0x600000000000,--no-relax -lstdc++ -o guest
+    COMMAND ${CMAKE_STRIP} guest -o guest_image
+    COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake)
 target_sources(partita_processes PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/guest_image.cpp)
 set_source_files_properties(
     ${CMAKE_CURRENT_BINARY_DIR}/guest_image.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Never built: gives editors and clang-tidy a command for each source of the guest kernel.
+list(REMOVE_ITEM guest_sources ${table_sources})
 add_library(partita_guest_sources OBJECT EXCLUDE_FROM_ALL ${guest_sources})
 target_compile_options(partita_guest_sources PRIVATE ${guest_flags})
+target_include_directories(partita_guest_sources PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(partita_guest_sources PRIVATE partita::text)

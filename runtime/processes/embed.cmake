@@ -1,12 +1,18 @@
-# Writes guest_image.cpp, with the bytes of the guest kernel and the names of the system calls.
-file(READ guest bytes HEX)
-string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
-file(STRINGS calls.txt cases REGEX "__NR_")
-list(TRANSFORM cases REPLACE ".*__NR_(.+) (.+)" "case \\2: return \"\\1\"")
+# Writes guest_image.cpp, which includes the bytes of the guest kernel. The hash makes a compiler
+# cache notice their changes.
+file(SHA256 guest_image hash)
 file(WRITE guest_image.cpp "#include <string_view>
+extern \"C\" const char partita_guest_begin[], partita_guest_end[];
+asm(R\"(
+    .pushsection .rodata  # ${hash}
+    .hidden partita_guest_begin, partita_guest_end
+    .globl partita_guest_begin, partita_guest_end
+partita_guest_begin:
+    .incbin \"${CMAKE_CURRENT_BINARY_DIR}/guest_image\"
+partita_guest_end:
+    .popsection
+)\");
 namespace partita::detail {
-static const unsigned char bytes[] = {${bytes}};
-std::string_view guest_image() { return {reinterpret_cast<const char*>(bytes), sizeof bytes}; }
-std::string_view system_call_name(long number) { switch (number) { ${cases}; } return {}; }
+std::string_view guest_image() { return {partita_guest_begin, partita_guest_end}; }
 }
 ")

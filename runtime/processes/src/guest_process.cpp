@@ -1,7 +1,6 @@
 #include "guest_process.hpp"
 
 #include <fcntl.h>
-#include <linux/seccomp.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -12,62 +11,23 @@
 
 #include <array>
 #include <cstring>
-#include <filesystem>
-#include <fstream>
 #include <map>
-#include <sstream>
 
 #include <partita/runtime/node.hpp>
-#include <partita/text/quote.hpp>
 
-namespace partita {
-namespace detail {
+#include "../protocol/machine_records.hpp"
+
+namespace partita::detail {
 namespace {
 
-namespace fs = std::filesystem;
-
-/// The twin that checks determinism has another environment, and gets the original values under
-/// other names.
-std::string original_variable(const std::string& name, const char* fallback) {
-    const char* value = std::getenv(("PARTITA_ORIGINAL_" + name).c_str());
-    if (value == nullptr && std::getenv("PARTITA_TWIN") == nullptr)
-        value = std::getenv(name.c_str());
-    return value != nullptr ? value : fallback;
-}
-
-std::string search_path() { return original_variable("PATH", "/usr/bin:/bin"); }
-
-result<std::string> find_executable(const program& target) {
-    if (target.command.empty()) return fail(error_code::bad_input, "expected a program");
-    const std::string& name = target.command.front();
-    const bool is_path = name.find('/') != std::string::npos;
-    std::istringstream folders(is_path ? ":" : search_path());
-    std::error_code ignored;
-    for (std::string folder; std::getline(folders, folder, ':');) {
-        const fs::path file = directory_of(target) / (fs::path(folder) / name);
-        if (!fs::is_regular_file(file, ignored)) continue;
-        if (access(file.c_str(), R_OK | X_OK) == 0) return (fs::path(folder) / name).string();
-        if (is_path) return fail(error_code::bad_input, shown(name) + " is not executable");
-    }
-    return fail(error_code::not_found, "no program " + shown(name) + (is_path ? "" : " in PATH"));
-}
-
-std::vector<char*> pointers_to(std::vector<std::string>& words) {
-    std::vector<char*> pointers;
-    pointers.reserve(words.size() + 1);
-    for (std::string& each : words) pointers.push_back(each.data());
-    pointers.push_back(nullptr);
-    return pointers;
-}
-
-[[noreturn]] void become_guest(int socket, int parent, char** arguments, char** environment) {
+[[noreturn]] void become_guest(int socket, int parent) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(1);
     setpgid(0, 0);
-    dup2(socket, guest::control_descriptor);
-    fcntl(guest::control_descriptor, F_SETFD, 0);
-    closefrom(guest::control_descriptor + 1);
-    for (int number = 0; number < guest::control_descriptor; ++number) close(number);
+    dup2(socket, protocol::control_descriptor);
+    fcntl(protocol::control_descriptor, F_SETFD, 0);
+    closefrom(protocol::control_descriptor + 1);
+    for (int number = 0; number < protocol::control_descriptor; ++number) close(number);
     // Each of the node's files takes a descriptor.
     rlimit files{};
     getrlimit(RLIMIT_NOFILE, &files);
@@ -75,7 +35,8 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
     setrlimit(RLIMIT_NOFILE, &files);
     const int file = memfd_create("partita-node", MFD_CLOEXEC);
     const std::string_view image = guest_image();
-    if (write(file, image.data(), image.size()) > 0) fexecve(file, arguments, environment);
+    std::array name{const_cast<char*>("partita-node"), static_cast<char*>(nullptr)};
+    if (write(file, image.data(), image.size()) > 0) fexecve(file, name.data(), &name.back());
     _exit(1);
 }
 
@@ -87,7 +48,6 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
 
 #ifndef __x86_64__
 std::string_view guest_image() { return {}; }
-std::string_view system_call_name(long) { return {}; }
 #endif
 
 void cannot_simulate(std::string reason) {
@@ -96,28 +56,16 @@ void cannot_simulate(std::string reason) {
     throw bound_reached{text};
 }
 
-std::string directory_of(const program& target) {
-    std::error_code ignored;
-    return fs::canonical(original_path(target.directory), ignored).string();
-}
-
 guest_process::guest_process() : parent_(getpid()) {}
 
-guest_process::guest_process(const program& target) : guest_process() {
-    const auto executable = find_executable(target);
-    if (!executable) cannot_simulate("no program: " + executable.error().message);
-    std::vector<std::string> words{*executable};
-    words.insert(words.end(), target.command.begin(), target.command.end());
-    std::vector<std::string> variables{"PATH=" + search_path(),
-                                       "HOME=" + original_variable("HOME", "/"), "LANG=C.UTF-8",
-                                       "TZ=UTC", "PYTHONDONTWRITEBYTECODE=1"};
-    std::vector<char*> arguments = pointers_to(words);
-    std::vector<char*> environment = pointers_to(variables);
-    const int other_end = open_socket();
-    group_ = ::fork();
-    if (group_ == 0) become_guest(other_end, parent_, arguments.data(), environment.data());
+std::unique_ptr<guest_process> guest_process::start() {
+    std::unique_ptr<guest_process> process(new guest_process);
+    const int other_end = process->open_socket();
+    process->group_ = ::fork();
+    if (process->group_ == 0) become_guest(other_end, process->parent_);
     close(other_end);
-    if (group_ > 0) setpgid(group_, group_);
+    if (process->group_ > 0) setpgid(process->group_, process->group_);
+    return process;
 }
 
 guest_process::~guest_process() {
@@ -126,10 +74,6 @@ guest_process::~guest_process() {
         while (waitpid(-group_, nullptr, 0) > 0 || errno == EINTR) continue;
     }
     close(socket_);
-}
-
-void guest_process::reap() const {
-    while (waitpid(-group_, nullptr, WNOHANG) > 0) continue;
 }
 
 int guest_process::open_socket() {
@@ -157,33 +101,44 @@ std::unique_ptr<guest_process> guest_process::fork() const {
     std::memcpy(CMSG_DATA(header), &other_end, sizeof other_end);
     sendmsg(socket_, &message, MSG_NOSIGNAL);
     close(other_end);
-    std::string data;
-    child->group_ = static_cast<int>(child->receive(data).number);
+    child->group_ = child->receive().as<protocol::forked>().process;
     return child;
 }
 
-std::unique_ptr<guest_process> guest_process::from_snapshot(const program& target,
-                                                            const std::string& setup) {
+std::unique_ptr<guest_process> guest_process::from_snapshot(const std::string& setup) {
     constexpr std::size_t snapshots_max = 128;
     // Per thread, because a guest dies with the thread that started it.
     static thread_local std::map<std::string, std::unique_ptr<guest_process>> snapshots;
     if (!snapshots.empty() && snapshots.begin()->second->parent_ != getpid()) snapshots.clear();
-    const std::string key = shell_line(target.command) + '\0' + setup;
-    if (!snapshots.contains(key)) {
-        auto process = std::make_unique<guest_process>(target);
+    if (!snapshots.contains(setup)) {
+        auto process = start();
         process->send_encoded(setup);
-        std::string data;
-        if (process->receive(data).number == 0) return process;
+        if (process->receive().as<protocol::snapshot>().can_fork == 0) return process;
         if (snapshots.size() == snapshots_max) snapshots.erase(snapshots.begin());
-        snapshots[key] = std::move(process);
+        snapshots[setup] = std::move(process);
     }
-    return snapshots[key]->fork();
+    return snapshots[setup]->fork();
+}
+
+void guest_process::send_encoded(std::string_view records) {
+    constexpr std::size_t buffered_bytes_max = 256 << 10;
+    outgoing_ += records;
+    if (outgoing_.size() > buffered_bytes_max) write_outgoing();
+}
+
+void guest_process::write_outgoing() {
+    for (std::string_view rest = outgoing_; !rest.empty();) {
+        const ssize_t count = ::send(socket_, rest.data(), rest.size(), MSG_NOSIGNAL);
+        if (count < 0 && errno != EINTR) lose_process();
+        rest.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
+    }
+    outgoing_.clear();
 }
 
 std::string_view guest_process::take(std::size_t size) {
     while (incoming_.size() - position_ < size) {
         incoming_.erase(0, std::exchange(position_, 0));
-        std::array<char, 1 << 14> buffer;
+        std::array<char, 1 << 16> buffer;
         const ssize_t count = read(socket_, buffer.data(), buffer.size());
         if (count > 0) {
             incoming_.append(buffer.data(), static_cast<std::size_t>(count));
@@ -195,50 +150,21 @@ std::string_view guest_process::take(std::size_t size) {
     return {incoming_.data() + position_ - size, size};
 }
 
-guest::record guest_process::receive(std::string& data) {
-    for (std::string_view rest = outgoing_; !rest.empty();) {
-        const ssize_t count = ::send(socket_, rest.data(), rest.size(), MSG_NOSIGNAL);
-        if (count < 0 && errno != EINTR) lose_process();
-        rest.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
+protocol::record guest_process::receive() {
+    constexpr std::size_t body_bytes_max = 256;
+    write_outgoing();
+    for (;;) {
+        protocol::record_header header;
+        std::memcpy(&header, take(sizeof header).data(), sizeof header);
+        if (header.body_bytes > body_bytes_max || header.data_bytes > protocol::data_bytes_max)
+            lose_process();
+        const std::string_view bytes = take(header.body_bytes + header.data_bytes);
+        const protocol::record next{header.kind, bytes.substr(0, header.body_bytes),
+                                    bytes.substr(header.body_bytes)};
+        if (!next.is<protocol::carrier_ended>()) return next;
+        const int ended = next.as<protocol::carrier_ended>().process;
+        while (waitpid(ended, nullptr, 0) < 0 && errno == EINTR) continue;
     }
-    outgoing_.clear();
-    guest::record header;
-    std::memcpy(&header, take(sizeof header).data(), sizeof header);
-    if (header.size > guest::record_bytes_max) lose_process();
-    data = take(header.size);
-    return header;
 }
 
-}  // namespace detail
-
-std::string original_path(const std::string& path) {
-    const char* const directory = std::getenv("PARTITA_ORIGINAL_DIRECTORY");
-    return directory == nullptr ? path : (std::filesystem::path(directory) / path).string();
-}
-
-result<void> check_program(const program& target) {
-    if (detail::guest_image().empty())
-        return fail(error_code::unsupported, "unchanged programs run only on x86-64 Linux");
-    // A system that allows filters rejects only the null pointer.
-    if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) == 0 || errno != EFAULT)
-        return fail(error_code::unsupported,
-                    "this system forbids seccomp filters, which unchanged programs need");
-    const auto executable = detail::find_executable(target);
-    if (!executable) return tl::unexpected(executable.error());
-    std::string start(256, '\0');
-    std::ifstream(std::filesystem::path(detail::directory_of(target)) / *executable)
-        .read(start.data(), std::ssize(start));
-    if (start.starts_with("\177ELF\2") && start[18] == '\x3e') return {};
-    if (start.starts_with("#!")) {
-        std::string interpreter;
-        std::istringstream(start.substr(2, start.find_first_of("\n\0", 0, 2) - 2)) >> interpreter;
-        const auto file = std::filesystem::path(detail::directory_of(target)) / interpreter;
-        if (!interpreter.empty() && access(file.c_str(), X_OK) == 0) return {};
-        return fail(error_code::not_found,
-                    shown(target.command.front()) + ": no interpreter " + shown(interpreter));
-    }
-    return fail(error_code::bad_input, shown(target.command.front()) +
-                                           " is neither a script with #! nor an x86-64 executable");
-}
-
-}  // namespace partita
+}  // namespace partita::detail

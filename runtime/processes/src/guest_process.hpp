@@ -4,50 +4,45 @@
 #include <string>
 #include <string_view>
 
-#include <partita/processes/process_actor.hpp>
-
-#include "../guest/protocol.hpp"
+#include "../protocol/records.hpp"
 
 namespace partita::detail {
 
-/// Defined in a generated source. The name is empty for an unknown number.
+/// The guest kernel's executable. Defined in a generated source.
 [[nodiscard]] std::string_view guest_image();
-[[nodiscard]] std::string_view system_call_name(long number);
+/// The name of the call's row in the table, or `system call N`.
+[[nodiscard]] std::string system_call_name(long number);
 
 /// Ends the trial as inconclusive. `reason` is `KIND: DETAILS`.
 [[noreturn]] void cannot_simulate(std::string reason);
 
-/// The absolute working directory of a program.
-[[nodiscard]] std::string directory_of(const program&);
-
 /// Owns the real processes of one node and the socket to their guest kernel.
 class guest_process {
    public:
-    /// Starts the guest kernel, which waits for records up to `run` before it loads the program.
-    explicit guest_process(const program&);
-    /// Returns a process that has received `setup` and has run until it first needs the simulator.
-    /// Where possible it is a fork of an earlier process with the same program and setup.
-    [[nodiscard]] static std::unique_ptr<guest_process> from_snapshot(const program&,
-                                                                      const std::string& setup);
+    /// Starts the guest kernel, which waits for records up to `run`.
+    [[nodiscard]] static std::unique_ptr<guest_process> start();
+    /// Returns a process that has received `setup`, has run until it first needs the simulator, and
+    /// waits for another `run`. Where possible it is a fork of an earlier one with the same setup.
+    [[nodiscard]] static std::unique_ptr<guest_process> from_snapshot(const std::string& setup);
     guest_process(const guest_process&) = delete;
     guest_process& operator=(const guest_process&) = delete;
     ~guest_process();
 
-    /// Buffered until the next receive().
-    void send(const guest::record& header, std::string_view data = {}) {
-        guest::append_record(outgoing_, header, data);
+    // These may buffer until the next receive(). Requires: the guest kernel waits for records.
+    template <protocol::record_body Body>
+    void send(const Body& body) {
+        protocol::append_record(outgoing_, body);
     }
-    void send_encoded(std::string_view records) { outgoing_ += records; }
-    [[nodiscard]] guest::record receive(std::string& data);
-
-    /// Collects the node's child processes that have exited.
-    void reap() const;
+    void send_encoded(std::string_view records);
+    /// The record is valid until the next call. Reaps the real processes that have ended.
+    [[nodiscard]] protocol::record receive();
 
    private:
     guest_process();
     [[nodiscard]] std::unique_ptr<guest_process> fork() const;
     /// Returns the guest's end.
     [[nodiscard]] int open_socket();
+    void write_outgoing();
     [[nodiscard]] std::string_view take(std::size_t size);
 
     int parent_;

@@ -1,211 +1,425 @@
 #include <partita/processes/process_actor.hpp>
 
-#include <sys/wait.h>
-
-#include <array>
-#include <cstring>
+#include <algorithm>
+#include <csignal>
+#include <map>
+#include <optional>
 
 #include <partita/runtime/context_access.hpp>
+#include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
-#include <partita/text/quote.hpp>
 
-#include "guest_disk.hpp"
-#include "guest_network.hpp"
+#include "guest_process.hpp"
+#include "job_output.hpp"
+#include "launch.hpp"
+#include "program_disk.hpp"
+#include "program_network.hpp"
 
 namespace partita {
 namespace detail {
 
+/// The timer for the guest kernel's first deadline.
 struct program_timeout {};
+/// Lets the guest kernel run after a fault has asked for something outside the actor's events.
+struct machine_request {};
+/// The grace period of the fault `stop` has ended.
+struct grace_timeout {
+    job_id job = 0;
+};
 PARTITA_MESSAGE(program_timeout)
+PARTITA_MESSAGE(machine_request)
+PARTITA_MESSAGE(grace_timeout, job)
 
+namespace {
+
+/// The machine's monotonic clock. It counts from the boot, and drifts with a clock fault.
+class uptime_clock {
+   public:
+    uptime_clock(clock_port& real, duration uptime)
+        : real_(real), since_(real.now()), base_(uptime) {}
+
+    [[nodiscard]] std::int64_t read() const {
+        constexpr std::int64_t unit = machine_port::right_rate;
+        const std::int64_t elapsed = (real_.now() - since_).count();
+        return base_.count() + elapsed / unit * rate_ + elapsed % unit * rate_ / unit;
+    }
+    void set_rate(std::int64_t rate) {
+        base_ = duration(read());
+        since_ = real_.now();
+        rate_ = rate;
+    }
+
+   private:
+    clock_port& real_;
+    time_point since_;
+    duration base_;
+    std::int64_t rate_ = machine_port::right_rate;
+};
+
+/// Removes the next text and the null byte after it.
+std::string take_text(std::string_view& data) {
+    std::string text(data.substr(0, data.find('\0')));
+    data.remove_prefix(std::min(data.size(), text.size() + 1));
+    return text;
+}
+
+}  // namespace
 }  // namespace detail
 
-class process_actor::session {
-    using record_kind = guest::record_kind;
-
+/// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
+class process_actor::session final : public machine_port {
    public:
-    session(process_actor& owner, program target)
-        : owner_(owner), program_(std::move(target)), network_(program_.hosts) {}
+    session(process_actor& owner, program target) : owner_(owner), program_(std::move(target)) {}
+    session(const session&) = delete;
+    session& operator=(const session&) = delete;
+    ~session() {
+        if (node_ != nullptr && node_->machine() == this) node_->set_machine(nullptr);
+    }
 
-    void start(context& self) {
-        const std::uint64_t incarnation = detail::context_access::node_of(self).incarnation();
-        const std::uint64_t identity = mix_bits(name_hash(self.node().name()) + incarnation);
-        const auto seed = [&](std::uint64_t bits) {
-            return guest::record{record_kind::seed,
-                                 static_cast<std::int64_t>(mix_bits(identity ^ bits))};
-        };
-        // A later start differs from trial to trial, in its time and its files.
-        const bool is_first = run_record(self).number == 0 && self.files().names().empty();
-        std::string setup;
-        guest::append_record(setup, {record_kind::configure, program_.traces_calls, is_first},
-                             detail::directory_of(program_));
-        for (const network_host& each : program_.hosts)
-            guest::append_record(setup, {record_kind::host, each.node == self.node()}, each.name);
-        if (is_first) {
-            // Many runtimes seed their generator before the snapshot, so each node has several.
-            constexpr std::uint64_t snapshots_per_node = 3;
-            guest::append_record(setup, seed(self.random().below(snapshots_per_node)), {});
-            guest::append_record(setup, run_record(self), {});
-            process_ = detail::guest_process::from_snapshot(program_, setup);
-        } else {
-            process_ = std::make_unique<detail::guest_process>(program_);
-            process_->send_encoded(setup);
-            disk_.restore(self.files(), *process_);
+    void boot(context& self) {
+        using namespace std::chrono_literals;
+        context_.emplace(self);
+        node_ = &detail::context_access::node_of(self);
+        node_->set_machine(this);
+        volume_port* const volume = self.storage().volume();
+        if (volume == nullptr)
+            detail::cannot_simulate("no disk: programs run only in the simulator");
+        const std::uint64_t identity =
+            mix_bits(name_hash(self.node().name()) + node_->incarnation());
+        // Many runtimes seed their generator before the snapshot, so each node has several.
+        constexpr std::uint64_t snapshots_per_node = 3;
+        const std::uint64_t variant = mix_bits(identity ^ self.random().below(snapshots_per_node));
+        snapshot_seed_ = {variant, variant};
+        seed_ = {mix_bits(identity ^ self.random().next()), self.random().next()};
+        // Machines have been up for different times when a trial begins, and boot in seconds.
+        const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
+        clock_.emplace(node_->real_clock(), node_->incarnation() > 1
+                                                ? 5s + 1ms * static_cast<int>(seed_.random % 5000)
+                                                : 1000s + 100s * (host - program_.hosts.begin()));
+        const auto is_killed = [this] { return is_kill_pending_; };
+        network_.emplace(program_.hosts, mix_bits(seed_.random), is_killed);
+        disk_.emplace(*volume, node_->real_clock(), program_.disk, detail::directory_of(program_),
+                      is_killed);
+    }
+
+    void start_program(context& self) {
+        if (program_job_ != 0) return;
+        ending_ = ending::none;
+        program_job_ = last_job_ + 1;
+        start_job(self, program_.command);
+    }
+
+    job_id start_job(context& self, const std::vector<std::string>& command) {
+        const job_id job = ++last_job_;
+        jobs_[job];
+        requests_ += detail::job_record(program_, command, job);
+        run(self);
+        return job;
+    }
+
+    void kill_job(context& self, job_id job) {
+        request_signal(job, SIGKILL);
+        run(self);
+    }
+
+    void sync_disk() {
+        if (disk_) disk_->sync_all();
+    }
+
+    void write_input(context& self, std::string_view bytes) {
+        if (program_job_ == 0) return;
+        for (std::size_t done = 0; done < bytes.size(); done += protocol::data_bytes_max) {
+            protocol::append_record(requests_, protocol::job_input{program_job_},
+                                    bytes.substr(done, protocol::data_bytes_max));
         }
-        process_->send(seed(self.random().next()));
         run(self);
     }
 
     handling receive(context& self, const envelope& message) {
-        if (message.is_timer && *message.type == message_type_of<detail::program_timeout>) {
-            deadline_ = guest::never;
-            if (process_) run(self);
-            return handling::handled;
+        if (!network_) return message.is_timer ? handling::not_accepted : handling::handled;
+        const auto is_timer = [&](const message_type& type) {
+            return message.is_timer && *message.type == type;
+        };
+        if (is_timer(message_type_of<detail::program_timeout>)) {
+            deadline_ = protocol::never;
+            must_run_ = true;
+        } else if (is_timer(message_type_of<detail::grace_timeout>)) {
+            detail::grace_timeout timeout;
+            if (decode(message.payload, timeout)) request_signal(timeout.job, SIGKILL);
+        } else if (!is_timer(message_type_of<detail::machine_request>)) {
+            if (const handling status = network_->receive(self, message);
+                status != handling::handled)
+                return status;
         }
-        std::vector<detail::guest_packet> arrivals;
-        const handling result = network_.receive(self, message, arrivals);
-        for (const auto& [header, data] : arrivals) {
-            if (process_) {
-                process_->send(header, data);
-            } else if (header.kind == record_kind::connect || header.kind == record_kind::data) {
-                network_.send(self, {{.kind = record_kind::reset, .route = header.route}, {}});
-            }
-        }
-        if (process_ && !arrivals.empty()) {
-            run(self);
-        } else {
-            network_.flush(self);
-        }
-        return result;
-    }
-
-    void write_input(context& self, std::string_view bytes) {
-        if (!process_) return;
-        process_->send({record_kind::input}, bytes);
         run(self);
+        return handling::handled;
     }
 
    private:
-    static guest::record run_record(context& self) {
-        const time_point steady = detail::context_access::node_of(self).real_clock().now();
-        return {record_kind::run, steady.time_since_epoch().count(),
-                self.now().time_since_epoch().count()};
-    }
+    /// Which fault is ending the program, or has ended it.
+    enum class ending : std::uint8_t { none, stopped, killed };
 
-    static std::string call_name(long number) {
-        const std::string_view name = detail::system_call_name(number);
-        return name.empty() ? "number " + std::to_string(number) : std::string(name);
-    }
+    // ---- machine_port ----
 
-    /// Runs the program until it is quiescent or exits.
-    void run(context& self) {
-        process_->send(run_record(self));
-        std::string data;
-        while (apply(self, process_->receive(data), data)) continue;
-        network_.flush(self);
-    }
-
-    /// Returns whether more records follow.
-    bool apply(context& self, const guest::record& header, const std::string& data) {
-        const record_kind kind = header.kind;
-        if (kind == record_kind::idle) {
-            set_timer(self, header.number);
-        } else if (kind == record_kind::exit) {
-            finish(self, static_cast<int>(header.number));
-        } else if (kind == record_kind::output) {
-            print(self, header.number == 2, data);
-        } else if (kind == record_kind::forked) {
-            process_->reap();
-        } else if (kind == record_kind::limit) {
-            self.note(program_limit{data});
-        } else if (kind == record_kind::call) {
-            self.note(system_call{.thread = header.thread,
-                                  .name = call_name(header.number),
-                                  .path = data,
-                                  .result = header.value,
-                                  .digest = header.digest});
-        } else if (kind >= record_kind::create && kind <= record_kind::remove) {
-            process_->send({record_kind::reply, disk_.apply(self.files(), header, data)});
-        } else if (kind >= record_kind::connect && kind <= record_kind::datagram) {
-            network_.send(self, {header, data});
-        } else {
-            const std::string call =
-                header.number < 0 ? "" : "the system call " + call_name(header.number) + " ";
-            detail::cannot_simulate("unsupported program: " + shown(program_.command.front()) +
-                                    ": " + call + data);
+    void control(program_action action, duration grace) override {
+        switch (action) {
+            case program_action::kill:
+                if (program_job_ == 0) return;
+                ending_ = ending::killed;
+                is_kill_pending_ = true;
+                restarts_ = false;
+                request_signal(program_job_, SIGKILL);
+                break;
+            case program_action::stop:
+                if (!is_running()) return;
+                ending_ = ending::stopped;
+                protocol::append_record(requests_, protocol::signal_job{program_job_, SIGTERM, 0});
+                context_->send_after(grace, detail::grace_timeout{program_job_});
+                break;
+            case program_action::start:
+                if (ending_ == ending::none) return;
+                restarts_ = true;
+                break;
+            case program_action::freeze:
+            case program_action::thaw:
+                request_signal(program_job_, action == program_action::freeze ? SIGSTOP : SIGCONT);
+                break;
         }
-        return kind != record_kind::idle && kind != record_kind::exit;
+        wake();
+    }
+    [[nodiscard]] bool is_running() const override {
+        return program_job_ != 0 && ending_ == ending::none;
+    }
+    [[nodiscard]] bool fits(stream_action action, const envelope& packet) const override {
+        return network_->fits(action, packet);
+    }
+    void alter_stream(stream_action action, const envelope& packet, std::uint64_t bytes) override {
+        network_->alter_stream(action, packet, bytes);
+        if (action == stream_action::reset) wake();
+    }
+    void reset_connection(node_id peer) override {
+        network_->reset_connection(peer);
+        wake();
+    }
+    void clock_changed(std::int64_t rate) override {
+        clock_->set_rate(rate);
+        set_timer(*context_, protocol::never);  // it has the old rate
+        must_run_ = true;
+        wake();
+    }
+
+    void request_signal(job_id job, std::uint16_t signal) {
+        if (jobs_.contains(job))
+            protocol::append_record(requests_, protocol::signal_job{job, signal, 1});
+    }
+
+    void wake() {
+        if (!is_in_run_) context_->send_after(duration{0}, detail::machine_request{});
+    }
+
+    // ---- running the guest kernel ----
+
+    [[nodiscard]] protocol::run run_record(context& self) const {
+        constexpr std::int64_t first_date = 1'700'000'000'000'000'000;  // 2023-11-14 22:13:20 UTC
+        return {clock_->read(), first_date + self.now().time_since_epoch().count()};
+    }
+
+    void start_kernel(context& self) {
+        // A later start differs from trial to trial, in its time and its files.
+        const bool is_first = node_->incarnation() == 1 &&
+                              node_->real_clock().now() == time_point{} && disk_->is_blank();
+        std::string setup = detail::configuration_records(program_, self.node(), is_first);
+        if (is_first) {
+            protocol::append_record(setup, snapshot_seed_);
+            protocol::append_record(setup += std::exchange(requests_, {}), run_record(self));
+            process_ = detail::guest_process::from_snapshot(setup);
+        } else {
+            process_ = detail::guest_process::start();
+            process_->send_encoded(setup);
+            disk_->restore([this](std::string_view records) { process_->send_encoded(records); });
+        }
+        process_->send(seed_);
+    }
+
+    void send_requests() {
+        process_->send_encoded(requests_);
+        requests_.clear();
+        is_kill_pending_ = false;
+    }
+
+    [[nodiscard]] bool has_work() const {
+        return !requests_.empty() || (process_ && (must_run_ || network_->needs_guest()));
+    }
+
+    /// Runs the guest kernel until it has nothing to do at this time. During a run, this only
+    /// returns, because the outer call sees the new work.
+    void run(context& self) {
+        if (std::exchange(is_in_run_, true)) return;
+        const std::unique_ptr<bool, void (*)(bool*)> reset(&is_in_run_,
+                                                           [](bool* it) { *it = false; });
+        do {
+            restart_if_due(self);
+            while (has_work()) {
+                run_once(self);
+                restart_if_due(self);
+            }
+            network_->flush(self);
+        } while (has_work());
+    }
+
+    void restart_if_due(context& self) {
+        if (program_job_ != 0 || !std::exchange(restarts_, false)) return;
+        owner_.on_restart(self);
+        start_program(self);
+    }
+
+    void run_once(context& self) {
+        if (!process_) start_kernel(self);
+        must_run_ = false;
+        network_->take_records(requests_);
+        send_requests();
+        process_->send(run_record(self));
+        for (;;) {
+            const protocol::record next = process_->receive();
+            if (next.is<protocol::idle>())
+                return set_timer(self, next.as<protocol::idle>().deadline);
+            if (next.kind.subject == protocol::subject::network) {
+                network_->apply(self, next);
+            } else if (next.kind.subject == protocol::subject::disk) {
+                apply_to_disk(self, next);
+            } else {
+                apply_to_machine(self, next);
+            }
+        }
+    }
+
+    void apply_to_disk(context& self, const protocol::record& request) {
+        network_->send_held(self);
+        // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
+        disk_->apply(request, [this](std::string_view records) {
+            send_requests();
+            process_->send_encoded(records);
+        });
+    }
+
+    void apply_to_machine(context& self, const protocol::record& next) {
+        if (next.is<protocol::job_output>()) {
+            const auto [job, stream] = next.as<protocol::job_output>();
+            if (is_kill_pending_ && job == program_job_) return;
+            jobs_.at(job).add(
+                stream == 2 ? output_stream::standard_error : output_stream::standard_output,
+                next.data, line_sink_of(self, job));
+        } else if (next.is<protocol::job_ended>()) {
+            finish_job(self, next.as<protocol::job_ended>());
+        } else if (next.is<protocol::call_ended>()) {
+            const auto call = next.as<protocol::call_ended>();
+            self.note(system_call{.thread = call.thread,
+                                  .name = detail::system_call_name(call.number),
+                                  .path = std::string(next.data),
+                                  .result = call.result,
+                                  .digest = call.digest});
+        } else if (next.is<protocol::row_used>()) {
+            self.note(row_use{std::string(next.data)});
+        } else if (next.is<protocol::gap>()) {
+            note_gap(self, next);
+        } else if (next.is<protocol::process_crashed>()) {
+            const auto [id, signal] = next.as<protocol::process_crashed>();
+            if (!is_kill_pending_)
+                self.note(child_crash{std::string(next.data), id, detail::signal_name(signal)});
+        } else {
+            detail::cannot_simulate(
+                next.is<protocol::limit_reached>()
+                    ? std::string(next.data)
+                    : "defect of Partita: the guest kernel sent an unknown record");
+        }
+    }
+
+    static void note_gap(context& self, const protocol::record& next) {
+        std::string_view data = next.data;
+        program_gap gap;
+        for (std::string* const text : {&gap.program, &gap.call, &gap.text})
+            *text = detail::take_text(data);
+        if (next.as<protocol::gap>().is_harmless != 0) {
+            self.note(program_limit{gap.call + ": " + gap.text});
+        } else {
+            self.note(gap);
+        }
+    }
+
+    detail::job_output::line_sink line_sink_of(context& self, job_id job) {
+        return [this, &self, job](output_stream stream, std::string_view line) {
+            if (job == program_job_) return owner_.on_line(self, stream, line);
+            owner_.on_job_line(self, job, stream, line);
+        };
+    }
+
+    void finish_job(context& self, const protocol::job_ended& record) {
+        const program_end end =
+            jobs_.extract(record.job).mapped().finish(record, line_sink_of(self, record.job));
+        if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
+        program_job_ = 0;
+        if (ending_ != ending::none) return owner_.on_killed(self, end);
+        if (end.status == 0 && record.left_children != 0)
+            self.note(program_orphans{record.left_children});
+        owner_.on_exit(self, end.status, end.description);
     }
 
     void set_timer(context& self, std::int64_t deadline) {
         if (deadline == deadline_) return;
-        if (std::exchange(deadline_, deadline) != guest::never) self.cancel(timer_);
-        if (deadline == guest::never) return;
+        if (std::exchange(deadline_, deadline) != protocol::never) self.cancel(timer_);
+        if (deadline == protocol::never) return;
         constexpr std::int64_t delay_min = 1000;
-        timer_ = self.send_after(duration(std::max(deadline - run_record(self).number, delay_min)),
+        timer_ = self.send_after(duration(std::max(deadline - clock_->read(), delay_min)),
                                  detail::program_timeout{});
-    }
-
-    void print(context& self, bool is_error, std::string_view bytes) {
-        constexpr std::size_t line_bytes_max = 64 << 20;
-        constexpr std::size_t errors_max = 3;
-        std::string& line = lines_.at(is_error ? 1 : 0);
-        for (auto end = bytes.find('\n'); end != bytes.npos; end = bytes.find('\n')) {
-            line += bytes.substr(0, end);
-            bytes.remove_prefix(end + 1);
-            if (line.ends_with('\r')) line.pop_back();
-            if (is_error && !line.empty()) errors_.push_back(line.substr(0, 200));
-            if (errors_.size() > errors_max) errors_.pop_front();
-            owner_.on_line(
-                self, is_error ? output_stream::standard_error : output_stream::standard_output,
-                line);
-            line.clear();
-        }
-        line += bytes;
-        if (line.size() > line_bytes_max)
-            detail::cannot_simulate("line bound: a line has more than 64 MiB");
-    }
-
-    void finish(context& self, int status) {
-        process_.reset();
-        set_timer(self, guest::never);
-        for (const bool is_error : {false, true}) {
-            if (!lines_.at(is_error ? 1 : 0).empty()) print(self, is_error, "\n");
-        }
-        const int signal = WTERMSIG(status);
-        const char* const name = sigabbrev_np(signal);
-        std::string text = signal == 0 ? "exited with code " + std::to_string(WEXITSTATUS(status))
-                           : name != nullptr ? std::string("was killed by SIG") + name
-                                             : "was killed by signal " + std::to_string(signal);
-        const char* separator = "; standard error ends with: ";
-        for (const std::string& each : errors_)
-            text += std::exchange(separator, " | ") +
-                    escaped(each.substr(std::min(each.find_first_not_of(" \t"), each.size())));
-        owner_.on_exit(self, signal == 0 ? WEXITSTATUS(status) : 128 + signal, text);
     }
 
     process_actor& owner_;
     program program_;
-    detail::guest_network network_;
-    detail::guest_disk disk_;
-    std::unique_ptr<detail::guest_process> process_;  // null unless it runs
-    std::int64_t deadline_ = guest::never;
+    // These are set by boot().
+    node* node_ = nullptr;
+    std::optional<context> context_;  // for faults, which call from outside the actor's events
+    std::optional<detail::uptime_clock> clock_;
+    std::optional<detail::program_network> network_;
+    std::optional<detail::program_disk> disk_;
+    protocol::set_seed snapshot_seed_;
+    protocol::set_seed seed_;
+
+    std::unique_ptr<detail::guest_process> process_;  // null until the first job
+    std::string requests_;                            // records that the guest kernel has not got
+    bool must_run_ = false;                           // even without a record
+    bool is_in_run_ = false;
+    std::int64_t deadline_ = protocol::never;
     timer_id timer_;
-    std::array<std::string, 2> lines_;  // incomplete, of standard output and error
-    std::deque<std::string> errors_;    // the last lines of standard error
+
+    std::map<job_id, detail::job_output> jobs_;  // that have not ended
+    job_id last_job_ = 0;
+    job_id program_job_ = 0;  // 0 unless the program has processes
+    ending ending_ = ending::none;
+    bool is_kill_pending_ = false;  // `requests_` has the signal
+    bool restarts_ = false;         // as soon as the program has ended
 };
 
 process_actor::process_actor(program target)
     : session_(std::make_unique<session>(*this, std::move(target))) {}
 process_actor::~process_actor() = default;
 
-void process_actor::on_start(context& self) { session_->start(self); }
+void process_actor::on_start(context& self) {
+    boot(self);
+    start_program(self);
+}
 
 handling process_actor::on_envelope(context& self, const envelope& message) {
     return session_->receive(self, message);
 }
 
+void process_actor::boot(context& self) { session_->boot(self); }
+void process_actor::start_program(context& self) { session_->start_program(self); }
+job_id process_actor::start_job(context& self, const std::vector<std::string>& command) {
+    return session_->start_job(self, command);
+}
+void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
+void process_actor::sync_disk(context&) { session_->sync_disk(); }
 void process_actor::write_input(context& self, std::string_view bytes) {
     session_->write_input(self, bytes);
 }

@@ -82,15 +82,15 @@ long write_piece(inode& node, std::string_view bytes, long offset) {
 
 long set_size(inode& node, long size, bool allocates) {
     const long time = wall_time();
-    const long kept = std::min(size, node.size);
-    TRY(write_back(node, kept, kept + 1));
+    const long common_size = std::min(size, node.size);
+    TRY(write_back(node, common_size, common_size + 1));
     TRY(node.system.store(
         protocol::resize_file{node.number, as<std::uint64_t>(size), time, allocates}));
     if (node.content) resize_real(**node.content, size);
     if (size <= node.size && !allocates) node.pages.remove(size, never);
     node.size = size;
     mark_modified(node, time);
-    mark_clean(node, kept, never);
+    mark_clean(node, common_size, never);
     return 0;
 }
 

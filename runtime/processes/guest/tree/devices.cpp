@@ -70,7 +70,7 @@ class device_file_system final : public file_system {
         std::vector<listed_entry> entries;
         for (const device_name& name : device_names) {
             entries.push_back({std::string(name.path.substr(device_directory.size() + 1)),
-                               name.device != 0 ? DT_CHR : DT_LNK});
+                               as<unsigned char>(name.device != 0 ? DT_CHR : DT_LNK)});
         }
         return entries;
     }

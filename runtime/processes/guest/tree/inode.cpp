@@ -176,8 +176,8 @@ std::uint64_t hash_name(std::string_view name, std::uint64_t seed) {
     constexpr std::uint64_t multiplier = 0x9e37'79b9'7f4a'7c15;  // 2^64 over the golden ratio
     constexpr int fold = 29;
     std::uint64_t hash = (seed + 1) * multiplier;
-    for (const char letter : name) {
-        hash = (hash ^ as<unsigned char>(letter)) * multiplier;
+    for (const char character : name) {
+        hash = (hash ^ as<unsigned char>(character)) * multiplier;
         hash ^= hash >> fold;
     }
     return hash * multiplier;

@@ -93,7 +93,7 @@ class overlay final : public file_system {
         const std::string_view name(entry.d_name);
         if (name == "." || name == ".." || name.starts_with(corpus_prefix)) return;
         const std::string path = join_path(directory, name);
-        unsigned file_type = DTTOIF(entry.d_type);
+        auto file_type = as<unsigned>(DTTOIF(entry.d_type));
         if (entry.d_type == DT_UNKNOWN) {
             auto image = find(path);
             if (!image.ok()) return;

@@ -73,6 +73,13 @@ struct child_crash {
 };
 PARTITA_MESSAGE(child_crash, program, process, signal)
 
+/// A note: the first process of the program exited with 0 and left children, as a daemon does. They
+/// have been killed.
+struct program_orphans {
+    std::uint32_t count = 0;
+};
+PARTITA_MESSAGE(program_orphans, count)
+
 /// A note: the first use of a row of the table of calls; see program::traces_calls.
 struct row_use {
     std::string name;

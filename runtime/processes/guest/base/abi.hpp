@@ -1,0 +1,59 @@
+#pragma once
+
+#include <errno.h>
+#include <sys/syscall.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+/// The guest kernel: a small Linux that answers the system calls of a node's programs inside their
+/// processes. docs/guest-kernel.md explains it.
+///
+/// This code runs in a signal handler with the program's thread pointer, so it has no C library,
+/// exceptions, run-time type information or static constructors.
+namespace partita::guest {
+
+inline constexpr long page_bytes = 4096;
+inline constexpr long kernel_address = 0x6000'0000'0000;  ///< programs have all memory below
+
+// Times are in nanoseconds.
+inline constexpr long microsecond = 1'000;
+inline constexpr long millisecond = 1'000'000;
+inline constexpr long second = 1'000'000'000;
+inline constexpr long never = INT64_MAX;
+
+/// Converts between the integers and pointers that registers hold.
+template <typename Target, typename Source>
+constexpr Target as(Source value) {
+    return (Target)value;  // NOLINT(performance-no-int-to-ptr)
+}
+
+constexpr long whole_pages(long bytes) { return (bytes + page_bytes - 1) & -page_bytes; }
+
+/// Whether `value` has any of the bits.
+constexpr bool has(auto value, auto bits) { return (as<long>(value) & as<long>(bits)) != 0; }
+
+extern "C" long real_call(long, long, long, long, long, long, long);
+
+/// Calls the real kernel. Like every function here, returns a negative errno on failure.
+template <typename... Arguments>
+long real(long number, Arguments... arguments) {
+    const long words[6] = {as<long>(arguments)...};
+    return real_call(number, words[0], words[1], words[2], words[3], words[4], words[5]);
+}
+
+/// Ends the trial as inconclusive, because it reached a limit of Partita. `reason` has the form
+/// `KIND: DETAILS`, such as `thread limit: a node has more than 4,096 threads`. Does not allocate.
+[[noreturn]] void reach_limit(std::string_view reason);
+
+}  // namespace partita::guest
+
+#define GUEST_QUOTED(text) #text
+#define GUEST_LINE(line) GUEST_QUOTED(line)
+/// Ends the trial, with a message that blames Partita, unless the condition holds.
+#define GUEST_ASSERT(condition)                                                              \
+    ((condition) ? void()                                                                    \
+                 : ::partita::guest::reach_limit(                                            \
+                       "defect of Partita: the guest kernel's assertion failed at " __FILE__ \
+                       ":" GUEST_LINE(__LINE__) ": " #condition))

@@ -1,0 +1,133 @@
+// What the compiler and the containers expect of the C and C++ libraries.
+
+#include <memory>
+#include <new>
+
+#include "abi.hpp"
+
+namespace {
+
+[[noreturn]] void fail_in_container() {
+    partita::guest::reach_limit("defect of Partita: the guest kernel misused a container");
+}
+
+}  // namespace
+
+// NOLINTBEGIN(bugprone-reserved-identifier, readability-identifier-naming)
+namespace std {
+const nothrow_t nothrow{};
+void __throw_bad_alloc() { fail_in_container(); }
+void __throw_bad_array_new_length() { fail_in_container(); }
+void __throw_bad_function_call() { fail_in_container(); }
+void __throw_length_error(const char*) { fail_in_container(); }
+void __throw_logic_error(const char*) { fail_in_container(); }
+void __throw_out_of_range(const char*) { fail_in_container(); }
+void __throw_out_of_range_fmt(const char*, ...) { fail_in_container(); }
+bool _Sp_make_shared_tag::_S_eq(const type_info&) noexcept { return false; }
+}  // namespace std
+extern "C" void __cxa_pure_virtual() { fail_in_container(); }
+// NOLINTEND(bugprone-reserved-identifier, readability-identifier-naming)
+
+extern "C" void abort() noexcept { fail_in_container(); }
+
+// These are in assembly, because a compiler turns the equivalent loops into calls of themselves.
+asm(R"(
+    .pushsection .data
+    .globl __libc_single_threaded       # shared_ptr needs no atomic instructions
+__libc_single_threaded:
+    .byte 1
+
+    .text
+    .globl memcpy, memmove, memset, memcmp, bcmp, memchr, strlen
+memmove:                                # rdi: target, rsi: source, rdx: size
+    mov %rdi, %rax
+    sub %rsi, %rax
+    cmp %rdx, %rax
+    jae memcpy                          # unless the target begins inside the source
+1:  mov -1(%rsi,%rdx), %al              # copy backwards
+    mov %al, -1(%rdi,%rdx)
+    dec %rdx
+    jnz 1b
+    mov %rdi, %rax
+    ret
+
+memcpy:                                 # copies forwards, which memmove relies on
+    mov %rdi, %rax
+    cmp $512, %rdx
+    jb 1f
+    mov %rdx, %rcx                      # rep is fast, but slow to start
+    rep movsb
+    ret
+1:  cmp $16, %rdx                       # 16 bytes at a time
+    jb 2f
+    movups (%rsi), %xmm0
+    movups %xmm0, (%rdi)
+    add $16, %rsi
+    add $16, %rdi
+    sub $16, %rdx
+    jmp 1b
+2:  sub $1, %rdx                        # the remaining bytes
+    jc 3f
+    mov (%rsi), %cl
+    mov %cl, (%rdi)
+    inc %rsi
+    inc %rdi
+    jmp 2b
+3:  ret
+
+memset:                                 # rdi: target, esi: byte, rdx: size
+    mov %rdi, %r8
+    mov %esi, %eax
+    mov %rdx, %rcx
+    rep stosb
+    mov %r8, %rax
+    ret
+
+bcmp:
+memcmp:                                 # rdi, rsi: the two ranges, rdx: size
+    xor %eax, %eax
+1:  sub $1, %rdx
+    jc 2f
+    movzbl (%rdi), %eax
+    movzbl (%rsi), %ecx
+    inc %rdi
+    inc %rsi
+    sub %ecx, %eax
+    jz 1b
+2:  ret
+
+memchr:                                 # rdi: range, sil: byte, rdx: size
+    lea -1(%rdi), %rax
+1:  inc %rax
+    sub $1, %rdx
+    jc 2f
+    cmp %sil, (%rax)
+    jne 1b
+    ret
+2:  xor %eax, %eax                      # not found
+    ret
+
+strlen:
+    mov $-1, %rax
+1:  inc %rax
+    cmpb $0, (%rdi,%rax)
+    jne 1b
+    ret
+
+    .globl real_call, real_call_end, real_signal_return
+real_call:                              # from the convention of functions to that of system calls
+    mov %rdi, %rax
+    mov %rsi, %rdi
+    mov %rdx, %rsi
+    mov %rcx, %rdx
+    mov %r8, %r10
+    mov %r9, %r8
+    mov 8(%rsp), %r9
+1:  syscall                             # the only one that the seccomp filter allows
+real_call_end:
+    ret
+real_signal_return:
+    mov $15, %eax                       # rt_sigreturn
+    jmp 1b
+    .popsection
+)");

@@ -1,0 +1,187 @@
+// The start of the guest kernel, and the jobs that the simulator starts on it.
+
+#include <protocol/machine_records.hpp>
+
+#include "../base/heap.hpp"
+#include "../files/descriptor_table.hpp"
+#include "../files/pipe.hpp"
+#include "../host/link.hpp"
+#include "../host/machine.hpp"
+#include "../memory/address_space.hpp"
+#include "../memory/futex.hpp"
+#include "../memory/loader.hpp"
+#include "../net/network.hpp"
+#include "../proc/generated.hpp"
+#include "../tasks/lifecycle.hpp"
+#include "../tasks/scheduler.hpp"
+#include "dispatch.hpp"
+#include "trap.hpp"
+
+namespace partita::guest {
+namespace {
+
+/// Standard output or standard error of a job: a pipe that the simulator empties at once.
+class job_stream final : public description {
+   public:
+    explicit job_stream(protocol::job_output header)
+        : description(category::other, O_WRONLY), header_(header) {}
+
+    long write(io_buffer& buffer) override {
+        constexpr std::size_t burst_bytes_max = 64 << 20;
+        const std::string bytes = TRY(buffer.take(protocol::data_bytes_max));
+        if (std::exchange(burst_start_, now() / millisecond) != burst_start_) burst_bytes_ = 0;
+        burst_bytes_ += bytes.size();
+        if (burst_bytes_ > burst_bytes_max)
+            reach_limit("output limit: a program printed 64 MiB without waiting");
+        if (!bytes.empty()) send(header_, bytes);
+        if (header_.stream == 1) count_own_progress();
+        // The pipe is never full, so even a write that may not block is complete.
+        return std::ssize(bytes) + (buffer.remaining() == 0 ? 0 : std::max(write(buffer), 0L));
+    }
+    unsigned events() override { return writable; }
+    struct stat status() override {
+        struct stat pipe = description::status();
+        pipe.st_mode |= S_IFIFO;
+        pipe.st_uid = machine().user;
+        pipe.st_gid = machine().group;
+        return pipe;
+    }
+    std::string link_text() override { return "pipe:[" + std::to_string(identity) + "]"; }
+
+   private:
+    protocol::job_output header_;
+    long burst_start_ = 0;  // in milliseconds
+    std::size_t burst_bytes_ = 0;
+};
+
+/// By job, the simulator's end of standard input. It is never closed while the job can read.
+constinit shared_state<std::map<unsigned, std::shared_ptr<pipe_end>>> job_inputs;
+
+std::array<rlimit, RLIM_NLIMITS> usual_limits() {
+    constexpr rlim_t descriptors = 65536;
+    constexpr rlim_t stack_bytes = 8 << 20;
+    constexpr rlim_t queued_signals = 16384;
+    constexpr rlim_t queue_bytes = 819200;
+    std::array<rlimit, RLIM_NLIMITS> limits{};
+    limits.fill({RLIM_INFINITY, RLIM_INFINITY});
+    limits[RLIMIT_NOFILE] = {descriptors, descriptors};
+    limits[RLIMIT_STACK].rlim_cur = stack_bytes;
+    limits[RLIMIT_CORE].rlim_cur = 0;
+    limits[RLIMIT_SIGPENDING] = {queued_signals, queued_signals};
+    limits[RLIMIT_MSGQUEUE] = {queue_bytes, queue_bytes};
+    limits[RLIMIT_NICE] = limits[RLIMIT_RTPRIO] = {0, 0};
+    return limits;
+}
+
+program_request request_in(const protocol::start_job& header, std::string_view words) {
+    program_request request;
+    for (std::size_t index = 0; !words.empty(); ++index) {
+        std::string word(words.substr(0, words.find('\0')));
+        words.remove_prefix(word.size() + 1);
+        if (index == 0) {
+            request.path = std::move(word);
+        } else {
+            (index <= header.arguments ? request.arguments : request.environment)
+                .push_back(std::move(word));
+        }
+    }
+    return request;
+}
+
+void open_standard_streams(process& owner) {
+    std::erase_if(*job_inputs, [](const auto& it) { return it.second->buffer()->readers == 0; });
+    const auto input = make_pipe(owner.credentials);
+    owner.descriptors->put(0, {std::make_shared<pipe_end>(input, O_RDONLY)});
+    (*job_inputs)[owner.job] = std::make_shared<pipe_end>(input, O_WRONLY);
+    for (const unsigned stream : {1U, 2U}) {
+        owner.descriptors->put(
+            as<int>(stream),
+            {std::make_shared<job_stream>(protocol::job_output{owner.job, stream})});
+    }
+}
+
+void start_job(const protocol::start_job& header, std::string_view words) {
+    const unsigned user_id = machine().user;
+    const unsigned group_id = machine().group;
+    // As if a shell had started it, the process does not lead its group, and may call setsid.
+    const int session = new_id();
+    process& first = add_process();
+    first.parent = init_id;
+    first.group = first.session = session;
+    first.credentials = {
+        {user_id, user_id, user_id, user_id}, {group_id, group_id, group_id, group_id}, {group_id}};
+    first.limits = usual_limits();
+    first.carrier = new_carrier(false);
+    first.memory = std::make_shared<address_space>();
+    first.descriptors = std::make_shared<descriptor_table>();
+    first.files = new_file_context();
+    join_job(first, header.job);
+    open_standard_streams(first);
+    thread& main_thread = add_thread(first);
+    main_thread.next_image = unprepared_program(request_in(header, words));
+    wake(main_thread);
+}
+
+void add_input(unsigned job, std::string_view bytes) {
+    const auto it = job_inputs->find(job);
+    if (it == job_inputs->end()) return;
+    it->second->buffer()->bytes.append(bytes);
+    it->second->notify_ends(readable);
+}
+
+void configure_machine(const protocol::configure& settings, std::string_view home) {
+    machine().home = home;
+    machine().user = settings.user;
+    machine().group = settings.group;
+    machine().real_user = settings.real_user;
+    machine().traces_calls = settings.traces_calls != 0;
+    machine().reports_limits = settings.reports_limits != 0;
+}
+
+void receive_machine_record(const protocol::record& next) {
+    if (next.is<protocol::run>()) {
+        set_time(next.as<protocol::run>());
+    } else if (next.is<protocol::job_input>()) {
+        add_input(next.as<protocol::job_input>().job, next.data);
+    } else if (next.is<protocol::start_job>()) {
+        start_job(next.as<protocol::start_job>(), next.data);
+    } else if (next.is<protocol::signal_job>()) {
+        const auto request = next.as<protocol::signal_job>();
+        signal_job(request.job, request.signal, request.to_all != 0);
+    } else if (next.is<protocol::set_seed>()) {
+        seed_random(next.as<protocol::set_seed>().random);
+        machine().listing_seed = next.as<protocol::set_seed>().listing;
+    } else if (next.is<protocol::add_host>()) {
+        machine().hosts.emplace_back(next.data);
+        if (next.as<protocol::add_host>().is_self == 0) return;
+        machine().own_host = machine().hosts.size();
+        machine().host_name = next.data;
+    } else {
+        GUEST_ASSERT(next.is<protocol::configure>());
+        configure_machine(next.as<protocol::configure>(), next.data);
+    }
+}
+
+}  // namespace
+
+extern "C" [[noreturn]] void start_kernel() {
+    create_heap();
+    for (const auto add : {add_descriptor_calls, add_event_calls, add_file_calls,
+                           add_identity_calls, add_machine_calls, add_memory_calls, add_path_calls,
+                           add_poll_calls, add_process_calls, add_scheduling_calls,
+                           add_signal_calls, add_socket_calls, add_time_calls, add_transfer_calls})
+        add();
+    check_handlers();
+    set_exit_hook(release_futexes);
+    set_receiver(protocol::subject::machine, receive_machine_record);
+    start_file_tree();
+    mount_generated_files();
+    start_network();
+    receive_configuration();
+    start_trapping();
+}
+
+}  // namespace partita::guest
+
+// The call aligns the stack as functions expect it.
+asm(".pushsection .text; .globl _start; _start: call start_kernel; .popsection");

@@ -1,0 +1,193 @@
+// mmap and the other calls that change a program's memory.
+
+#include <linux/membarrier.h>
+
+#include "../files/descriptor_table.hpp"
+#include "../host/link.hpp"
+#include "../memory/address_space.hpp"
+#include "../memory/futex.hpp"
+#include "../memory/ipc.hpp"
+#include "dispatch.hpp"
+
+namespace partita::guest {
+namespace {
+
+constexpr int all_protections = PROT_READ | PROT_WRITE | PROT_EXEC;
+
+address_space& own_memory() { return *this_process().memory; }
+
+/// Returns the length in whole pages.
+long checked_length(long address, std::size_t size) {
+    if (address % page_bytes != 0) return -EINVAL;
+    return size > as<std::size_t>(kernel_address) ? -ENOMEM : whole_pages(as<long>(size));
+}
+
+/// The same, and fails with -ENOMEM unless the whole range is mapped.
+long mapped_length(long address, std::size_t size) {
+    const long bytes = TRY(checked_length(address, size));
+    return own_memory().is_mapped(address, bytes) ? bytes : -ENOMEM;
+}
+
+/// std::random_device uses the rdseed instruction, which cannot be trapped, if the processor's
+/// vendor is Intel or AMD. Changes these names in the library's code, so that it asks the kernel.
+void hide_hardware_entropy(long address, long size, int protection) {
+    real(SYS_mprotect, address, size, PROT_READ | PROT_WRITE);
+    const std::string_view code(as<const char*>(address), as<std::size_t>(size));
+    for (const char* vendor : {"Genu", "Auth"}) {
+        for (auto index = code.find(vendor); index != code.npos; index = code.find(vendor, index))
+            as<char*>(address)[index] = '-';
+    }
+    real(SYS_mprotect, address, size, protection);
+}
+
+long map_anonymous(map_request request) {
+    request.offset = 0;
+    if (has(request.flags, MAP_SHARED)) {
+        leave_snapshot();
+        request.source = std::make_shared<mapping_source>(
+            mapping_source{.name = "/dev/zero (deleted)", .object = new_memory_object()});
+    }
+    return own_memory().map(request);
+}
+
+long map_description(map_request request, description& target) {
+    if (target.kind != description::category::file) return -ENODEV;
+    const bool is_shared = has(request.flags, MAP_SHARED);
+    const auto file = TRY(map_file(target, is_shared, has(request.protection, PROT_WRITE)));
+    if (file->real_file < 0) return map_anonymous(request);
+    const auto source = std::make_shared<mapping_source>(
+        mapping_source{.name = file->path, .inode = file->status.st_ino});
+    if (is_shared) {
+        source->object = file->object;
+        source->may_write = file->may_write;
+        source->file = file;
+    }
+    request.source = source;
+    request.real_file = file->real_file;
+    const long address = TRY(own_memory().map(request));
+    if (has(request.protection, PROT_EXEC) && !is_shared &&
+        file->path.find("/libstdc++.so.6") != std::string::npos) {
+        const long size = std::clamp(file->status.st_size - request.offset, 0L, request.bytes);
+        hide_hardware_entropy(address, size, request.protection);
+    }
+    return address;
+}
+
+long map_memory(long address, std::size_t size, int protection, int flags, int number,
+                long offset) {
+    if (size == 0 || offset % page_bytes != 0 || !has(flags, MAP_SHARED | MAP_PRIVATE))
+        return -EINVAL;
+    // No huge pages are reserved, and the disk is not persistent memory.
+    if (has(flags, MAP_HUGETLB)) return -ENOMEM;
+    if ((flags & MAP_TYPE) == MAP_SHARED_VALIDATE && has(flags, MAP_SYNC)) return -EOPNOTSUPP;
+    const map_request request{.address = address,
+                              .bytes = TRY(checked_length(0, size)),
+                              .protection = protection & all_protections,
+                              .flags = flags,
+                              .offset = offset};
+    if (has(flags, MAP_ANONYMOUS)) return map_anonymous(request);
+    return map_description(request, *TRY(description_of(number)));
+}
+
+long remap_memory(long address, std::size_t size, std::size_t new_size, int flags, long target) {
+    if (new_size == 0 || has(flags, ~(MREMAP_MAYMOVE | MREMAP_FIXED | MREMAP_DONTUNMAP)) ||
+        (has(flags, MREMAP_FIXED | MREMAP_DONTUNMAP) && !has(flags, MREMAP_MAYMOVE)))
+        return -EINVAL;
+    return own_memory().remap(address, TRY(checked_length(address, size)),
+                              TRY(checked_length(0, new_size)), flags, target);
+}
+
+long sync_memory(long address, std::size_t size, int flags) {
+    if (has(flags, ~(MS_SYNC | MS_ASYNC | MS_INVALIDATE)) ||
+        (has(flags, MS_SYNC) && has(flags, MS_ASYNC)))
+        return -EINVAL;
+    const long end = address + TRY(mapped_length(address, size));
+    while (has(flags, MS_SYNC) && address < end) {
+        const auto& [start, range] = *own_memory().find(address);
+        if (range.is_shared() && range.source->file) {
+            TRY(range.source->file->sync(range.offset + address - start,
+                                         std::min(end, range.end) - address));
+        }
+        address = range.end;
+    }
+    return 0;
+}
+
+long advise_memory(long address, std::size_t size, int advice) {
+    using fork_advice = mapping::fork_advice;
+    const long bytes = TRY(mapped_length(address, size));
+    switch (advice) {
+        case MADV_DONTNEED:
+        case MADV_FREE:
+            return real(SYS_madvise, address, bytes, MADV_DONTNEED);
+        case MADV_REMOVE:
+            return real(SYS_madvise, address, bytes, MADV_REMOVE);
+        case MADV_DONTFORK:
+            return own_memory().set_fork_advice(address, bytes, fork_advice::leave_out);
+        case MADV_WIPEONFORK:
+            return own_memory().set_fork_advice(address, bytes, fork_advice::wipe);
+        case MADV_DOFORK:
+        case MADV_KEEPONFORK:
+            return own_memory().set_fork_advice(address, bytes, fork_advice::copy);
+        default:
+            // The others of Linux 5.10 are hints.
+            return (advice >= MADV_NORMAL && advice <= MADV_WILLNEED) ||
+                           (advice >= MADV_MERGEABLE && advice <= MADV_PAGEOUT)
+                       ? 0
+                       : -EINVAL;
+    }
+}
+
+long describe_residence(long address, std::size_t size, user<char> pages) {
+    const std::string resident(as<std::size_t>(TRY(mapped_length(address, size)) / page_bytes), 1);
+    return copy_to_user(pages.address, resident.data(), resident.size());
+}
+
+/// One thread runs at a time, so every barrier is complete.
+long memory_barrier(int command, unsigned flags) {
+    constexpr int commands =
+        MEMBARRIER_CMD_GLOBAL | MEMBARRIER_CMD_GLOBAL_EXPEDITED |
+        MEMBARRIER_CMD_REGISTER_GLOBAL_EXPEDITED | MEMBARRIER_CMD_PRIVATE_EXPEDITED |
+        MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED | MEMBARRIER_CMD_PRIVATE_EXPEDITED_SYNC_CORE |
+        MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE;
+    if (flags != 0 || has(command, ~commands) || has(command, command - 1)) return -EINVAL;
+    return command == MEMBARRIER_CMD_QUERY ? commands : 0;
+}
+
+}  // namespace
+
+void add_memory_calls() {
+    on(SYS_mmap, map_memory);
+    on(SYS_mremap, remap_memory);
+    on(SYS_munmap, [](long address, std::size_t size) -> long {
+        const long bytes = checked_length(address, size);
+        return bytes <= 0 ? -EINVAL : own_memory().unmap(address, bytes);
+    });
+    on(SYS_mprotect, [](long address, std::size_t size, int protection) -> long {
+        if (has(protection, ~(all_protections | PROT_GROWSDOWN))) return -EINVAL;
+        return own_memory().protect(address, TRY(checked_length(address, size)),
+                                    protection & all_protections);
+    });
+    on(SYS_brk, [](long address) { return own_memory().set_break(address); });
+    on(SYS_msync, sync_memory);
+    on(SYS_madvise, advise_memory);
+    on(SYS_mincore, describe_residence);
+    on(SYS_membarrier, memory_barrier);
+    on({SYS_mlock, SYS_mlock2, SYS_munlock}, [](long address, std::size_t size) {
+        const long offset = address & (page_bytes - 1);
+        return std::min(mapped_length(address - offset, size + as<std::size_t>(offset)), 0L);
+    });
+    on(SYS_futex, futex);
+    on(SYS_shmget, open_segment);
+    on(SYS_shmat, attach_segment);
+    on(SYS_shmdt, detach_segment);
+    on(SYS_shmctl, control_segment);
+    on(SYS_semget, open_semaphores);
+    on(SYS_semtimedop, operate_semaphores);
+    on(SYS_semop, [](int id, user<sembuf> list, unsigned count) {
+        return operate_semaphores(id, list, count, {});
+    });
+    on(SYS_semctl, control_semaphores);
+}
+
+}  // namespace partita::guest

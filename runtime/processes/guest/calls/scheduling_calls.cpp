@@ -1,0 +1,122 @@
+// Priorities, policies and processors. They are checked and stored, but threads run in turn.
+
+#include <sched.h>
+
+#include <algorithm>
+
+#include "../tasks/scheduler.hpp"
+#include "dispatch.hpp"
+
+namespace partita::guest {
+namespace {
+
+constexpr int real_time_priority_max = 99;
+constexpr int nice_min = -20;
+constexpr int nice_max = 19;
+
+result<thread*> thread_named(int id) {
+    if (id < 0) return -EINVAL;
+    thread* const target = id == 0 ? &this_thread() : find_thread(id);
+    if (target == nullptr) return -ESRCH;
+    return target;
+}
+
+bool is_real_time(int policy) { return policy == SCHED_FIFO || policy == SCHED_RR; }
+
+long priority_bound(int policy, int real_time_bound) {
+    if (is_real_time(policy)) return real_time_bound;
+    return policy == SCHED_OTHER || policy == SCHED_BATCH || policy == SCHED_IDLE ? 0 : -EINVAL;
+}
+
+long set_policy(int id, int policy, user<int> parameter) {
+    if (parameter.is_null()) return -EINVAL;
+    thread& target = *TRY(thread_named(id));
+    const int priority = TRY(parameter.read());
+    const int plain_policy = policy & ~SCHED_RESET_ON_FORK;
+    if (priority < TRY(priority_bound(plain_policy, 1)) ||
+        priority > TRY(priority_bound(plain_policy, real_time_priority_max)))
+        return -EINVAL;
+    if (is_real_time(plain_policy) && !this_process().credentials.is_root()) return -EPERM;
+    target.policy = policy;
+    target.priority = priority;
+    return 0;
+}
+
+/// The threads that getpriority and setpriority select.
+result<std::vector<thread*>> threads_selected(int which, int id) {
+    if (which == PRIO_PROCESS) return std::vector{TRY(thread_named(id))};
+    if (which != PRIO_PGRP && which != PRIO_USER) return -EINVAL;
+    const auto key_of = [&](const process& it) {
+        return which == PRIO_PGRP ? it.group : as<int>(it.credentials.user.real);
+    };
+    std::vector<thread*> threads;
+    for (const auto& [own_id, each] : all_processes()) {
+        if (key_of(each) == (id == 0 ? key_of(this_process()) : id))
+            threads.insert(threads.end(), each.threads.begin(), each.threads.end());
+    }
+    if (threads.empty()) return -ESRCH;
+    return threads;
+}
+
+long set_niceness(int which, int id, int nice) {
+    nice = std::clamp(nice, nice_min, nice_max);
+    for (thread* const each : TRY(threads_selected(which, id))) {
+        if (nice < each->nice && !this_process().credentials.is_root()) return -EACCES;
+        each->nice = nice;
+    }
+    return 0;
+}
+
+long read_niceness(int which, int id) {
+    int nice = nice_max;
+    for (const thread* const each : TRY(threads_selected(which, id)))
+        nice = std::min(nice, each->nice);
+    return -nice_min - nice;  // the call returns no negative number
+}
+
+}  // namespace
+
+void add_scheduling_calls() {
+    on(SYS_sched_yield, [] {
+        constexpr long yield_weight = 16;
+        count_polling(yield_weight);
+        yield();
+        return 0;
+    });
+    on(SYS_sched_getaffinity, [](int id, unsigned size, user<long> processors) -> long {
+        if (size < sizeof(long) || size % sizeof(long) != 0) return -EINVAL;
+        if (id < 0) return -ESRCH;
+        TRY(thread_named(id));
+        TRY(processors.write(1));
+        return sizeof(long);
+    });
+    on(SYS_sched_setaffinity, [](int id, unsigned size, user<char> processors) -> long {
+        if (id < 0) return -ESRCH;
+        TRY(thread_named(id));
+        return size != 0 && has(TRY(processors.read()), 1) ? 0 : -EINVAL;
+    });
+    on(SYS_getcpu, [](user<unsigned> processor, user<unsigned> memory_node) -> long {
+        TRY(processor.write_if_set(0));
+        return memory_node.write_if_set(0);
+    });
+    on(SYS_sched_setscheduler, set_policy);
+    on(SYS_sched_getscheduler, [](int id) -> long { return TRY(thread_named(id))->policy; });
+    on(SYS_sched_setparam, [](int id, user<int> parameter) -> long {
+        return set_policy(id, TRY(thread_named(id))->policy, parameter);
+    });
+    on(SYS_sched_getparam, [](int id, user<int> parameter) -> long {
+        return parameter.is_null() ? -EINVAL : parameter.write(TRY(thread_named(id))->priority);
+    });
+    on(SYS_sched_get_priority_min, [](int policy) { return priority_bound(policy, 1); });
+    on(SYS_sched_get_priority_max,
+       [](int policy) { return priority_bound(policy, real_time_priority_max); });
+    on(SYS_sched_rr_get_interval, [](int id, user<timespec> slice) -> long {
+        constexpr long usual_slice = 4 * millisecond;
+        TRY(thread_named(id));
+        return slice.write(to_timespec(usual_slice));
+    });
+    on(SYS_setpriority, set_niceness);
+    on(SYS_getpriority, read_niceness);
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,255 @@
+// The signal handler through which every system call arrives. A thread is a set of saved registers,
+// and the handler switches threads by returning with another set.
+
+#include "trap.hpp"
+
+#include <asm/prctl.h>
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+
+#include <algorithm>
+
+#include "../host/link.hpp"
+#include "../host/machine.hpp"
+#include "../memory/address_space.hpp"
+#include "../memory/loader.hpp"
+#include "../tasks/gaps.hpp"
+#include "../tasks/interval_timer.hpp"
+#include "../tasks/lifecycle.hpp"
+#include "../tasks/scheduler.hpp"
+#include "../tasks/signals.hpp"
+#include "dispatch.hpp"
+
+extern "C" char real_call_end[], real_signal_return[];
+
+namespace partita::guest {
+namespace {
+
+constexpr long syscall_instruction_bytes = 2;
+
+alignas(64) constinit std::array<char, 512 << 10> handler_stack{};
+constinit volatile bool is_in_kernel = false;
+constinit long loaded_thread_pointer = 0;
+
+// ---- one call ----
+
+void finish_call(thread& self, long number, long outcome) {
+    self.registers[REG_RAX] = outcome;
+    call_state& call = self.call;
+    if (machine().traces_calls) {
+        send(protocol::call_ended{number, outcome, as<std::uint32_t>(self.id), call.digest},
+             call.path);
+        call.path.clear();
+        call.digest = 0;
+    }
+    // Not `call = {}`, which would free the memory of the list after every call.
+    call.is_active = call.is_retry = call.is_date = false;
+    call.deadline = never;
+    self.awaited = 0;
+    call.progress = 0;
+    call.scratch.reset();
+    call.descriptors.clear();
+}
+
+/// Ends a blocked call so that a handler can run.
+void interrupt_call(thread& self, long number, int signal) {
+    if (self.call.progress > 0) return finish_call(self, number, self.call.progress);
+    const bool restarts = self.call.on_signal == interruption::restarts &&
+                          has(self.owner->actions[as<std::size_t>(signal)].flags, SA_RESTART);
+    finish_call(self, number, -EINTR);
+    if (!restarts) return;
+    self.registers[REG_RAX] = number;
+    self.registers[REG_RIP] -= syscall_instruction_bytes;
+}
+
+void attempt_call(thread& self) {
+    const auto& registers = self.registers;
+    const long number = registers[REG_RAX];
+    const std::array<long, 6> arguments{registers[REG_RDI], registers[REG_RSI], registers[REG_RDX],
+                                        registers[REG_R10], registers[REG_R8],  registers[REG_R9]};
+    clear_wait(self);
+    const long outcome = dispatch(number, arguments.data());
+    // The result of rt_sigreturn is any value of the interrupted code.
+    if (outcome != blocked || number == SYS_rt_sigreturn) {
+        self.waiters.clear();
+        return finish_call(self, number, outcome);
+    }
+    const int signal = next_signal(self);
+    if (signal == 0) return suspend(self);
+    clear_wait(self);
+    if (has_handler(*self.owner, signal)) return interrupt_call(self, number, signal);
+    // If the signal only stops the process, the call goes on afterwards.
+    self.call.is_retry = true;
+    deliver_signal(self, *take_signal(self, signal_bit(signal)));
+}
+
+// ---- one thread ----
+
+/// What a thread must do in its own memory before its first instruction.
+void prepare_first_run(thread& self) {
+    if (self.next_image) load_program(self);
+    if (std::exchange(self.is_fresh_fork, false)) self.owner->memory->apply_fork_advice();
+    if (self.set_at_start != 0) (void)user<int>{std::exchange(self.set_at_start, 0)}.write(self.id);
+}
+
+/// Does the next thing for the current thread, which is runnable and carried here. Returns true if
+/// nothing is left to do, so that it can continue in the program.
+bool advance(thread& self) {
+    process& owner = *self.owner;
+    end_pause(self);
+    if (has(self.pending.set, signal_bit(SIGKILL))) {
+        exit_process(SIGKILL);
+    } else if (owner.is_stopped) {
+        park(self, thread::phase::stopped);
+    } else if (self.call.is_active) {
+        attempt_call(self);
+        complete_fork();  // may return in the child, so nothing follows
+    } else if (self.next_image || self.is_fresh_fork || self.set_at_start != 0) {
+        prepare_first_run(self);
+    } else if (const int signal = next_signal(self)) {
+        deliver_signal(self, *take_signal(self, signal_bit(signal)));
+    } else if (self.mask_after_call) {
+        set_mask(*std::exchange(self.mask_after_call, {}));
+    } else {
+        for (const auto& [id, each] : owner.timers) each->check_processor_time();
+        if (next_signal(self) != 0) return false;
+        pause_if_polling(self);
+        return self.state == thread::phase::runnable;
+    }
+    return false;
+}
+
+/// Returns when the current thread can continue in the program, in this real process.
+void run_threads() {
+    for (;;) {
+        thread* const self = current_thread();
+        if (self == nullptr || self->state != thread::phase::runnable) {
+            switch_thread();
+        } else if (!is_carried_here(*self)) {
+            pass_turn();
+        } else if (advance(*self)) {
+            return;
+        }
+    }
+}
+
+// ---- the signal handler ----
+
+/// Executes rdtsc and rdtscp, which fault, with one cycle per virtual nanosecond.
+bool emulate_cycle_counter(thread& self, const siginfo_t& details) {
+    constexpr std::string_view rdtsc = "\x0f\x31";
+    constexpr std::string_view rdtscp = "\x0f\x01\xf9";
+    constexpr int register_bits = 32;
+    if (details.si_signo != SIGSEGV || details.si_code != SI_KERNEL) return false;
+    auto code = read_bytes({self.registers[REG_RIP]}, rdtscp.size());
+    if (!code.ok() || (!code->starts_with(rdtsc) && *code != rdtscp)) return false;
+    count_clock_read();
+    self.registers[REG_RAX] = as<std::uint32_t>(now());
+    self.registers[REG_RDX] = now() >> register_bits;
+    if (*code == rdtscp) self.registers[REG_RCX] = 0;  // the processor
+    self.registers[REG_RIP] += std::ssize(*code == rdtscp ? rdtscp : rdtsc);
+    return true;
+}
+
+/// The floating-point and vector registers in a real signal frame.
+std::span<char> vector_area_of(const ucontext_t& context) {
+    constexpr std::size_t layout_offset =
+        464;  // unused by fxsave, so Linux describes the rest here
+    constexpr std::size_t fxsave_bytes = 512;
+    char* const area = as<char*>(context.uc_mcontext.fpregs);
+    const auto* const layout = as<const _fpx_sw_bytes*>(area + layout_offset);
+    return {area, layout->magic1 == FP_XSTATE_MAGIC1 ? layout->extended_size : fxsave_bytes};
+}
+
+void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& context) {
+    const std::span<char> vectors = vector_area_of(context);
+    self.vector_registers.assign(vectors.data(), vectors.size());
+    std::ranges::copy(context.uc_mcontext.gregs, self.registers.begin());
+    if (details.si_signo == SIGSYS) {
+        if (details.si_arch != AUDIT_ARCH_X86_64)
+            reach_limit("unsupported program: it makes 32-bit system calls");
+        self.call.is_active = true;
+    } else if (!emulate_cycle_counter(self, details)) {
+        deliver_fault(self, details);
+    }
+    // The search for libraries depends on the processor, so its calls do not count.
+    const long number = self.registers[REG_RAX];
+    count_trap(number != SYS_openat && number != SYS_newfstatat);
+}
+
+void leave_kernel(const thread& next, ucontext_t& context) {
+    std::copy_n(next.registers.begin(), REG_EFL + 1, context.uc_mcontext.gregs);
+    std::ranges::copy(next.vector_registers, as<char*>(context.uc_mcontext.fpregs));
+    if (std::exchange(loaded_thread_pointer, next.thread_pointer) != next.thread_pointer)
+        real(SYS_arch_prctl, ARCH_SET_FS, next.thread_pointer);
+}
+
+void recover_from_fault(ucontext_t& context) {
+    greg_t& instruction = context.uc_mcontext.gregs[REG_RIP];
+    if (const long recovery = recovery_address(instruction)) {
+        instruction = recovery;
+        return;
+    }
+    reach_limit("defect of Partita: the guest kernel faulted at offset " +
+                std::to_string(instruction - kernel_address));
+}
+
+void on_signal(int, siginfo_t* details, ucontext_t* context) {
+    if (is_in_kernel) return recover_from_fault(*context);
+    is_in_kernel = true;
+    if (thread* const self = current_thread()) {
+        enter_kernel(*self, *details, *context);
+    } else {
+        const std::span<char> vectors = vector_area_of(*context);
+        set_first_vector_registers({vectors.data(), vectors.size()});
+    }
+    run_threads();
+    leave_kernel(this_thread(), *context);
+    is_in_kernel = false;
+}
+
+void install_handler() {
+    const stack_t stack{handler_stack.data(), 0, handler_stack.size()};
+    real(SYS_sigaltstack, &stack);
+    constexpr unsigned long has_restorer = 0x04000000;
+    const signal_action action{as<long>(&on_signal),
+                               SA_SIGINFO | SA_ONSTACK | SA_NODEFER | has_restorer,
+                               as<long>(real_signal_return)};
+    for (const int signal : {SIGSYS, SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP})
+        real(SYS_rt_sigaction, signal, &action, 0, sizeof action.mask);
+    real(SYS_rt_sigprocmask, SIG_SETMASK, &action.mask, 0, sizeof action.mask);
+}
+
+/// Allows the one system call instruction in real_call(), and traps all others.
+void install_filter() {
+    constexpr int word_bits = 32;
+    constexpr std::uint32_t low_word = offsetof(seccomp_data, instruction_pointer);
+    constexpr std::uint32_t high_word = low_word + sizeof(std::uint32_t);
+    const auto address = as<std::uint64_t>(real_call_end);
+    sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, low_word),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, as<std::uint32_t>(address), 0, 3),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, high_word),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, as<std::uint32_t>(address >> word_bits), 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_TRAP)};
+    const sock_fprog filter{std::size(code), code};
+    if (real(SYS_prctl, PR_SET_NO_NEW_PRIVS, 1) < 0 ||
+        real(SYS_prctl, PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) < 0)
+        reach_limit("unsupported program: this system forbids seccomp filters");
+}
+
+}  // namespace
+
+void start_trapping() {
+    install_handler();
+    if (real(SYS_prctl, PR_SET_TSC, PR_TSC_SIGSEGV) < 0)
+        report_harmless("rdtsc", "can read the real time with rdtsc on this machine");
+    install_filter();
+    // This call has no thread. The handler returns into the first program instead.
+    for (;;) asm volatile("syscall" : : "a"(SYS_getpid) : "rcx", "r11", "memory");
+}
+
+}  // namespace partita::guest

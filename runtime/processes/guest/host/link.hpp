@@ -1,0 +1,52 @@
+#pragma once
+
+#include <protocol/records.hpp>
+
+#include "../base/abi.hpp"
+
+// The guest kernel's side of its socket to the simulator.
+namespace partita::guest {
+
+/// Handles the simulator's records of one subject. It is called inside ask() or while all threads
+/// wait, in any process of the node. It may send() and wake threads, but must neither ask() nor
+/// touch the memory or the state of the current thread.
+using record_receiver = void (*)(const protocol::record&);
+/// Call during the boot.
+void set_receiver(protocol::subject, record_receiver);
+
+/// The records that have not been written yet. Call after_append() after adding one.
+std::string& outgoing_records();
+void after_append();
+
+/// Sends a record without waiting. It may be buffered until the next ask().
+template <protocol::record_body Body>
+void send(const Body& body, std::string_view data = {}) {
+    protocol::append_record(outgoing_records(), body, data);
+    after_append();
+}
+
+/// Writes the buffered records, and receives records up to `reply` or `run`. Returns the result of
+/// a reply.
+long exchange_records();
+
+/// Sends a request and returns the result of its reply. No thread runs in the meantime.
+template <protocol::record_body Body>
+long ask(const Body& body, std::string_view data = {}) {
+    send(body, data);
+    return exchange_records();
+}
+
+/// Receives records up to the first `run`. Call once, during the boot.
+void receive_configuration();
+
+/// Ends the part of the start that all trials share. Call before creating state that a real fork
+/// does not copy: a real file that can change, or shared memory. ask() calls it too.
+void leave_snapshot();
+
+/// Forks the real process as a child of the simulator that dies with it. The two share the heap
+/// and their real descriptors. Returns true in the child.
+bool fork_carrier();
+/// Call just before this real process exits.
+void announce_carrier_end();
+
+}  // namespace partita::guest

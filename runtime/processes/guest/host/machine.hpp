@@ -1,0 +1,42 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "../base/abi.hpp"
+
+namespace partita::guest {
+
+// The machine has one processor. Memory is not measured, so its figures are constant.
+inline constexpr long memory_bytes = 4L << 30;
+inline constexpr long free_memory_bytes = 3L << 30;
+inline constexpr long resident_bytes = 32 << 20;  ///< of each process
+inline constexpr long clock_tick = 10 * millisecond;
+inline constexpr std::string_view kernel_release = "5.10.0";
+inline constexpr std::string_view kernel_version = "#1 SMP Partita";
+
+/// What the simulator has configured.
+struct machine_settings {
+    std::string home;                ///< the first working directory of each job
+    std::vector<std::string> hosts;  ///< host N, from 1, has the address 10.0.0.N
+    std::size_t own_host = 0;        ///< from 1; 0 if the node has no network
+    std::string host_name = "localhost";
+    /// The user and group of each job. Unless that is root, it owns all files of the real machine,
+    /// so that a server can use its usual directories. Root sees their real owners, except that the
+    /// files of `real_user` are its own.
+    unsigned user = 0;
+    unsigned group = 0;
+    unsigned real_user = 0;
+    std::uint64_t listing_seed = 0;  ///< selects the order of directory entries
+    bool traces_calls = false;
+    bool reports_limits = false;
+};
+machine_settings& machine();
+
+/// The node's random numbers, which programs can observe.
+std::uint64_t next_random();
+void fill_random(std::span<char>);
+void seed_random(std::uint64_t);
+
+}  // namespace partita::guest

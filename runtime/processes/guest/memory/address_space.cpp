@@ -1,0 +1,232 @@
+#include "address_space.hpp"
+
+#include "../base/heap.hpp"
+
+namespace partita::guest {
+namespace {
+
+constexpr long address_min = 0x10000;  // mmap_min_addr
+
+constinit shared_state<std::uint64_t> memory_objects;
+
+bool is_of_program(long address, long bytes) {
+    return address >= 0 && bytes >= 0 && bytes <= kernel_address - address;
+}
+
+bool exceeds_limit(long total_bytes) {
+    return as<rlim_t>(total_bytes) > this_process().limits[RLIMIT_AS].rlim_cur;
+}
+
+}  // namespace
+
+std::uint64_t new_memory_object() { return ~++*memory_objects; }
+
+address_space::address_space() : identity_(new_memory_object()) {}
+
+address_space::address_space(const address_space& parent)
+    : arguments(parent.arguments),
+      environment(parent.environment),
+      auxiliary_vector(parent.auxiliary_vector),
+      first_stack_pointer(parent.first_stack_pointer),
+      ranges_(parent.ranges_),
+      total_bytes_(parent.total_bytes_),
+      next_address_(parent.next_address_),
+      break_(parent.break_),
+      identity_(new_memory_object()) {}
+
+// ---- the list of ranges ----
+
+address_space::iterator address_space::find(long address) const {
+    auto it = ranges_.upper_bound(address);
+    if (it == ranges_.begin()) return ranges_.end();
+    return (--it)->second.end > address ? it : ranges_.end();
+}
+
+bool address_space::is_mapped(long address, long bytes) const {
+    for (const long end = address + bytes; address < end;) {
+        const auto it = find(address);
+        if (it == ranges_.end()) return false;
+        address = it->second.end;
+    }
+    return true;
+}
+
+bool address_space::is_free(long address, long bytes) const {
+    return address >= address_min && find_gap(address, bytes) == address;
+}
+
+/// Returns the first free range at or above the address, or -ENOMEM.
+long address_space::find_gap(long address, long bytes) const {
+    if (const auto it = find(address); it != ranges_.end()) address = it->second.end;
+    for (auto it = ranges_.lower_bound(address); it != ranges_.end() && it->first - address < bytes;
+         ++it)
+        address = it->second.end;
+    return is_of_program(address, bytes) ? address : -ENOMEM;
+}
+
+void address_space::split_at(long address) {
+    const auto it = find(address);
+    if (it == ranges_.end() || it->first == address) return;
+    mapping upper = it->second;
+    upper.offset += address - it->first;
+    ranges_[it->first].end = address;
+    ranges_.emplace(address, std::move(upper));
+}
+
+/// Joins the two ranges that meet at the address if they are alike, as a growing heap makes many.
+void address_space::merge_at(long address) {
+    const auto upper = ranges_.find(address);
+    if (upper == ranges_.end() || upper == ranges_.begin()) return;
+    auto& [start, lower] = *std::prev(upper);
+    const mapping& next = upper->second;
+    if (lower.end != address || lower.protection != next.protection ||
+        lower.on_fork != next.on_fork || lower.source != next.source ||
+        (lower.source && lower.offset + (address - start) != next.offset))
+        return;
+    lower.end = next.end;
+    ranges_.erase(upper);
+}
+
+void address_space::forget(long address, long bytes) {
+    split_at(address);
+    split_at(address + bytes);
+    for (auto it = ranges_.lower_bound(address); it != ranges_.end() && it->first < address + bytes;
+         it = ranges_.erase(it))
+        total_bytes_ -= it->second.end - it->first;
+}
+
+void address_space::remember(long address, const mapping& range) {
+    forget(address, range.end - address);
+    ranges_.emplace(address, range);
+    total_bytes_ += range.end - address;
+    merge_at(range.end);
+    merge_at(address);
+}
+
+// ---- changes ----
+
+/// Addresses ascend, and are used again only after the whole space has been used once.
+long address_space::choose_address(const map_request& request) {
+    constexpr long low_area_start = 1L << 30;  // of MAP_32BIT
+    if (has(request.flags, MAP_FIXED | MAP_FIXED_NOREPLACE)) {
+        if (request.address % page_bytes != 0) return -EINVAL;
+        if (!is_of_program(request.address, request.bytes)) return -ENOMEM;
+        if (request.address < address_min) return -EPERM;
+        if (has(request.flags, MAP_FIXED_NOREPLACE) && !is_free(request.address, request.bytes))
+            return -EEXIST;
+        return request.address;
+    }
+    const long hint = request.address & -page_bytes;
+    if (is_free(hint, request.bytes)) return hint;
+    if (has(request.flags, MAP_32BIT)) {
+        const long address = TRY(find_gap(low_area_start, request.bytes));
+        return address + request.bytes <= 2 * low_area_start ? address : -ENOMEM;
+    }
+    long address = find_gap(next_address_, request.bytes);
+    if (address < 0) address = TRY(find_gap(stack_top, request.bytes));
+    next_address_ = address + request.bytes;
+    return address;
+}
+
+long address_space::map(const map_request& request) {
+    if (!has(request.flags, MAP_FIXED) && exceeds_limit(total_bytes_ + request.bytes))
+        return -ENOMEM;
+    const long address = TRY(choose_address(request));
+    // Other flags would make the result depend on the real machine, or only cost time.
+    const int flags = (has(request.flags, MAP_SHARED) ? MAP_SHARED : MAP_PRIVATE) | MAP_FIXED |
+                      (request.flags & MAP_NORESERVE) | (request.real_file < 0 ? MAP_ANONYMOUS : 0);
+    TRY(real(SYS_mmap, address, request.bytes, request.protection, flags, request.real_file,
+             request.real_file < 0 ? 0 : request.offset));
+    remember(address, {.end = address + request.bytes,
+                       .protection = request.protection,
+                       .offset = request.offset,
+                       .source = request.source});
+    return address;
+}
+
+long address_space::unmap(long address, long bytes) {
+    if (!is_of_program(address, bytes)) return -EINVAL;
+    TRY(real(SYS_munmap, address, bytes));
+    forget(address, bytes);
+    return 0;
+}
+
+long address_space::protect(long address, long bytes, int protection) {
+    if (!is_of_program(address, bytes) || !is_mapped(address, bytes)) return -ENOMEM;
+    split_at(address);
+    split_at(address + bytes);
+    const auto first = ranges_.lower_bound(address);
+    const auto last = ranges_.lower_bound(address + bytes);
+    for (auto it = first; it != last; ++it) {
+        if (has(protection, PROT_WRITE) && it->second.is_shared() && !it->second.source->may_write)
+            return -EACCES;
+    }
+    TRY(real(SYS_mprotect, address, bytes, protection));
+    for (auto it = first; it != last; ++it) {
+        mapping& range = it->second;
+        range.protection = protection;
+        if (has(protection, PROT_WRITE) && range.is_shared() && range.source->file)
+            range.source->file->allow_stores();
+    }
+    merge_at(address + bytes);
+    merge_at(address);
+    return 0;
+}
+
+long address_space::remap(long address, long bytes, long new_bytes, int flags, long target) {
+    const auto it = find(address);
+    if (it == ranges_.end() || bytes > it->second.end - address) return -EFAULT;
+    if (exceeds_limit(total_bytes_ + new_bytes - bytes)) return -ENOMEM;
+    mapping moved = it->second;
+    moved.offset += address - it->first;
+    const bool fits = new_bytes <= bytes || is_free(address + bytes, new_bytes - bytes);
+    if (!has(flags, MREMAP_FIXED | MREMAP_DONTUNMAP) && fits) {
+        target = TRY(real(SYS_mremap, address, bytes, new_bytes, 0));
+    } else {
+        if (!has(flags, MREMAP_MAYMOVE)) return -ENOMEM;
+        const int placement = has(flags, MREMAP_FIXED) ? MAP_FIXED : 0;
+        target = TRY(choose_address(
+            {.address = placement != 0 ? target : 0, .bytes = new_bytes, .flags = placement}));
+        TRY(real(SYS_mremap, address, bytes, new_bytes, flags | MREMAP_FIXED, target));
+    }
+    if (!has(flags, MREMAP_DONTUNMAP)) forget(address, bytes);
+    moved.end = target + new_bytes;
+    remember(target, moved);
+    return target;
+}
+
+/// The real kernel does not get this advice, because each trial is a fork too.
+long address_space::set_fork_advice(long address, long bytes, mapping::fork_advice advice) {
+    split_at(address);
+    split_at(address + bytes);
+    for (auto it = ranges_.lower_bound(address); it != ranges_.end() && it->first < address + bytes;
+         ++it) {
+        if (advice == mapping::fork_advice::wipe && it->second.is_shared()) return -EINVAL;
+        it->second.on_fork = advice;
+    }
+    return 0;
+}
+
+void address_space::apply_fork_advice() {
+    for (auto it = ranges_.begin(); it != ranges_.end();) {
+        const auto& [address, range] = *it++;
+        if (range.on_fork == mapping::fork_advice::wipe)
+            real(SYS_madvise, address, range.end - address, MADV_DONTNEED);
+        if (range.on_fork == mapping::fork_advice::leave_out) unmap(address, range.end - address);
+    }
+}
+
+long address_space::set_break(long address) {
+    if (address < break_start || address >= stack_top ||
+        as<rlim_t>(address - break_start) > this_process().limits[RLIMIT_DATA].rlim_cur)
+        return break_;
+    const long end = whole_pages(break_);
+    const long growth = whole_pages(address) - end;
+    if (growth < 0) unmap(end + growth, -growth);
+    if (growth <= 0 ||
+        map({.address = end, .bytes = growth, .flags = MAP_PRIVATE | MAP_FIXED_NOREPLACE}) > 0)
+        break_ = address;
+    return break_;
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,8 @@
+#pragma once
+
+namespace partita::guest {
+
+/// Returns the address of the shared object through which programs read clocks without a trap.
+long build_vdso();
+
+}  // namespace partita::guest

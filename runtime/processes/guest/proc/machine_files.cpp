@@ -1,0 +1,271 @@
+// /proc outside the directories of processes, /sys, and the generated files in /etc.
+
+#include <linux/magic.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "../base/heap.hpp"
+#include "../host/machine.hpp"
+#include "../net/network.hpp"
+#include "../tasks/gaps.hpp"
+#include "generated.hpp"
+
+namespace partita::guest {
+namespace {
+
+using std::to_string;
+
+std::string random_uuid() {
+    std::string text = "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx\n";
+    constexpr std::string_view digits = "0123456789abcdef";
+    for (char& each : text) {
+        if (each == 'x') each = digits[next_random() % digits.size()];
+    }
+    return text;
+}
+
+constinit shared_state<std::string> boot_id;
+
+std::string memory_summary() {
+    std::string text;
+    const auto add = [&](const char* key, long bytes) {
+        text += std::string(key) + ": " + to_string(bytes >> 10) + " kB\n";
+    };
+    add("MemTotal", memory_bytes);
+    for (const char* key : {"MemFree", "MemAvailable"}) add(key, free_memory_bytes);
+    for (const char* key : {"Buffers", "Cached", "SwapCached", "Active", "Inactive", "SwapTotal",
+                            "SwapFree", "Dirty", "Shmem", "Slab", "SReclaimable", "Committed_AS"})
+        add(key, 0);
+    add("CommitLimit", memory_bytes / 2);
+    return text + "HugePages_Total: 0\nHugePages_Free: 0\nHugepagesize: 2048 kB\n";
+}
+
+std::string kernel_statistics() {
+    const std::string times = " 0 0 0 " + to_string(now() / clock_tick) + " 0 0 0 0 0 0\n";
+    return "cpu " + times + "cpu0" + times + "intr 0\nctxt 0\nbtime " +
+           to_string((wall_time() - now()) / second) +
+           "\nprocesses 0\nprocs_running 1\nprocs_blocked 0\n";
+}
+
+/// Has either a constant text or a function.
+struct listed_file {
+    std::string_view path;
+    std::string_view text;
+    std::string (*compute)() = nullptr;
+};
+
+/// Directories are implied by the paths.
+constexpr listed_file listed_files[] = {
+    {"/proc/cpuinfo",
+     "processor\t: 0\nvendor_id\t: Partita\ncpu family\t: 6\nmodel\t\t: 0\nmodel name\t: "
+     "Simulated\n"
+     "cpu MHz\t\t: 1000.000\ncache size\t: 512 KB\nphysical id\t: 0\nsiblings\t: 1\ncore id\t\t: "
+     "0\n"
+     "cpu cores\t: 1\nflags\t\t: fpu tsc cx8 cmov mmx fxsr sse sse2 syscall lm constant_tsc\n\n"},
+    {"/proc/meminfo", {}, memory_summary},
+    {"/proc/stat", {}, kernel_statistics},
+    {"/proc/uptime",
+     {},
+     [] {
+         constexpr long hundred = 100;
+         const std::string time = to_string(now() / second) + "." +
+                                  to_string(hundred + now() / clock_tick % hundred).substr(1);
+         return time + " " + time + "\n";
+     }},
+    {"/proc/loadavg",
+     {},
+     [] {
+         return "0.00 0.00 0.00 1/" + to_string(thread_count()) + " " +
+                to_string(this_thread().id) + "\n";
+     }},
+    {"/proc/version",
+     {},
+     [] {
+         return "Linux version " + std::string(kernel_release) + " " + std::string(kernel_version) +
+                "\n";
+     }},
+    {"/proc/cmdline", "root=/dev/sda1 rw\n"},
+    {"/proc/filesystems", "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\nnodev\tdevtmpfs\n\text4\n"},
+    {"/proc/swaps", "Filename\tType\tSize\tUsed\tPriority\n"},
+    {"/proc/cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"},
+    {"/proc/vmstat", "pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0\n"},
+    {"/proc/diskstats", "   8       0 sda 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n"},
+    {"/proc/sys/fs/file-max", "1048576\n"},
+    {"/proc/sys/fs/file-nr", "0\t0\t1048576\n"},
+    {"/proc/sys/fs/nr_open", "1048576\n"},
+    {"/proc/sys/fs/pipe-max-size", "1048576\n"},
+    {"/proc/sys/kernel/cap_last_cap", "40\n"},
+    {"/proc/sys/kernel/core_pattern", "core\n"},
+    {"/proc/sys/kernel/hostname", {}, [] { return machine().host_name + "\n"; }},
+    {"/proc/sys/kernel/ngroups_max", "65536\n"},
+    {"/proc/sys/kernel/osrelease", {}, [] { return std::string(kernel_release) + "\n"; }},
+    {"/proc/sys/kernel/ostype", "Linux\n"},
+    {"/proc/sys/kernel/pid_max", "4194304\n"},
+    {"/proc/sys/kernel/random/boot_id",
+     {},
+     [] {
+         if (boot_id->empty()) *boot_id = random_uuid();
+         return *boot_id;
+     }},
+    {"/proc/sys/kernel/random/entropy_avail", "256\n"},
+    {"/proc/sys/kernel/random/uuid", {}, random_uuid},
+    {"/proc/sys/kernel/sem", "32000\t1024000000\t500\t32000\n"},
+    {"/proc/sys/kernel/shmall", "18446744073692774399\n"},
+    {"/proc/sys/kernel/shmmax", "18446744073692774399\n"},
+    {"/proc/sys/kernel/threads-max", "32768\n"},
+    {"/proc/sys/net/core/rmem_max", "212992\n"},
+    {"/proc/sys/net/core/somaxconn", "4096\n"},
+    {"/proc/sys/net/core/wmem_max", "212992\n"},
+    {"/proc/sys/net/ipv4/ip_local_port_range", "32768\t60999\n"},
+    {"/proc/sys/net/ipv4/ip_unprivileged_port_start", "0\n"},
+    {"/proc/sys/net/ipv4/tcp_keepalive_intvl", "75\n"},
+    {"/proc/sys/net/ipv4/tcp_keepalive_probes", "9\n"},
+    {"/proc/sys/net/ipv4/tcp_keepalive_time", "7200\n"},
+    {"/proc/sys/net/ipv6/bindv6only", "0\n"},
+    {"/proc/sys/net/ipv6/conf/all/disable_ipv6", "0\n"},
+    {"/proc/sys/vm/max_map_count", "65530\n"},
+    {"/proc/sys/vm/mmap_min_addr", "65536\n"},
+    {"/proc/sys/vm/overcommit_memory", "0\n"},
+    {"/proc/sys/vm/swappiness", "60\n"},
+    {"/sys/devices/system/cpu/cpu0/topology/core_id", "0\n"},
+    {"/sys/devices/system/cpu/cpu0/topology/physical_package_id", "0\n"},
+    {"/sys/devices/system/cpu/online", "0\n"},
+    {"/sys/devices/system/cpu/possible", "0\n"},
+    {"/sys/devices/system/cpu/present", "0\n"}};
+
+result<generated_file> listed_file_at(const std::string& path, bool with_content) {
+    const std::string prefix = path + "/";
+    std::vector<std::string> names;
+    for (const listed_file& each : listed_files) {
+        if (each.path == path)
+            return generated_text(with_content && each.compute ? each.compute()
+                                                               : std::string(each.text));
+        if (!each.path.starts_with(prefix)) continue;
+        std::string_view rest = each.path.substr(path.size());
+        const std::string_view name = take_name(rest);
+        if (std::ranges::count(names, name) == 0) names.emplace_back(name);
+    }
+    if (names.empty()) return -ENOENT;
+    return generated_directory(std::move(names));
+}
+
+result<generated_file> proc_file_at(const std::string& path, bool with_content) {
+    std::string_view rest = path;
+    take_name(rest);
+    if (rest.empty()) {
+        generated_file root = TRY(listed_file_at(path, with_content));
+        root.names.insert(root.names.end(), {"mounts", "net", "self", "thread-self"});
+        for (const auto& [id, each] : all_processes()) {
+            if (with_content) root.names.push_back(to_string(id));
+        }
+        return root;
+    }
+    const std::string name(take_name(rest));
+    if (const std::optional<int> id = number_in(name)) {
+        const thread* const member = find_thread(*id);
+        process* const owner = member != nullptr ? member->owner : find_process(*id);
+        if (owner == nullptr) return -ENOENT;
+        return process_file_at(*owner, rest, with_content);
+    }
+    if (name == "self") return generated_link(to_string(this_process().id));
+    if (name == "thread-self")
+        return generated_link(to_string(this_process().id) + "/task/" +
+                              to_string(this_thread().id));
+    if (name == "mounts" || name == "net") return generated_link("self/" + name);
+    TRY(enter_file_row("/proc/" + name));
+    return listed_file_at(path, with_content);
+}
+
+result<generated_file> sys_file_at(const std::string& path, bool with_content) {
+    TRY(enter_file_row("/sys"));
+    return listed_file_at(path, with_content);
+}
+
+/// The machine's /etc/passwd or /etc/group, in which the number 1000 is always `node`.
+std::string with_usual_user(const char* path, std::string_view own_line) {
+    const std::string original = read_machine_file(path);
+    std::string text;
+    for (std::string_view rest = original; !rest.empty();) {
+        const std::string line(rest.substr(0, rest.find('\n')));
+        rest.remove_prefix(std::min(rest.size(), line.size() + 1));
+        const std::size_t number = line.find(':', line.find(':') + 1);
+        if (number != line.npos && line.compare(number, 6, ":1000:") != 0 &&
+            !line.starts_with("node:"))
+            text += line + "\n";
+    }
+    return text.append(own_line);
+}
+
+result<generated_file> etc_file_at(const std::string& path, bool) {
+    if (path == "/etc/hosts") return generated_text(hosts_file());
+    if (path == "/etc/resolv.conf") return generated_text(resolver_file());
+    if (path == "/etc/hostname") return generated_text(machine().host_name + "\n");
+    if (path == "/etc/passwd")
+        return generated_text(with_usual_user("/etc/passwd", "node:x:1000:1000::/:/bin/sh\n"));
+    if (path == "/etc/group")
+        return generated_text(with_usual_user("/etc/group", "node:x:1000:\n"));
+    return generated_text("passwd: files\ngroup: files\nshadow: files\nhosts: files dns\n");
+}
+
+}  // namespace
+
+void mount_generated_files() {
+    mount_generated("/proc", proc_file_at, PROC_SUPER_MAGIC);
+    mount_generated("/sys", sys_file_at, SYSFS_MAGIC);
+    for (const char* path : {"/etc/hosts", "/etc/resolv.conf", "/etc/hostname", "/etc/passwd",
+                             "/etc/group", "/etc/nsswitch.conf"})
+        mount_generated(path, etc_file_at, EXT4_SUPER_MAGIC);
+}
+
+result<generated_file> network_file_at(std::string_view path) {
+    TRY(enter_file_row("/proc/net"));
+    if (path.empty()) {
+        return generated_directory(
+            {"dev", "if_inet6", "ipv6_route", "route", "tcp", "tcp6", "udp", "udp6", "unix"});
+    }
+    std::optional<std::string> text = describe_network(path.substr(1));
+    if (!text) return -ENOENT;
+    return generated_text(std::move(*text));
+}
+
+long enter_file_row(std::string_view name) {
+    for (const protocol::table_row& row : protocol::machine_section.rows) {
+        if (row.family == row_family::file && row.name == name) return enter_row(row);
+    }
+    return 0;
+}
+
+std::string_view take_name(std::string_view& path) {
+    const std::string_view name = path.substr(1, path.find('/', 1) - 1);
+    path.remove_prefix(name.size() + 1);
+    return name;
+}
+
+std::optional<int> number_in(std::string_view name) {
+    int number = -1;
+    std::from_chars(name.data(), name.data() + name.size(), number);
+    return number >= 0 && to_string(number) == name ? std::optional(number) : std::nullopt;
+}
+
+generated_file generated_text(std::string text, unsigned user_id) {
+    generated_file file;
+    file.user = user_id;
+    file.text = std::move(text);
+    return file;
+}
+
+generated_file generated_link(std::string target, unsigned user_id) {
+    generated_file file = generated_text(std::move(target), user_id);
+    file.mode = S_IFLNK | 0777;
+    return file;
+}
+
+generated_file generated_directory(std::vector<std::string> names, unsigned user_id) {
+    generated_file file = generated_text({}, user_id);
+    file.mode = S_IFDIR | 0555;
+    file.names = std::move(names);
+    return file;
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,185 @@
+#include "lifecycle.hpp"
+
+#include <algorithm>
+
+#include "../base/heap.hpp"
+#include "../host/link.hpp"
+#include "../host/machine.hpp"
+#include "scheduler.hpp"
+#include "signals.hpp"
+
+namespace partita::guest {
+namespace {
+
+struct job_state {
+    int first = 0;
+    unsigned processes = 0;  ///< that have not exited
+    protocol::job_ended end;
+};
+constinit shared_state<std::map<unsigned, job_state>> jobs;
+void (*exit_hook)(thread&) = nullptr;
+
+void end_thread(thread& target) {
+    exit_hook(target);
+    park(target, thread::phase::exited);
+    // The current call, if there is one, may still use what it holds.
+    if (&target != current_thread()) target.call = {};
+    remove_thread(target);
+}
+
+void end_other_threads() {
+    thread& self = this_thread();
+    for (thread* const each : std::vector(self.owner->threads)) {
+        if (each != &self) end_thread(*each);
+    }
+}
+
+void notify_parent(process& child, int status) {
+    process* const parent = find_process(child.parent);
+    if (parent == nullptr) return;
+    siginfo_t details = describe_change(child, status);
+    if (child.status) details.si_signo = child.exit_signal;
+    const bool is_wanted = child.status || !has(parent->actions[SIGCHLD].flags, SA_NOCLDSTOP);
+    if (is_wanted && details.si_signo != 0) send_signal(*parent, details);
+    parent->child_changes.wake();
+    count_activity();
+}
+
+/// Reports an exit, and removes the process if its parent will not wait for it.
+void announce_exit(process& child) {
+    notify_parent(child, *child.status);
+    const process* const parent = find_process(child.parent);
+    if (parent == nullptr || parent->actions[SIGCHLD].handler == as<long>(SIG_IGN) ||
+        has(parent->actions[SIGCHLD].flags, SA_NOCLDWAIT))
+        remove_process(child);
+}
+
+void give_children_away(process& parent) {
+    process* reaper = find_process(parent.parent);
+    while (reaper != nullptr && !reaper->is_subreaper) reaper = find_process(reaper->parent);
+    for (const int id : std::exchange(parent.children, {})) {
+        process& child = *find_process(id);
+        child.parent = reaper != nullptr ? reaper->id : init_id;
+        child.exit_signal = SIGCHLD;
+        if (reaper != nullptr) reaper->children.push_back(id);
+        if (child.status) {
+            announce_exit(child);
+        } else if (child.parent_death_signal != 0) {
+            send_signal(child, signal_from_caller(child.parent_death_signal));
+        }
+    }
+}
+
+bool is_crash(int status) {
+    const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    return signal == SIGSEGV || signal == SIGBUS || signal == SIGILL || signal == SIGFPE ||
+           signal == SIGABRT;
+}
+
+void leave_job(const process& member) {
+    job_state& job = (*jobs)[member.job];
+    const int status = *member.status;
+    --job.processes;
+    if (member.id == job.first) {
+        job.end = {member.job, status, job.processes};
+        signal_job(member.job, SIGKILL, true);
+    } else if (is_crash(status)) {
+        send(protocol::process_crashed{member.id, WTERMSIG(status)}, member.name);
+    }
+    if (job.processes != 0) return;
+    send(job.end);
+    jobs->erase(member.job);
+}
+
+}  // namespace
+
+void set_exit_hook(void (*hook)(thread&)) { exit_hook = hook; }
+
+void join_job(process& member, unsigned number) {
+    job_state& job = (*jobs)[number];
+    member.job = number;
+    if (job.processes++ == 0) job.first = member.id;
+}
+
+void signal_job(unsigned number, int signal, bool to_all) {
+    const auto job = jobs->find(number);
+    if (job == jobs->end()) return;
+    siginfo_t details = signal_from_kernel(signal);
+    details.si_code = SI_USER;
+    details.si_pid = init_id;
+    for (auto& [id, each] : all_processes()) {
+        if (each.job == number && (to_all || id == job->second.first)) send_signal(each, details);
+    }
+}
+
+void exit_thread(int status) {
+    thread& self = this_thread();
+    process& owner = *self.owner;
+    if (self.id == owner.id) owner.first_thread_status = status;
+    if (owner.threads.size() == 1) return exit_process(owner.first_thread_status);
+    set_mask(~signal_set{0});  // passes the signals of the process on
+    end_thread(self);
+}
+
+void exit_process(int status) {
+    thread& self = this_thread();
+    process& owner = *self.owner;
+    end_other_threads();
+    end_thread(self);
+    self.call.descriptors.clear();
+    self.call.scratch.reset();
+    self.next_image.reset();
+    owner.status = status;
+    owner.unreported.reset();
+    owner.timers.clear();
+    owner.memory.reset();
+    owner.descriptors.reset();
+    owner.files.reset();
+    owner.semaphore_undo.reset();
+    owner.carrier.reset();
+    give_children_away(owner);
+    owner.own_changes.wake();
+    leave_job(owner);
+    announce_exit(owner);
+}
+
+void become_only_thread() {
+    thread& self = this_thread();
+    end_other_threads();
+    exit_hook(self);
+    if (self.id != self.owner->id) make_leader(self);
+}
+
+void stop_process(process& target, int signal) {
+    // Each thread parks itself when it would next run.
+    target.is_stopped = true;
+    target.unreported = W_STOPCODE(signal);
+    notify_parent(target, W_STOPCODE(signal));
+}
+
+void continue_process(process& target) {
+    if (!std::exchange(target.is_stopped, false)) return;
+    for (thread* const each : target.threads) unpark(*each);
+    target.unreported = continued_status;
+    notify_parent(target, continued_status);
+}
+
+siginfo_t describe_change(const process& child, int status) {
+    siginfo_t details = signal_from_kernel(SIGCHLD);
+    details.si_pid = child.id;
+    details.si_uid = child.credentials.user.real;
+    details.si_utime = child.processor_time / clock_tick;
+    if (status == continued_status) {
+        details.si_code = CLD_CONTINUED;
+        details.si_status = SIGCONT;
+    } else if (WIFSTOPPED(status)) {
+        details.si_code = CLD_STOPPED;
+        details.si_status = WSTOPSIG(status);
+    } else {
+        details.si_code = WIFEXITED(status) ? CLD_EXITED : CLD_KILLED;
+        details.si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+    }
+    return details;
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <sys/wait.h>
+
+#include "process.hpp"
+
+// How threads, processes and jobs begin, stop and end.
+namespace partita::guest {
+
+/// The parent of the first process of a job, and of orphans. It is not in all_processes().
+inline constexpr int init_id = 1;
+/// The status of wait() after SIGCONT.
+inline constexpr int continued_status = 0xffff;
+
+/// Sets the function that releases what a thread holds in its process's memory. It is called in
+/// that memory's carrier, before the thread exits or replaces its program.
+void set_exit_hook(void (*)(thread&));
+
+/// Adds the process to a job. The first one becomes the job's first process.
+void join_job(process&, unsigned job);
+/// Sends a signal to the first process of the job, or to all of its processes.
+void signal_job(unsigned job, int signal, bool to_all);
+
+// These two end the current thread, which never continues. `status` is as from wait().
+void exit_thread(int status);
+void exit_process(int status);
+/// For execve: ends the other threads, and gives the current one the id of its process.
+void become_only_thread();
+
+/// Stops all threads of the process until continue_process().
+void stop_process(process&, int signal);
+void continue_process(process&);
+
+/// The details of SIGCHLD and waitid for a status of the child.
+siginfo_t describe_change(const process& child, int status);
+
+}  // namespace partita::guest

@@ -1,0 +1,222 @@
+#pragma once
+
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/ucontext.h>
+
+#include <array>
+#include <deque>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "waiting.hpp"
+
+// Threads and processes.
+namespace partita::guest {
+
+// Defined in higher folders. A process only owns them.
+class descriptor_table;
+struct file_context;
+class address_space;
+struct program_image;
+
+struct process;
+struct thread;
+
+struct identity {
+    unsigned real = 0;
+    unsigned effective = 0;
+    unsigned saved = 0;
+    unsigned files = 0;  ///< for permissions and new files
+};
+
+struct credentials {
+    identity user;
+    identity group;
+    std::vector<unsigned> groups;  ///< supplementary, sorted
+
+    /// Root has all capabilities, and other users have none.
+    [[nodiscard]] bool is_root() const { return user.effective == 0; }
+    /// Whether it is the group for files or a supplementary group.
+    [[nodiscard]] bool is_in_group(unsigned id) const;
+};
+
+inline constexpr int signal_max = 64;
+using signal_set = std::uint64_t;
+constexpr signal_set signal_bit(int signal) { return signal_set{1} << (signal - 1); }
+
+/// The argument of rt_sigaction.
+struct signal_action {
+    long handler = 0;
+    unsigned long flags = 0;
+    long restorer = 0;
+    signal_set mask = 0;
+};
+
+struct pending_signals {
+    signal_set set = 0;
+    std::vector<siginfo_t> queue;  ///< in the order of arrival
+};
+
+/// A real process. It carries one address space, and runs the threads that use it.
+struct carrier {
+    int has_turn = 0;        ///< a real futex
+    bool is_forked = false;  ///< false until the scheduler has created the real process
+};
+
+/// The state of a system call across its attempts.
+struct call_state {
+    bool is_active = false;
+    bool is_retry = false;  ///< it has blocked before
+    interruption on_signal = interruption::fails;
+    long deadline = never;
+    bool is_date = false;  ///< `deadline` is a wall time
+    /// What earlier attempts have done, such as bytes written; 0 at first. If it is positive, a
+    /// signal ends the call with this result instead of -EINTR.
+    long progress = 0;
+    /// For any other state. It is destroyed when the call ends.
+    std::shared_ptr<void> scratch;
+    /// The descriptions that the call has looked up. They stay open until it ends, even if another
+    /// thread closes or reuses their numbers.
+    std::vector<std::pair<int, std::shared_ptr<void>>> descriptors;
+    std::string path;          ///< for the trace of calls: the file that it names
+    std::uint32_t digest = 0;  ///< for the trace of calls: of the bytes that it transferred
+};
+
+/// Wakes a thread when a wait queue reports one of its events.
+struct thread_waiter final : waiter {
+    thread_waiter(thread& sleeper, unsigned wanted) : target(sleeper), events(wanted) {}
+    void on_wake(unsigned reported) override;
+    void on_close() override { on_wake(all_events); }
+    thread& target;
+    unsigned events;
+};
+
+struct thread_alarm final : timer {
+    explicit thread_alarm(thread& sleeper) : target(sleeper) {}
+    void on_expiry() override;
+    thread& target;
+};
+
+/// Detects a loop that polls without waiting; see scheduler.cpp.
+struct polling_state {
+    long weight = 0;             ///< of its recent calls that found nothing to do
+    bool has_polled = false;     ///< since its last wait or pause
+    long pause = millisecond;    ///< the length of its next pause
+    long paused_since = never;   ///< `never` unless it is paused
+    std::uint64_t activity = 0;  ///< the node's count of activity when `weight` was last valid
+};
+
+struct thread {
+    enum class phase { runnable, waiting, stopped, exited };
+
+    int id = 0;
+    process* owner = nullptr;
+    phase state = phase::waiting;
+    std::string name;
+    std::array<greg_t, NGREG> registers{};
+    std::string vector_registers;
+    long thread_pointer = 0;
+    bool is_fresh_fork =
+        false;               ///< it is the first thread of a copy of the memory, and has not run
+    long set_at_start = 0;   ///< an address that receives the id before the thread first runs
+    long clear_at_exit = 0;  ///< an address that is cleared and woken
+    long robust_list = 0;
+    long processor_time = 0;
+    int nice = 0;
+    int policy = 0;
+    int priority = 0;
+    /// An executable that replaces the program before the thread next runs.
+    std::shared_ptr<program_image> next_image;
+
+    call_state call;
+    std::list<thread_waiter> waiters;
+    thread_alarm alarm{*this};
+    polling_state polling;
+
+    signal_set mask = 0;
+    signal_set awaited = 0;  ///< by sigtimedwait
+    /// Whether it looks at the signals of its process. As on Linux, a sender selects one thread.
+    bool takes_shared_signals = false;
+    std::optional<signal_set> mask_after_call;
+    pending_signals pending;
+    stack_t signal_stack{nullptr, SS_DISABLE, 0};
+};
+
+class signal_timer;
+
+struct process {
+    int id = 0;
+    int parent = 0;
+    int group = 0;
+    int session = 0;
+    unsigned job = 0;
+    std::string name;  ///< of the program, for reports
+    std::string executable;
+    guest::credentials credentials;
+    std::array<rlimit, RLIM_NLIMITS> limits{};
+    std::vector<thread*> threads;  ///< that have not exited, by age
+    std::vector<int> children;     ///< by age
+
+    std::shared_ptr<guest::carrier> carrier;
+    std::shared_ptr<address_space> memory;
+    std::shared_ptr<descriptor_table> descriptors;
+    std::shared_ptr<file_context> files;  ///< the working directory, the root and the umask
+    /// Changes to semaphores that are undone at the exit.
+    std::shared_ptr<void> semaphore_undo;
+
+    std::array<signal_action, signal_max + 1> actions{};
+    pending_signals pending;
+    wait_queue signal_arrivals;
+    /// By id. The timers of setitimer have negative ids.
+    std::map<int, std::shared_ptr<signal_timer>> timers;
+    int exit_signal = SIGCHLD;
+    int parent_death_signal = 0;
+    bool is_subreaper = false;
+    bool is_dumpable = true;
+    bool has_no_new_privileges = false;
+    std::map<int, long> settings;  ///< by option of prctl: values that are only read back
+    bool has_executed = false;     ///< has called execve since its fork
+
+    bool is_stopped = false;
+    int first_thread_status = 0;    ///< its status if the other threads exit one by one
+    std::optional<int> status;      ///< as from wait(); set once it has exited
+    std::optional<int> unreported;  ///< the status of a stop or a continuation, until wait()
+    wait_queue child_changes;
+    wait_queue own_changes;  ///< its execve and its exit
+
+    long start_time = 0;
+    long processor_time = 0;
+    long children_time = 0;  ///< the processor time of the children that it has waited for
+};
+
+/// Requires: a system call is running.
+thread& this_thread();
+inline process& this_process() { return *this_thread().owner; }
+
+/// By id, including those that have exited and have not been waited for.
+std::map<int, process>& all_processes();
+/// Both return null for an unknown id.
+process* find_process(int id);
+thread* find_thread(int id);
+std::size_t thread_count();
+
+/// Adds a process with a new id and no threads.
+process& add_process();
+/// Adds a thread that waits until it is woken. The first thread has the id of its process.
+thread& add_thread(process&);
+/// Gives the thread the id of its process, whose first thread has exited.
+void make_leader(thread&);
+/// Both make the id unknown. The object stays valid until free_removed().
+void remove_thread(thread&);
+void remove_process(process&);
+/// Call when no thread is current.
+void free_removed();
+/// Returns an id that no thread, process, group or session has.
+int new_id();
+
+}  // namespace partita::guest

@@ -1,0 +1,205 @@
+#include "scheduler.hpp"
+
+#include <algorithm>
+
+#include "../base/heap.hpp"
+#include "../host/link.hpp"
+#include "gaps.hpp"
+
+namespace partita::guest {
+namespace {
+
+constexpr long traps_per_slice = 64;
+/// A node that is this busy lets time pass, as if each call had taken a microsecond.
+constexpr long busy_traps = 50'000;
+constexpr long busy_traps_max = 100 * busy_traps;
+
+// A clock read has the weight 1.
+constexpr long empty_poll_weight = 512;
+constexpr long polling_weight_max = 16 * empty_poll_weight;
+constexpr long pause_max = 64 * millisecond;
+
+struct scheduler_state {
+    thread* current = nullptr;
+    std::deque<thread*> runnable;  ///< without the current thread
+    long slice = 0;                ///< traps since the last switch
+    long traps = 0;                ///< since all threads last waited
+    long traps_at_last_break = 0;
+    std::uint64_t activity = 0;
+    wait_queue paused_threads;
+};
+constinit shared_state<scheduler_state> scheduler;
+
+void charge(thread& target, long time) {
+    target.processor_time += time;
+    target.owner->processor_time += time;
+}
+
+/// Returns the thread's polling state, which activity of the node resets.
+polling_state& polling_of(thread& target) {
+    polling_state& polling = target.polling;
+    if (std::exchange(polling.activity, scheduler->activity) != scheduler->activity) {
+        polling.weight = 0;
+        polling.pause = millisecond;
+    }
+    return polling;
+}
+
+/// Without this, threads that keep each other busy would stop virtual time.
+void take_break_if_busy() {
+    scheduler_state& state = *scheduler;
+    if (state.traps - state.traps_at_last_break < busy_traps) return;
+    if (state.traps >= busy_traps_max)
+        reach_limit("call limit: a node made 5,000,000 system calls without waiting");
+    state.traps_at_last_break = state.traps;
+    ask(protocol::idle{now() + busy_traps * microsecond});
+}
+
+}  // namespace
+
+thread* current_thread() { return scheduler->current; }
+
+thread& this_thread() {
+    GUEST_ASSERT(scheduler->current != nullptr);
+    return *scheduler->current;
+}
+
+// ---- waiting ----
+
+void thread_waiter::on_wake(unsigned reported) {
+    if (has(reported, events)) wake(target);
+}
+
+void thread_alarm::on_expiry() { wake(target); }
+
+void watch(wait_queue& queue, unsigned events) {
+    thread& self = this_thread();
+    queue.add(self.waiters.emplace_back(self, events));
+}
+
+long wait_until(long deadline, long timeout_result, interruption on_signal) {
+    call_state& call = this_thread().call;
+    if (!call.is_retry) call.deadline = deadline;
+    call.on_signal = on_signal;
+    if (call.deadline > (call.is_date ? wall_time() : now())) return blocked;
+    if (!call.is_retry) {
+        count_polling(empty_poll_weight);
+        this_thread().polling.has_polled = true;
+    }
+    return timeout_result;
+}
+
+long wait_until_date(long date, long timeout_result) {
+    this_thread().call.is_date = true;
+    return wait_until(date, timeout_result);
+}
+
+long wait_for(wait_queue& queue) {
+    watch(queue);
+    return wait_until(never, 0, interruption::restarts);
+}
+
+void wake(thread& target) {
+    if (target.state != thread::phase::waiting) return;
+    target.state = thread::phase::runnable;
+    if (&target != scheduler->current) scheduler->runnable.push_back(&target);
+}
+
+void suspend(thread& self) {
+    self.state = thread::phase::waiting;
+    self.call.is_retry = true;
+    self.polling.weight = 0;
+    self.polling.has_polled = false;
+    self.alarm.set(self.call.deadline, self.call.is_date);
+}
+
+void clear_wait(thread& target) {
+    target.waiters.clear();
+    target.alarm.cancel();
+}
+
+void park(thread& target, thread::phase state) {
+    if (target.state == thread::phase::runnable) std::erase(scheduler->runnable, &target);
+    target.state = state;
+    clear_wait(target);
+}
+
+void unpark(thread& target) {
+    if (target.state != thread::phase::stopped) return;
+    target.state = thread::phase::waiting;
+    wake(target);
+}
+
+// ---- switching ----
+
+void yield() {
+    thread& self = this_thread();
+    self.state = thread::phase::waiting;
+    self.alarm.set(0);
+}
+
+void count_trap(bool uses_slice) {
+    scheduler_state& state = *scheduler;
+    ++state.traps;
+    if (uses_slice) ++state.slice;
+    if (state.slice >= traps_per_slice || state.traps % busy_traps == 0) switch_thread();
+}
+
+void switch_thread() {
+    scheduler_state& state = *scheduler;
+    thread* const previous = std::exchange(state.current, nullptr);
+    if (previous != nullptr && previous->state == thread::phase::runnable)
+        state.runnable.push_back(previous);
+    free_removed();
+    take_break_if_busy();
+    for (long deadline = fire_timers(); state.runnable.empty(); deadline = fire_timers()) {
+        if (skip_to(deadline)) continue;
+        state.traps = state.traps_at_last_break = 0;
+        ask(protocol::idle{deadline});
+    }
+    state.current = state.runnable.front();
+    state.runnable.pop_front();
+    state.slice = 0;
+}
+
+// ---- loops that poll ----
+
+void count_activity() {
+    ++scheduler->activity;
+    scheduler->paused_threads.wake();
+}
+
+void count_own_progress() {
+    if (scheduler->current != nullptr) scheduler->current->polling.weight = 0;
+}
+
+void count_polling(long weight) { polling_of(this_thread()).weight += weight; }
+
+void count_clock_read() {
+    charge(this_thread(), spend_clock_read());
+    count_polling(1);
+}
+
+void pause_if_polling(thread& self) {
+    polling_state& polling = polling_of(self);
+    if (polling.weight < polling_weight_max) return;
+    if (polling.pause == pause_max)
+        report_harmless("polling",
+                        "polls without waiting, so it is paused for up to 64 ms at a time");
+    // After a pause, a loop of empty polls gets two more of them, and other loops start afresh.
+    polling.weight -=
+        std::exchange(polling.has_polled, false) ? 2 * empty_poll_weight : polling_weight_max;
+    polling.paused_since = now();
+    watch(scheduler->paused_threads);
+    self.state = thread::phase::waiting;
+    self.alarm.set(now() + polling.pause);
+    polling.pause = std::min(2 * polling.pause, pause_max);
+}
+
+void end_pause(thread& self) {
+    if (self.polling.paused_since == never) return;
+    charge(self, now() - std::exchange(self.polling.paused_since, never));
+    clear_wait(self);
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,52 @@
+#pragma once
+
+#include "process.hpp"
+
+// Runs the node's threads one at a time, in the order in which they became runnable.
+namespace partita::guest {
+
+/// Null between two threads.
+thread* current_thread();
+
+/// Makes a waiting thread runnable. No effect in another phase.
+void wake(thread&);
+/// Lets the current thread wait for its waiters and the deadline of its call.
+void suspend(thread&);
+/// Removes the waiters and the alarm of an earlier wait.
+void clear_wait(thread&);
+/// Takes the thread off the run queue, in the phase `stopped` or `exited`.
+void park(thread&, thread::phase);
+/// Makes a stopped thread runnable.
+void unpark(thread&);
+
+/// Lets the other runnable threads run before the current one continues in the program.
+void yield();
+/// Counts a trap of the current thread, and yields at the end of its slice.
+void count_trap(bool uses_slice);
+/// Makes the next runnable thread current. While there is none, the simulator runs.
+void switch_thread();
+
+/// Lets the time of a clock read pass for the current thread.
+void count_clock_read();
+/// Records that the current thread found nothing to do. An empty poll has the weight 512.
+void count_polling(long weight);
+/// Pauses the thread if it polls in a loop, which would otherwise stop virtual time.
+void pause_if_polling(thread&);
+/// Call when the thread runs again. Counts a pause as its processor time.
+void end_pause(thread&);
+
+// ---- real processes ----
+
+/// Returns a carrier for a new address space. With `copies_memory` it is a copy of this real
+/// process as it is after the current call; otherwise its memory is arbitrary.
+std::shared_ptr<carrier> new_carrier(bool copies_memory);
+/// Creates the copy that new_carrier() has promised, if there is one. In the copy, it returns when
+/// one of its threads is current. Call while the stack owns nothing on the heap.
+void complete_fork();
+/// Whether the thread runs in this real process.
+bool is_carried_here(const thread&);
+/// Lets the carrier of the current thread run. Returns when this real process has the turn again.
+/// Call while the stack owns nothing on the heap.
+void pass_turn();
+
+}  // namespace partita::guest

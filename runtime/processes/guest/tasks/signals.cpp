@@ -1,0 +1,298 @@
+#include "signals.hpp"
+
+#include <algorithm>
+#include <bit>
+
+#include "../base/user_memory.hpp"
+#include "lifecycle.hpp"
+#include "scheduler.hpp"
+
+namespace partita::guest {
+namespace {
+
+constexpr long default_handler = 0;
+constexpr long ignoring_handler = 1;
+constexpr int first_real_time_signal = 32;
+constexpr signal_set unblockable = signal_bit(SIGKILL) | signal_bit(SIGSTOP);
+constexpr signal_set ignored_by_default =
+    signal_bit(SIGCHLD) | signal_bit(SIGURG) | signal_bit(SIGWINCH) | signal_bit(SIGCONT);
+constexpr signal_set stopping =
+    signal_bit(SIGSTOP) | signal_bit(SIGTSTP) | signal_bit(SIGTTIN) | signal_bit(SIGTTOU);
+
+/// On the program's stack during its handler.
+struct signal_frame {
+    long return_address;
+    /// The C library's ucontext_t is longer than that of the kernel, which ends with the mask.
+    struct {
+        unsigned long flags;
+        long link;
+        stack_t stack;
+        mcontext_t machine;
+        signal_set mask;
+    } context;
+    siginfo_t details;
+};
+
+const signal_action& action_of(const process& owner, int signal) {
+    return owner.actions[as<std::size_t>(signal)];
+}
+
+bool is_ignored(const process& owner, int signal) {
+    const long handler = action_of(owner, signal).handler;
+    return handler == ignoring_handler ||
+           (handler == default_handler && has(ignored_by_default, signal_bit(signal)));
+}
+
+void discard(pending_signals& pending, signal_set signals) {
+    if (!has(pending.set, signals)) return;
+    pending.set &= ~signals;
+    std::erase_if(pending.queue,
+                  [&](const siginfo_t& it) { return has(signals, signal_bit(it.si_signo)); });
+}
+
+void discard_everywhere(process& owner, signal_set signals) {
+    discard(owner.pending, signals);
+    for (thread* const each : owner.threads) discard(each->pending, signals);
+}
+
+int lowest_signal(signal_set signals) {
+    return has(signals, signal_bit(SIGKILL)) ? SIGKILL : std::countr_zero(signals) + 1;
+}
+
+bool wants(const thread& target, signal_set signals) {
+    return has(signals, ~target.mask | target.awaited);
+}
+
+/// Selects a thread for each pending signal of the process, the oldest that accepts it.
+void choose_receivers(process& owner, signal_set signals) {
+    for (thread* const each : owner.threads) {
+        if (signals == 0) return;
+        if (!wants(*each, signals)) continue;
+        signals &= each->mask & ~each->awaited;
+        each->takes_shared_signals = true;
+        wake(*each);
+    }
+}
+
+/// Applies what a signal does as soon as it is sent, and queues it. `receiver` is the thread whose
+/// mask decides whether an ignored signal is dropped.
+long enqueue(pending_signals& pending, const thread& receiver, const siginfo_t& details) {
+    process& owner = *receiver.owner;
+    const int signal = details.si_signo;
+    const signal_set bit = signal_bit(signal);
+    if (has(stopping, bit)) discard_everywhere(owner, signal_bit(SIGCONT));
+    if (signal == SIGCONT) {
+        discard_everywhere(owner, stopping);
+        continue_process(owner);
+    }
+    if (is_ignored(owner, signal) && !has(receiver.mask | receiver.awaited, bit)) return 0;
+    if (has(pending.set, bit) && signal < first_real_time_signal) return 0;
+    if (signal >= first_real_time_signal &&
+        pending.queue.size() >= owner.limits[RLIMIT_SIGPENDING].rlim_cur)
+        return -EAGAIN;
+    pending.set |= bit;
+    pending.queue.push_back(details);
+    owner.signal_arrivals.wake();
+    return 0;
+}
+
+/// No thread may run the program any further, so each gets the signal.
+long kill_process(process& target, const siginfo_t& details) {
+    target.is_stopped = false;
+    for (thread* const each : target.threads) {
+        enqueue(each->pending, *each, details);
+        unpark(*each);
+        wake(*each);
+    }
+    return 0;
+}
+
+/// Whether no shell could continue the process's group, so that SIGTSTP does not stop it.
+bool is_in_orphaned_group(const process& member) {
+    return std::ranges::none_of(all_processes(), [&](const auto& it) {
+        const process* const parent = find_process(it.second.parent);
+        return it.second.group == member.group && parent != nullptr &&
+               parent->group != member.group && parent->session == member.session;
+    });
+}
+
+long push_frame(thread& self, const signal_action& action, const siginfo_t& details) {
+    constexpr long red_zone = 128;
+    constexpr long vector_alignment = 64;
+    constexpr long stack_alignment = 16;
+    long top = self.registers[REG_RSP] - red_zone;
+    const bool was_on_stack = is_on_signal_stack(self);
+    if (has(action.flags, SA_ONSTACK) && self.signal_stack.ss_size != 0 && !was_on_stack)
+        top = as<long>(self.signal_stack.ss_sp) + as<long>(self.signal_stack.ss_size);
+    const long vectors = (top - std::ssize(self.vector_registers)) & -vector_alignment;
+    // As after a call instruction, the return address lies just below an aligned address.
+    const long address = ((vectors - long{sizeof(signal_frame)}) & -stack_alignment) - 8;
+
+    signal_frame frame{action.restorer, {}, details};
+    frame.context.stack = self.signal_stack;
+    if (was_on_stack) frame.context.stack.ss_flags = SS_ONSTACK;
+    frame.context.machine.fpregs = as<fpregset_t>(vectors);
+    frame.context.mask = self.mask_after_call.value_or(self.mask);
+    std::ranges::copy(self.registers, frame.context.machine.gregs);
+    TRY(copy_to_user(vectors, self.vector_registers.data(), self.vector_registers.size()));
+    TRY(user<signal_frame>{address}.write(frame));
+
+    constexpr long direction_flag = 0x400;
+    self.registers[REG_EFL] &= ~direction_flag;
+    self.registers[REG_RIP] = action.handler;
+    self.registers[REG_RSP] = address;
+    self.registers[REG_RAX] = 0;
+    self.registers[REG_RDI] = details.si_signo;
+    self.registers[REG_RSI] = address + long{offsetof(signal_frame, details)};
+    self.registers[REG_RDX] = address + long{offsetof(signal_frame, context)};
+    return 0;
+}
+
+long pop_frame(thread& self) {
+    // The legacy area and the header of xsave are checked by the real kernel when the thread
+    // continues. The bytes that describe the frame's own layout must stay as they are.
+    constexpr std::size_t layout_begin = 464;
+    constexpr std::size_t layout_end = 512;
+    const auto context = TRY(user<decltype(signal_frame::context)>{self.registers[REG_RSP]}.read());
+    if (context.machine.fpregs != nullptr) {
+        const long source = as<long>(context.machine.fpregs);
+        std::string& vectors = self.vector_registers;
+        TRY(copy_from_user(vectors.data(), source, layout_begin));
+        TRY(copy_from_user(vectors.data() + layout_end, source + long{layout_end},
+                           vectors.size() - layout_end));
+    }
+    std::ranges::copy(context.machine.gregs, self.registers.begin());
+    set_mask(context.mask);
+    return 0;
+}
+
+}  // namespace
+
+siginfo_t signal_from_kernel(int signal) {
+    siginfo_t details{};
+    details.si_signo = signal;
+    details.si_code = SI_KERNEL;
+    return details;
+}
+
+siginfo_t signal_from_caller(int signal, int code) {
+    siginfo_t details = signal_from_kernel(signal);
+    details.si_code = code;
+    details.si_pid = this_process().id;
+    details.si_uid = this_process().credentials.user.real;
+    return details;
+}
+
+long send_signal(thread& target, const siginfo_t& details) {
+    if (details.si_signo == SIGKILL) return kill_process(*target.owner, details);
+    TRY(enqueue(target.pending, target, details));
+    if (wants(target, target.pending.set)) wake(target);
+    return 0;
+}
+
+long send_signal(process& target, const siginfo_t& details) {
+    if (target.threads.empty()) return 0;
+    if (details.si_signo == SIGKILL) return kill_process(target, details);
+    if (details.si_signo == SIGSTOP) {
+        discard_everywhere(target, signal_bit(SIGCONT));
+        if (!target.is_stopped) stop_process(target, SIGSTOP);
+        return 0;
+    }
+    TRY(enqueue(target.pending, *target.threads.front(), details));
+    choose_receivers(target, target.pending.set & signal_bit(details.si_signo));
+    return 0;
+}
+
+void signal_caller(int signal) { send_signal(this_thread(), signal_from_caller(signal)); }
+
+std::optional<siginfo_t> take_signal(thread& self, signal_set signals) {
+    pending_signals& pending = has(self.pending.set, signals) ? self.pending : self.owner->pending;
+    if (!has(pending.set, signals)) return std::nullopt;
+    const int signal = lowest_signal(pending.set & signals);
+    const auto is_match = [&](const siginfo_t& it) { return it.si_signo == signal; };
+    const auto first = std::ranges::find_if(pending.queue, is_match);
+    const siginfo_t details = *first;
+    pending.queue.erase(first);
+    if (std::ranges::none_of(pending.queue, is_match)) pending.set &= ~signal_bit(signal);
+    return details;
+}
+
+int next_signal(thread& self) {
+    for (;;) {
+        const signal_set shared = self.takes_shared_signals ? self.owner->pending.set : 0;
+        const signal_set ready = (self.pending.set | shared) & ~self.mask;
+        if (ready == 0) {
+            self.takes_shared_signals = false;
+            return 0;
+        }
+        const int signal = lowest_signal(ready);
+        if (!is_ignored(*self.owner, signal)) return signal;
+        take_signal(self, signal_bit(signal));
+    }
+}
+
+bool has_handler(const process& owner, int signal) {
+    const long handler = action_of(owner, signal).handler;
+    return handler != default_handler && handler != ignoring_handler;
+}
+
+void set_action(process& owner, int signal, const signal_action& action) {
+    owner.actions[as<std::size_t>(signal)] = action;
+    owner.actions[as<std::size_t>(signal)].mask &= ~unblockable;
+    if (is_ignored(owner, signal)) discard_everywhere(owner, signal_bit(signal));
+}
+
+void set_mask(signal_set mask) {
+    thread& self = this_thread();
+    const signal_set newly_blocked = mask & ~self.mask;
+    self.mask = mask & ~unblockable;
+    if (self.takes_shared_signals)
+        choose_receivers(*self.owner, self.owner->pending.set & newly_blocked);
+    self.takes_shared_signals = true;
+}
+
+void mask_during_call(signal_set mask) {
+    thread& self = this_thread();
+    if (self.call.is_retry) return;
+    self.mask_after_call = self.mask;
+    set_mask(mask);
+}
+
+void deliver_signal(thread& self, const siginfo_t& details) {
+    process& owner = *self.owner;
+    const int signal = details.si_signo;
+    if (!has_handler(owner, signal)) {
+        if (!has(stopping, signal_bit(signal))) return exit_process(signal);
+        if (signal == SIGSTOP || !is_in_orphaned_group(owner)) stop_process(owner, signal);
+        return;
+    }
+    const signal_action action = action_of(owner, signal);
+    if (push_frame(self, action, details) < 0) {
+        if (signal == SIGSEGV) return exit_process(SIGSEGV);
+        return deliver_fault(self, signal_from_kernel(SIGSEGV));
+    }
+    self.mask_after_call.reset();
+    set_mask(self.mask | action.mask | (has(action.flags, SA_NODEFER) ? 0 : signal_bit(signal)));
+    if (has(action.flags, SA_RESETHAND))
+        owner.actions[as<std::size_t>(signal)].handler = default_handler;
+}
+
+void deliver_fault(thread& self, const siginfo_t& details) {
+    const int signal = details.si_signo;
+    if (!has_handler(*self.owner, signal) || has(self.mask, signal_bit(signal)))
+        return exit_process(signal);
+    deliver_signal(self, details);
+}
+
+long return_from_handler() {
+    thread& self = this_thread();
+    if (pop_frame(self) < 0) exit_process(SIGSEGV);
+    return self.registers[REG_RAX];
+}
+
+bool is_on_signal_stack(const thread& self) {
+    return as<std::size_t>(self.registers[REG_RSP] - as<long>(self.signal_stack.ss_sp)) <
+           self.signal_stack.ss_size;
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,62 @@
+#include "job_output.hpp"
+
+#include <sys/wait.h>
+
+#include <cstring>
+#include <utility>
+
+#include <partita/text/quote.hpp>
+
+#include "guest_process.hpp"
+
+namespace partita::detail {
+
+std::string signal_name(int signal) {
+    const char* const name = sigabbrev_np(signal);
+    return name != nullptr ? std::string("SIG") + name : "signal " + std::to_string(signal);
+}
+
+void job_output::add(output_stream stream, std::string_view bytes, const line_sink& on_line) {
+    constexpr std::size_t line_bytes_max = 64 << 20;
+    constexpr std::size_t last_lines_max = 3;
+    constexpr std::size_t quoted_bytes_max = 200;
+    std::string& line = incomplete_.at(static_cast<std::size_t>(stream));
+    std::deque<std::string>& last = last_lines_.at(static_cast<std::size_t>(stream));
+    for (auto end = bytes.find('\n'); end != bytes.npos; end = bytes.find('\n')) {
+        line += bytes.substr(0, end);
+        bytes.remove_prefix(end + 1);
+        if (line.ends_with('\r')) line.pop_back();
+        if (const auto start = line.find_first_not_of(" \t"); start != line.npos)
+            last.push_back(line.substr(start, quoted_bytes_max));
+        if (last.size() > last_lines_max) last.pop_front();
+        on_line(stream, line);
+        line.clear();
+    }
+    line += bytes;
+    if (line.size() > line_bytes_max) cannot_simulate("line bound: a line has more than 64 MiB");
+}
+
+program_end job_output::finish(const protocol::job_ended& ending, const line_sink& on_line) {
+    constexpr int signal_status = 128;
+    for (const auto stream : {output_stream::standard_output, output_stream::standard_error}) {
+        if (!incomplete_.at(static_cast<std::size_t>(stream)).empty()) add(stream, "\n", on_line);
+    }
+    const int signal = WTERMSIG(ending.status);
+    program_end end{signal_status + signal, "was killed by " + signal_name(signal)};
+    if (signal == 0) {
+        end.status = WEXITSTATUS(ending.status);
+        end.description = "exited with code " + std::to_string(end.status);
+    }
+    if (end.status == 0 && ending.left_children != 0)
+        end.description += " and left other processes behind; a server must stay in the foreground";
+    // Some servers log only to standard output.
+    const auto& [output, errors] = last_lines_;
+    const bool quotes_output = errors.empty() && end.status != 0;
+    const char* separator =
+        quotes_output ? "; standard output ends with: " : "; standard error ends with: ";
+    for (const std::string& each : quotes_output ? output : errors)
+        end.description += std::exchange(separator, " | ") + escaped(each);
+    return end;
+}
+
+}  // namespace partita::detail
