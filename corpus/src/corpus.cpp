@@ -22,13 +22,15 @@ struct corpus::connection {
 
     /// Runs one statement that must change the row whose id is the first parameter.
     [[nodiscard]] result<void> change_row(std::string_view sql,
-                                          const store::query_parameters& parameters) const {
+                                          const store::query_parameters& parameters,
+                                          bool removes = false) const {
         return detail::as_result([&] {
             check_writable();
             const store::transaction change(file, store::lock_mode::immediate);
             const auto id = std::get<std::string_view>(parameters.front());
             if (file.change(sql, parameters) == 0)
                 file.refuse(error_code::not_found, "no counterexample " + escaped(id));
+            if (removes) store::remove_inputs(file, id);
             change.commit();
         });
     }
@@ -87,7 +89,7 @@ result<counterexample> corpus::find(std::string_view prefix) const {
 }
 
 result<void> corpus::remove(std::string_view id) {
-    return connection_->change_row("DELETE FROM counterexamples WHERE id = ?1", {id});
+    return connection_->change_row("DELETE FROM counterexamples WHERE id = ?1", {id}, true);
 }
 
 result<void> corpus::set_status(std::string_view id, counterexample_status status) {

@@ -123,6 +123,39 @@ text_position read_header(std::string_view text, std::string_view source, counte
     return positions.at("id");
 }
 
+constexpr std::string_view input_prefix = "# input ";
+
+/// Formats one comment for each line of each value. A value that ends a line has an empty last one.
+std::string input_lines(const counterexample& finding) {
+    std::string text;
+    for (const auto& [name, value] : finding.inputs) {
+        for (std::size_t start = 0; start <= value.size();) {
+            const std::size_t end = std::min(value.find('\n', start), value.size());
+            const std::string line = escaped(value.substr(start, end - start));
+            text.append(input_prefix).append(name).append(line.empty() ? ":" : ": ");
+            text.append(line).append("\n");
+            start = end + 1;
+        }
+    }
+    return text;
+}
+
+/// Inverts input_lines(). Other comments are ignored.
+void read_input_lines(std::string_view text, counterexample& finding) {
+    while (!text.empty()) {
+        std::string_view line = text.substr(0, text.find('\n'));
+        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        if (line.ends_with('\r')) line.remove_suffix(1);
+        const std::size_t colon = line.find(':');
+        if (!line.starts_with(input_prefix) || colon == std::string_view::npos) continue;
+        const auto value = unescaped(line.substr(std::min(colon + 2, line.size())));
+        const std::string name(line.substr(0, colon).substr(input_prefix.size()));
+        if (!value || name.find(' ') != std::string::npos) continue;
+        const auto [entry, is_first] = finding.inputs.try_emplace(name);
+        entry->second += (is_first ? "" : "\n") + *value;
+    }
+}
+
 }  // namespace
 
 std::string field_value(std::string_view key, const counterexample& finding) {
@@ -192,7 +225,7 @@ std::string to_text(const counterexample& finding) {
         text.append("# ").append(field.key).append(value.empty() ? ":" : ": ");
         text.append(value).append("\n");
     }
-    return text + to_text(finding.schedule);
+    return text + to_text(finding.schedule) + detail::store::input_lines(finding);
 }
 
 result<located_counterexample> locate_counterexample(std::string_view text,
@@ -203,6 +236,7 @@ result<located_counterexample> locate_counterexample(std::string_view text,
         const text_position id_line = read_header(without_mark(text), source, finding);
         located_schedule file = detail::value_or_throw(locate_schedule(text, source));
         finding.schedule = canonical(file.schedule);
+        read_input_lines(text, finding);
         const std::string problem = content_problem(finding);
         if (!problem.empty()) id_line.refuse(1, problem);
         return located_counterexample{std::move(finding), std::move(file)};
@@ -224,11 +258,14 @@ std::string to_json(const counterexample& finding) {
                                             .text("strategy", origin.strategy)
                                             .done();
     const schedule content = canonical(finding.schedule);
-    return json_object{}
-        .raw("application", to_json(content.application))
+    json_object object;
+    object.raw("application", to_json(content.application))
         .text("explanation", finding.violation.explanation)
-        .text("id", finding.id)
-        .text("kind", finding.violation.kind)
+        .text("id", finding.id);
+    json_object inputs;
+    for (const auto& [name, value] : finding.inputs) inputs.text(name, value);
+    if (!finding.inputs.empty()) object.raw("inputs", inputs.done());
+    return object.text("kind", finding.violation.kind)
         .text("property", finding.violation.property)
         .raw("provenance", provenance_json)
         .raw("schedule", to_json(content))

@@ -25,7 +25,31 @@ std::string row_name(const counterexample& finding) {
     return "counterexample " + escaped(finding.id.substr(0, id_length));
 }
 
+// The table is not part of the schema: it exists once an entry has inputs. Builds that do not know
+// it read and write the same file.
+constexpr const char* create_inputs = R"(
+    CREATE TABLE IF NOT EXISTS inputs (
+        id TEXT NOT NULL,
+        name TEXT NOT NULL,
+        value TEXT NOT NULL,
+        PRIMARY KEY (id, name)
+    ) STRICT)";
+
+bool has_inputs(const database& file) {
+    return file.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'inputs'") != 0;
+}
+
+void read_inputs(const database& file, counterexample& finding) {
+    if (!has_inputs(file)) return;
+    cursor row(file, "SELECT name, value FROM inputs WHERE id = ?1", {finding.id});
+    while (row.next()) finding.inputs[row.text(0)] = row.text(1);
+}
+
 }  // namespace
+
+void remove_inputs(const database& file, std::string_view id) {
+    if (has_inputs(file)) file.change("DELETE FROM inputs WHERE id = ?1", {id});
+}
 
 std::string select_rows(std::string_view clauses) {
     return "SELECT " + column_names() + " FROM counterexamples " + std::string(clauses);
@@ -47,6 +71,7 @@ counterexample read_row(const cursor& row, const database& file) {
     if (row.text(0) != finding.schedule.application.name)
         refuse("its schedule is for another application");
     if (const std::string problem = content_problem(finding); !problem.empty()) refuse(problem);
+    read_inputs(file, finding);
     return finding;
 }
 
@@ -74,6 +99,10 @@ void put_row(const database& file, const counterexample& finding) {
     file.change("INSERT OR REPLACE INTO counterexamples (" + column_names() + ") VALUES (" +
                     placeholders + ")",
                 {values.begin(), values.end()});
+    remove_inputs(file, finding.id);
+    if (!finding.inputs.empty()) file.execute(create_inputs);
+    for (const auto& [name, value] : finding.inputs)
+        file.change("INSERT INTO inputs VALUES (?1, ?2, ?3)", {finding.id, name, value});
 }
 
 // ---- lookup by id prefix -----------------------------------------------------------------------
@@ -133,7 +162,7 @@ auto metadata_key(const counterexample& finding) {
     const provenance& origin = finding.provenance;
     return std::tuple(origin.found_at.empty(), origin.found_at, origin.strategy, origin.seed,
                       origin.build, finding.verdict, finding.violation.explanation,
-                      finding.trace_hash, finding.signature);
+                      finding.trace_hash, finding.signature, finding.inputs);
 }
 
 // The lowest rank wins, so a merge never hides an observed failure.

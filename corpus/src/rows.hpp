@@ -23,6 +23,8 @@ namespace partita::detail::store {
 void check_storable(const counterexample&, const database&);
 /// Inserts or replaces a row. Requires: check_storable.
 void put_row(const database&, const counterexample&);
+/// Removes the counterexample::inputs of a row.
+void remove_inputs(const database&, std::string_view id);
 
 /// Returns the unique id that begins with `prefix` (4 to 64 hexadecimal digits of either case).
 /// Errors: bad_input, not_found, or conflict with unique prefixes of the first candidates.
