@@ -132,12 +132,17 @@ campaign_line read_line(const session& invocation, const word_line& line,
     return entry;
 }
 
+std::string file_text(const subject& target) {
+    return target.app.file ? target.app.file->text : "";
+}
+
 /// Returns the external input that the line depends on.
 std::string external_input(const campaign_line& line) {
     if (const auto* const search = std::get_if<exhaustive_search>(&line.search))
-        return to_json(search->target.base);
+        return to_json(search->target.base) + file_text(search->target);
     if (const auto* const search = std::get_if<random_search>(&line.search))
-        return search->target.has_schedule ? to_json(search->target.base) : "";
+        return (search->target.has_schedule ? to_json(search->target.base) : "") +
+               file_text(search->target);
     std::string all;
     for (const stored_schedule& each : std::get<regression_search>(line.search).schedules)
         all += each.finding ? to_text(*each.finding) : to_json(each.schedule) + "\n";

@@ -78,8 +78,8 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
     result.unit.digest = summary.outcome.digest;
     result.unit.failing = summary.outcome.found ? 1 : 0;
     if (const auto& shrunk = summary.smallest) {
-        result.found = {undated(
-            counterexample_of(shrunk->smallest, shrunk->report, "random", std::to_string(seed)))};
+        result.found = {undated(counterexample_of(app, shrunk->smallest, shrunk->report, "random",
+                                                  std::to_string(seed)))};
     }
     record_nondeterminism(leak_in(app, summary, isolation), result);
     return result;
@@ -127,7 +127,8 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
 
 unit_outcome run_unit(const session& invocation, const regression_search& search,
                       const unit_position& position, const isolation_options& isolation) {
-    const stored_schedule& input = search.schedules[position.index];
+    stored_schedule input = search.schedules[position.index];
+    (void)resolve(invocation, input);  // replay_stored() reports an error
     const replayed trial = replay_stored(invocation, input, isolation);
     const trial_report& report = trial.outcome.report;
     unit_outcome result;
@@ -142,7 +143,8 @@ unit_outcome run_unit(const session& invocation, const regression_search& search
     if (input.finding) {
         result.found.push_back(*input.finding);
     } else if (trial.reproduces()) {
-        result.found.push_back(undated(counterexample_of(input.schedule, report, "scenario")));
+        result.found.push_back(
+            undated(counterexample_of(*trial.app, input.schedule, report, "scenario")));
     }
     for (counterexample& each : result.found) each.status = status_of(trial);
     return result;

@@ -156,7 +156,7 @@ int export_entries(const corpus_arguments& args) {
 
 int add_file(const session& invocation, const corpus_arguments& args) {
     const isolation_options isolation = isolation_of(args.workers);
-    const stored_schedule read = read_schedule(args.file);
+    stored_schedule read = read_schedule(args.file);
     const application& app = application_of(invocation, read);
     check_file(app, read);
     const schedule input = effective_schedule(app, read);
@@ -166,7 +166,8 @@ int add_file(const session& invocation, const corpus_arguments& args) {
     if (!args.json) print(note_on_steps(app, read));
     if (result.verdict == verdict::holds || !result.violation)
         return finish(args, add_report{}, "holds: nothing to keep\n");
-    const counterexample found = counterexample_of(input, result, "scenario");
+    const counterexample found =
+        for_corpus(app, counterexample_of(app, input, result, "scenario"), args.corpus_file);
     corpus store = open_corpus(args, corpus::access::write);
     const bool is_new = value_or_throw(store.add(found));
     const std::string name = short_id(store, found.id);

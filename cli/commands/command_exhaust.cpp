@@ -305,6 +305,7 @@ struct exhaust_report : search_result {
     std::optional<std::string> part = args.part;
     flattened<worklist_counts> worklist{variants};
     std::vector<std::vector<std::string>> minimal_failing = deviation_lines(minimal);
+    std::optional<violation> first_inconclusive = found.first_inconclusive;
     bool interrupted = interruptions::came() != 0;
     std::uint64_t jobs = args.workers.jobs;
     std::optional<cli::nondeterminism> nondeterminism = leak;
@@ -312,11 +313,13 @@ struct exhaust_report : search_result {
 PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part, worklist,
                         minimal_failing, violations, power_loss, sometimes, counterexamples,
                         interrupted, jobs, seconds, trials_per_second, nondeterminism,
-                        not_controlled)
+                        not_controlled, first_inconclusive)
 
-std::string text_of(const search_result& result, const certificate_frame& frame,
-                    const findings& store) {
+std::string text_of(const application& app, const search_result& result,
+                    const certificate_frame& frame, const findings& store) {
     std::string text = headline(result.found);
+    if (const auto& first = result.found.first_inconclusive; first && !app.bounds_are_findings)
+        text += wrapped("the first inconclusive trial: " + first->kind + ": " + first->explanation);
     if (!result.minimal.empty())
         text += "minimal counterexamples:\n" + store.format(result.minimal.size()) +
                 format_power_loss(result.power_loss, "the first ");
@@ -336,6 +339,15 @@ std::string closing_line(const session& invocation, const subject& target,
     if (store.all().empty() && result.minimal.empty()) return "";
     const schedule& first = store.all().empty() ? result.minimal[0] : store.all()[0].schedule;
     return store.replay_of_first(invocation).value_or(run_line(invocation, target, first));
+}
+
+/// Says whether the first counterexample needs a stricter model.
+std::string model_line(const subject& target, const search_result& result,
+                       const exhaust_arguments& args) {
+    if (result.minimal.empty() || interruptions::came() != 0) return "";
+    return format_model_need(target.app, result.minimal.front(),
+                             result.found.minimal_failing.front().report,
+                             isolation_of(args.workers));
 }
 
 int exit_code_for(const search_result& result) {
@@ -434,7 +446,8 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
     } else if (result.leak) {
         print(target.note + format_nondeterminism(invocation, *result.leak, args.trial.property));
     } else {
-        print(target.note + text_of(result, frame, store) + format_uncontrolled(target.app) +
+        print(target.note + text_of(target.app, result, frame, store) +
+              format_uncontrolled(target.app, target.base) + model_line(target, result, args) +
               closing_line(invocation, target, result, store));
     }
     store.warn_if_unsaved();

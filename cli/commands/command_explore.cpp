@@ -64,10 +64,11 @@ verdict verdict_of(const exploration& result, const explore_arguments& args) {
 struct inconclusive_report {
     const std::pair<partita::schedule, trial_report>& trial;
     const session& invocation;
-    const std::optional<std::string>& property;
+    const subject& target;
     nullable<violation> reason{trial.second.violation};
     const partita::schedule& schedule = trial.first;
-    std::string command = run_document(invocation, schedule, property);
+    std::string command =
+        run_document(invocation, with_host_names(target.app.host_names, schedule), target.property);
 };
 PARTITA_PARTIAL_MESSAGE(inconclusive_report, reason, schedule, command)
 
@@ -95,8 +96,8 @@ struct explore_report {
     std::uint64_t executions = result.outcome.executions;
     std::string digest = to_hex(result.outcome.digest);
     std::uint64_t inconclusive = result.outcome.inconclusive;
-    nullable<inconclusive_report> first_inconclusive{report_on<inconclusive_report>(
-        result.outcome.first_inconclusive, invocation, args.trial.property)};
+    nullable<inconclusive_report> first_inconclusive{
+        report_on<inconclusive_report>(result.outcome.first_inconclusive, invocation, target)};
     bool interrupted = interruptions::came() != 0;
     std::uint64_t failing = result.outcome.found ? 1 : 0;
     partita::verdict verdict = verdict_of(result, args);
@@ -140,12 +141,14 @@ std::string format_result(const explore_report& report) {
     if (finding) {
         text += "found with " + counted(fault_count(*finding->generated), "fault") +
                 ", shrunk to " + grouped(fault_count(finding->schedule)) + " in " +
-                counted(finding->shrink_trials, "trial") + ":\n" + indented(finding->schedule) +
+                counted(finding->shrink_trials, "trial") + ":\n" +
+                indented(report.target.app, finding->schedule) +
                 format_power_loss(report.power_loss);
         const application& app = report.target.app;
         const isolation_options isolation = isolation_of(report.args.workers);
         if (!app.told.empty())
             text += format_history(app, run_isolated(app, finding->schedule, isolation));
+        text += format_model_need(app, finding->schedule, finding->shrunk.report, isolation);
     } else if (const auto& first = report.first_inconclusive.value_or_null) {
         const auto& reason = first->reason.value_or_null;
         text += wrapped("the first inconclusive trial: " +
@@ -168,7 +171,7 @@ std::string format_search(const explore_report& report) {
            fields("limits", {format_limits(report.target.app.bounds)}) +
            fields("faults", bound_lines(report.bounds.plan, " at once")) +
            format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials) +
-           format_uncontrolled(report.target.app);
+           format_uncontrolled(report.target.app, report.target.base);
 }
 
 void write_finding(const explore_report& report, const findings& store) {
@@ -176,7 +179,8 @@ void write_finding(const explore_report& report, const findings& store) {
     if (store.all().empty() || report.interrupted)
         return complain(*args.html + ": not written: no counterexample was found and shrunk");
     const counterexample& first = store.all().front();
-    const stored_schedule input = as_stored(first, store.name_of(first).value_or("-"));
+    const stored_schedule input =
+        as_stored(first, store.name_of(first).value_or("-"), args.no_save ? "" : args.corpus);
     const isolation_options isolation = isolation_of(args.workers);
     const replayed replay = replay_stored(report.invocation, input, isolation);
     write_page(*args.html, diagnose(replayed_subject(report.invocation, input, replay, args.corpus,
@@ -217,8 +221,14 @@ int explore_with(const session& invocation, explore_arguments args) {
         print(format_result(report) + "\n" + format_search(report));
         if (!store.all().empty()) {
             print(store.replay_of_first(invocation)
-                      .value_or("replay: " + run_document(invocation, store.all().front().schedule,
-                                                          args.trial.property)));
+                      .value_or(
+                          "replay: " +
+                          run_document(
+                              invocation,
+                              with_host_names(target.app.host_names,
+                                              result.smallest ? canonical(result.smallest->smallest)
+                                                              : store.all().front().schedule),
+                              args.trial.property)));
         }
     }
     store.warn_if_unsaved();

@@ -51,6 +51,7 @@ std::string line_of(const regression& regression) {
     if (regression.replay.reproduces() && found && found->status == counterexample_status::fixed)
         line += " again";
     if (found) line += "  " + found->violation.property + ": " + found->violation.kind;
+    for (const std::string& each : regression.replay.notices) line += "\n    " + each;
     return line + "\n" + details_of(regression.replay.outcome) + regression.page;
 }
 
@@ -219,7 +220,7 @@ int regress(const session& invocation, const regress_arguments& args) {
         all.push_back({find_schedule(*args.target, corpus_file)});
     } else if (store) {
         for (const counterexample& each : readable_entries(*store, &damaged))
-            all.push_back({as_stored(each, short_id(*store, each.id))});
+            all.push_back({as_stored(each, short_id(*store, each.id), corpus_file)});
     } else {
         for (const auto& file : schedule_files_in(*args.directory))
             all.push_back({read_schedule(file)});

@@ -46,18 +46,24 @@ struct replay_report : replay_fields {
     std::optional<cli::nondeterminism> nondeterminism = answer.leak;
     std::optional<std::string> not_controlled =
         answer.replay.app ? uncontrolled_in(*answer.replay.app) : std::nullopt;
+    std::optional<std::vector<std::string>> notices =
+        only_if(!answer.replay.notices.empty(), answer.replay.notices);
     const partita::trace* trace = with_trace && answer.trial ? &answer.trial->trace : nullptr;
 };
 PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
                         trace_hash, stored_trace_hash, same_trace, neighbours, trials, schedule,
-                        nondeterminism, not_controlled, trace)
+                        nondeterminism, not_controlled, notices, trace)
 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
     const traced_replay& answer = report.answer;
-    std::string text = indented(report.schedule) + format_replay(answer.replay);
+    const auto& loaded = answer.replay.app;
+    std::string text = (loaded ? indented(*loaded, report.schedule) : indented(report.schedule)) +
+                       format_replay(answer.replay);
     if (!answer.trial) return format_verdict(report.verdict, report.violation.value_or_null) + text;
     const application& app = *answer.replay.app;
     text += table_if_wanted(app, report.schedule, *answer.trial, args.debug);
+    if (!args.debug.runs_here() && answer.replay.outcome.fit == replay_fit::exact)
+        text += format_model_need(app, report.schedule, *answer.trial, isolation_of(args.workers));
     text = format_trial(app, *answer.trial, report.schedule, text);
     if (report.stored && !args.log_stderr &&
         report.stored->trace_hash != answer.trial->trace_hash) {
@@ -68,10 +74,10 @@ std::string text_of(const replay_report& report, const replay_arguments& args) {
 }
 
 /// Runs the schedule once, without repairs.
-traced_replay replay_here(const session& invocation, const stored_schedule& input,
+traced_replay replay_here(const session& invocation, stored_schedule& input,
                           const debug_options& options) {
-    const application& app =
-        *value_or_throw(find_application(invocation, input.schedule.application.name));
+    value_or_throw(resolve(invocation, input));
+    const application& app = *input.app;
     value_or_throw(check_schedule(app, input.schedule));
     replayed result = prepare_replay(app, input);
     result.outcome.replayed = effective_schedule(app, input);
@@ -130,9 +136,11 @@ int replay_one(const session& invocation, const replay_arguments& args) {
     if (can_be_read_again(args.target)) {
         print(replay_line(invocation, args.target, args.corpus));
     } else if (result.replay.outcome.fit != replay_fit::stale) {
-        print("replay: " + run_document(invocation, result.replay.outcome.replayed,
-                                        result.replay.property,
-                                        result.leak ? "--twice" : "--trace"));
+        print("replay: " +
+              run_document(
+                  invocation,
+                  with_host_names(result.replay.app->host_names, result.replay.outcome.replayed),
+                  result.replay.property, result.leak ? "--twice" : "--trace"));
     }
     return code;
 }
@@ -140,9 +148,10 @@ int replay_one(const session& invocation, const replay_arguments& args) {
 }  // namespace
 
 void log_programs(const session& invocation, stored_schedule& input) {
+    const application& app = application_of(invocation, input);
     auto& target = input.schedule.application;
-    target.parameters[target.name == "processes" ? "logs" : "stderr"] = "on";
-    (void)value_or_throw(settings_of(application_of(invocation, input), target));
+    target.parameters[app.log_parameter.empty() ? "stderr" : app.log_parameter] = "on";
+    (void)value_or_throw(settings_of(app, target));
 }
 
 void add_replay(declaration& parser, session& invocation) {

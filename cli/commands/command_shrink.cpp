@@ -34,11 +34,12 @@ std::string counts(const schedule& schedule) {
 
 std::string text_of(const schedule& before, const replayed& replay, const shrink_outcome& result) {
     return format_verdict(result.report.verdict, result.report.violation) +
-           "before: " + counts(before) + "\n" + indented(before) + replay.note +
+           "before: " + counts(before) + "\n" + indented(*replay.app, before) + replay.note +
            (replay.outcome.edits.empty() ? "" : "repaired:\n" + details_of(replay.outcome)) +
            "after: " + counts(result.smallest) + ", in " + std::to_string(result.trials) +
            " trials" + (interruptions::came() != 0 ? ", interrupted" : "") +
-           (result.minimal ? "" : ", not minimal yet") + "\n" + indented(result.smallest);
+           (result.minimal ? "" : ", not minimal yet") + "\n" +
+           indented(*replay.app, result.smallest);
 }
 
 struct shrink_report : shrink_outcome {
@@ -57,7 +58,8 @@ PARTITA_PARTIAL_MESSAGE(shrink_report, before, after, faults_before, faults_afte
                         verdict, violation, trace_hash, edits, power_loss, id)
 
 int shrink_one(const session& invocation, const shrink_arguments& args) {
-    const stored_schedule input = find_schedule(args.target, args.corpus);
+    stored_schedule input = find_schedule(args.target, args.corpus);
+    (void)resolve(invocation, input);  // replay_stored() reports an error
     const isolation_options isolation = isolation_of(args.workers);
     const interruptions signal_guard;  // a partial result is still printed and saved
     const replayed baseline = replay_stored(invocation, input, isolation);
@@ -71,7 +73,7 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     // Weakening runs a trial in this process to find the lost messages. A trial that kills its
     // worker would kill the program.
     if (!may_kill_worker(baseline.outcome.report)) options.weaken = weakenings(*baseline.app);
-    options.last_resort = less_in_other_worlds;
+    if (!baseline.app->has_slow_trials) options.last_resort = less_in_other_worlds;
     process_runner trials(*baseline.app, {}, isolation);
     const shrink_outcome result = shrink(baseline.outcome.replayed, trials, options);
     shrink_report report{
@@ -89,9 +91,13 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
         print_json(report);
     } else {
         print(text_of(before, baseline, result) + format_power_loss(report.power_loss));
-        print(name.empty()
-                  ? "replay: " + run_document(invocation, result.smallest, baseline.property)
-                  : replay_line(invocation, name, args.corpus));
+        if (interruptions::came() == 0)
+            print(format_model_need(*baseline.app, result.smallest, result.report, isolation));
+        print(name.empty() ? "replay: " + run_document(invocation,
+                                                       with_host_names(baseline.app->host_names,
+                                                                       result.smallest),
+                                                       baseline.property)
+                           : replay_line(invocation, name, args.corpus));
     }
     return interruptions::came() != 0 ? exit_code::inconclusive
                                       : exit_code_of(result.report.verdict);

@@ -24,11 +24,10 @@ subject find_subject(const session& invocation, const trace_arguments& args) {
     const std::string& target = args.trial.target;
     if (find_application(invocation, target) || is_file(target))
         return subject_of(invocation, args.trial);
-    const stored_schedule input = find_schedule(target, args.corpus);
-    const application* const app =
-        value_or_throw(find_application(invocation, input.schedule.application.name));
-    value_or_throw(check_schedule(*app, input.schedule));
-    return {*app, input.schedule, {}};
+    stored_schedule input = find_schedule(target, args.corpus);
+    value_or_throw(resolve(invocation, input));
+    value_or_throw(check_schedule(*input.app, input.schedule));
+    return {*input.app, input.schedule, {}};
 }
 
 int show_trace(const session& invocation, const trace_arguments& args) {

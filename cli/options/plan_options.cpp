@@ -8,6 +8,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
 
 namespace partita::cli {
@@ -229,7 +230,7 @@ trial_frame frame_of(const subject& target, const plan_options& options, std::st
         if (name != "nodes") frame.parameters.push_back(name + "=" + escaped(value));
     }
     for (const deviation& each : target.base.deviations)
-        frame.fixed_deviations.push_back(to_text(each));
+        frame.fixed_deviations.push_back(to_text(with_host_names(target.app.host_names, each)));
     return frame;
 }
 

@@ -14,6 +14,7 @@ replayed stale(const stored_schedule& input, std::string reason) {
     result.outcome.replayed = input.schedule;
     result.outcome.report.verdict = verdict::inconclusive;
     result.outcome.edits = {std::move(reason)};
+    result.notices = input.notices;
     return result;
 }
 
@@ -22,11 +23,39 @@ result<void> check(const application& app, const schedule& input) {
     return check_nodes(app, input);
 }
 
+/// A counterexample that was stored under a stricter default may fail only with that. Later ones
+/// record the value that they had, so that a fixed bug does not return through the stricter model.
+void try_former_defaults(const stored_schedule& input, runner& trials,
+                         const replay_options& options, replay_outcome& outcome) {
+    const counterexample& finding = *input.finding;
+    const auto fails_as_stored = [&](const replay_outcome& it) {
+        return it.fit != replay_fit::stale && it.report.violation &&
+               same_failure(*it.report.violation, finding.violation);
+    };
+    for (const auto& [name, value] : input.app->former_defaults) {
+        if (fails_as_stored(outcome)) return;
+        schedule stricter = input.schedule;
+        if (finding.inputs.contains(name) ||
+            !stricter.application.parameters.emplace(name, value).second)
+            continue;
+        replay_outcome attempt = replay(stricter, finding.violation, trials, options);
+        attempt.trials += outcome.trials;
+        outcome.trials = attempt.trials;
+        if (!fails_as_stored(attempt)) continue;
+        attempt.fit = replay_fit::repaired;
+        attempt.edits.insert(attempt.edits.begin(),
+                             "added " + name + "=" + value +
+                                 ", the former default: the failure does not occur without it");
+        outcome = std::move(attempt);
+    }
+}
+
 }  // namespace
 
 replayed prepare_replay(const application& app, const stored_schedule& input) {
     replayed result;
     result.app = app;
+    result.notices = input.notices;
     if (!input.finding) return result;
     if (auto restricted = focused(app, input.finding->violation.property)) {
         result.app = std::move(*restricted);
@@ -35,18 +64,17 @@ replayed prepare_replay(const application& app, const stored_schedule& input) {
     return result;
 }
 
-replayed replay_stored(const session& invocation, const stored_schedule& input,
+replayed replay_stored(const session& invocation, stored_schedule input,
                        const isolation_options& isolation) {
-    const auto found = find_application(invocation, input.schedule.application.name);
     const bool may_be_stale = input.finding.has_value();
     if (!may_be_stale) {
         check_file(application_of(invocation, input), input);
-    } else if (!found) {
+    } else if (const auto found = resolve(invocation, input); !found) {
         return stale(input, found.error().message);
-    } else if (auto checked = check(**found, input.schedule); !checked) {
+    } else if (auto checked = check(*input.app, input.schedule); !checked) {
         return stale(input, checked.error().message);
     }
-    replayed result = prepare_replay(**found, input);
+    replayed result = prepare_replay(*input.app, input);
     process_runner trials(*result.app, {}, isolation);
     std::optional<violation> expected;
     replay_options options;
@@ -55,6 +83,7 @@ replayed replay_stored(const session& invocation, const stored_schedule& input,
         options.trace_hash = input.finding->trace_hash;
     }
     result.outcome = replay(effective_schedule(*result.app, input), expected, trials, options);
+    if (input.finding) try_former_defaults(input, trials, options, result.outcome);
     const auto& now = result.outcome.report.violation;
     result.fails_differently = expected && now && !same_failure(*expected, *now);
     result.note = note_on_steps(*result.app, input);
@@ -66,7 +95,9 @@ replayed replay_stored(const session& invocation, const stored_schedule& input,
 }
 
 std::string format_replay(const replayed& replayed) {
-    return replayed.note + "replay: " + std::string(to_text(replayed.outcome.fit)) + "\n" +
+    std::string text = replayed.note;
+    for (const std::string& each : replayed.notices) text += wrapped(each);
+    return text + "replay: " + std::string(to_text(replayed.outcome.fit)) + "\n" +
            details_of(replayed.outcome);
 }
 

@@ -18,8 +18,9 @@ struct replayed {
     std::optional<application> app;         ///< empty if the program lacks the application
     std::optional<std::string> property{};  ///< the only one that `app` checks, if any
     replay_outcome outcome;
-    std::string note;                ///< see note_on_steps()
-    bool fails_differently = false;  ///< it fails with a different violation
+    std::string note;                    ///< see note_on_steps()
+    bool fails_differently = false;      ///< it fails with a different violation
+    std::vector<std::string> notices{};  ///< see stored_schedule
 
     /// Whether it is not stale and has any violation.
     [[nodiscard]] bool reproduces() const {
@@ -41,8 +42,7 @@ struct replay_fields : replay_outcome {
 
 /// Replays a schedule against the property it was stored for. If it names something the program
 /// lacks, a counterexample is stale; for any other file this throws failure.
-[[nodiscard]] replayed replay_stored(const session&, const stored_schedule&,
-                                     const isolation_options&);
+[[nodiscard]] replayed replay_stored(const session&, stored_schedule, const isolation_options&);
 
 /// `exact`, `repaired` with its edits, or `stale` with the reason, one per line.
 [[nodiscard]] std::string format_replay(const replayed&);

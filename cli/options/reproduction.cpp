@@ -4,8 +4,11 @@
 
 #include <partita/schedules/codec.hpp>
 
+#include <cli/options/application_files.hpp>
+#include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/host_names.hpp>
 
 namespace partita::cli {
 namespace {
@@ -32,12 +35,50 @@ std::string build_in_words() {
     return text;
 }
 
-counterexample counterexample_of(schedule input, const trial_report& report, std::string strategy,
-                                 std::string seed) {
+counterexample counterexample_of(const application& app, schedule input, const trial_report& report,
+                                 std::string strategy, std::string seed) {
     const violation problem = report.violation.value_or(violation{"bounds", "inconclusive", ""});
-    return make_counterexample(
-        std::move(input), report.verdict, problem, report.trace_hash,
-        {std::move(strategy), std::move(seed), build_in_words(), now_in_utc()});
+    counterexample finding =
+        make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
+                            {std::move(strategy), std::move(seed), build_in_words(), now_in_utc()});
+    if (app.file) finding.inputs[app.file_parameter] = app.file->text;
+    if (app.former_defaults.empty()) return finding;
+    const settings parameters = value_or_throw(settings_of(app, finding.schedule.application));
+    for (const auto& [name, former] : app.former_defaults)
+        finding.inputs[name] = parameters.value(name);
+    return finding;
+}
+
+counterexample for_corpus(const application& app, const counterexample& finding,
+                          const std::string& corpus_file) {
+    if (!app.file) return finding;
+    schedule moved = finding.schedule;
+    std::string& path = moved.application.parameters[app.file_parameter];
+    path = path_from(std::filesystem::path(corpus_file).parent_path(), path);
+    counterexample entry = make_counterexample(std::move(moved), finding.verdict, finding.violation,
+                                               finding.trace_hash, finding.provenance);
+    entry.inputs = finding.inputs;
+    return entry;
+}
+
+std::string format_model_need(const application& app, const schedule& input,
+                              const trial_report& report, const isolation_options& isolation) {
+    if (report.verdict != verdict::violated || !report.violation) return "";
+    std::string text;
+    for (const auto& [name, value] : app.former_defaults) {
+        schedule milder = input;
+        const auto entry = milder.application.parameters.extract(name);
+        if (!entry || entry.mapped() != value) continue;
+        const outcome result = run_isolated(app, milder, isolation);
+        const std::string usual =
+            name + "=" + value_or_throw(settings_of(app, milder.application)).value(name);
+        if (result.violation && same_failure(*result.violation, *report.violation)) {
+            text += "this schedule also fails with " + usual + "\n";
+        } else if (result.verdict == verdict::holds) {
+            text += "this schedule needs " + name + "=" + value + ": it holds with " + usual + "\n";
+        }
+    }
+    return text;
 }
 
 std::string short_id(const corpus& store, const std::string& id) {
@@ -56,13 +97,15 @@ std::string replay_line(const session& invocation, const std::string& id_or_file
 
 std::string run_line(const session& invocation, const subject& target, const schedule& trial,
                      const std::string& flag) {
+    const name_map& hosts = target.app.host_names;
     const bool is_base = trial.deviations == target.base.deviations;
     if (target.words.empty() || !(is_base || target.base.deviations.empty()))
-        return "replay: " + run_document(invocation, trial, target.property, flag);
+        return "replay: " +
+               run_document(invocation, with_host_names(hosts, trial), target.property, flag);
     std::vector<std::string> words{invocation.program, "run"};
     words.insert(words.end(), target.words.begin(), target.words.end());
     for (const deviation& each : trial.deviations) {
-        if (!is_base) words.insert(words.end(), {"--with", to_text(each)});
+        if (!is_base) words.insert(words.end(), {"--with", to_text(with_host_names(hosts, each))});
     }
     if (flag != "--trace") words.push_back(flag);
     words.emplace_back("--trace");
@@ -77,14 +120,22 @@ std::string run_document(const session& invocation, const schedule& whole,
 }
 
 bool may_kill_worker(const trial_report& report) {
-    return report.violation && report.violation->property == "no failures";
+    return report.lost || (report.violation && report.violation->property == "no failures");
 }
 
 std::optional<nondeterminism> find_nondeterminism(const application& app, const schedule& input,
                                                   const trial_report& report,
                                                   const isolation_options& isolation) {
     if (may_kill_worker(report)) return std::nullopt;
+    std::optional<divergence> hashes;
+    if (app.has_slow_trials) {
+        const outcome again = run_isolated(app, input, isolation);
+        if (again.trace_hash == report.trace_hash || may_kill_worker(again)) return std::nullopt;
+        hashes = {0, "trace hash " + to_hex(report.trace_hash),
+                  "trace hash " + to_hex(again.trace_hash)};
+    }
     auto difference = isolated_determinism(app, input, isolation);
+    if (!difference) difference = hashes;
     if (!difference) return std::nullopt;
     return nondeterminism{input, std::move(*difference)};
 }

@@ -18,8 +18,18 @@ namespace partita::cli {
 [[nodiscard]] std::string build_in_words();
 
 /// Returns the counterexample for a trial that does not hold, found now by this build.
-[[nodiscard]] counterexample counterexample_of(schedule, const trial_report&, std::string strategy,
-                                               std::string seed = {});
+[[nodiscard]] counterexample counterexample_of(const application&, schedule, const trial_report&,
+                                               std::string strategy, std::string seed = {});
+
+/// Returns the counterexample as a corpus at this path stores it: the path of its application's file
+/// is relative to the corpus.
+[[nodiscard]] counterexample for_corpus(const application&, const counterexample&,
+                                        const std::string& corpus_file);
+
+/// If the schedule selects a model that is stricter than the default, runs it with the default and
+/// returns a line on whether the failure needs that model.
+[[nodiscard]] std::string format_model_need(const application&, const schedule&,
+                                            const trial_report&, const isolation_options&);
 
 /// Returns the shortest unique prefix of `id`, at least four digits.
 [[nodiscard]] std::string short_id(const corpus&, const std::string& id);
@@ -41,7 +51,7 @@ namespace partita::cli {
 /// not safe to run outside a worker.
 [[nodiscard]] bool may_kill_worker(const trial_report&);
 
-/// Runs the schedule twice more and compares the runs. Skips a trial whose worker died, which
+/// Runs the schedule again, only once if trials are slow, and compares the runs. Skips a trial whose worker died, which
 /// leaves no complete trace.
 [[nodiscard]] std::optional<nondeterminism> find_nondeterminism(const application&, const schedule&,
                                                                 const trial_report&,

@@ -5,7 +5,9 @@
 
 #include <partita/corpus/located_counterexample.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/trials/host_names.hpp>
 
+#include <cli/options/application_files.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/site_check.hpp>
 #include <cli/report/failure.hpp>
@@ -65,6 +67,54 @@ std::size_t offset_of(const std::string& word, std::string line) {
                   std::to_string(offset_of(cause.word, line) + 1) + ": " + cause.message);
 }
 
+/// Returns the text that the application's file had when the counterexample was stored, or null.
+const std::string* stored_text(const stored_schedule& read, const application& app) {
+    if (!read.finding) return nullptr;
+    const auto input = read.finding->inputs.find(app.file_parameter);
+    return input == read.finding->inputs.end() ? nullptr : &input->second;
+}
+
+/// Looks next to the schedule first, and then in the working directory. Of two files, a
+/// counterexample takes the one with the stored text.
+std::string locate_file(const session& invocation, const stored_schedule& read,
+                        const application& blank, const std::string& path) {
+    const std::string near = path_within(read.directory, path);
+    if (!is_file(path)) return near;
+    if (!is_file(near)) return path;
+    const std::string* const text = stored_text(read, blank);
+    const auto matches = [&](const std::string& candidate) {
+        const auto app = load_application(invocation, blank, candidate);
+        return app && (*app)->file->text == *text;
+    };
+    return text != nullptr && !matches(near) && matches(path) ? path : near;
+}
+
+result<const application*> load_for(const session& invocation, stored_schedule& read,
+                                    const application& blank,
+                                    const std::optional<std::string>& file) {
+    auto& parameters = read.schedule.application.parameters;
+    const std::string& key = blank.file_parameter;
+    if (file) {
+        parameters.erase("nodes");
+        parameters[key] = *file;
+    } else if (parameters.contains(key)) {
+        parameters[key] = locate_file(invocation, read, blank, parameters[key]);
+    } else {
+        return fail(error_code::bad_input,
+                    "'" + blank.name + "' needs a " + key + " file: expected " + key + "=FILE");
+    }
+    const std::string subject = "the " + key + " file " + parameters[key];
+    const std::string* const text = stored_text(read, blank);
+    const std::string hint =
+        "; the counterexample has the stored text in its lines `# input " + key + "`";
+    if (text != nullptr && !is_file(parameters[key]))
+        return fail(error_code::not_found, subject + " is missing" + hint);
+    const auto app = load_application(invocation, blank, parameters[key]);
+    if (app && text != nullptr && *text != (*app)->file->text)
+        read.notices.push_back(subject + " has changed" + hint);
+    return app;
+}
+
 }  // namespace
 
 bool is_recording(std::string_view text) {
@@ -79,14 +129,20 @@ bool is_recording(std::string_view text) {
     return next == std::string_view::npos || text[next] == ':';
 }
 
-stored_schedule as_stored(const counterexample& finding, std::string name) {
-    return {.schedule = finding.schedule, .finding = finding, .story = {}, .name = std::move(name)};
+stored_schedule as_stored(const counterexample& finding, std::string name,
+                          const fs::path& corpus_file) {
+    return {.schedule = finding.schedule,
+            .finding = finding,
+            .story = {},
+            .name = std::move(name),
+            .directory = corpus_file.parent_path()};
 }
 
 stored_schedule read_schedule(const fs::path& file) {
     stored_schedule read;
     read.text = read_text_file(file).text;
     read.name = file.string();
+    if (can_be_read_again(read.name)) read.directory = file.parent_path();
     if (is_json(read.text)) {
         if (is_recording(read.text))
             throw failure(
@@ -113,7 +169,7 @@ std::vector<stored_schedule> read_schedules(const fs::path& path) {
     }
     const corpus store = value_or_throw(corpus::open(path, corpus::access::read));
     for (const counterexample& each : value_or_throw(store.list()))
-        all.push_back(as_stored(each, each.id));
+        all.push_back(as_stored(each, each.id, path));
     return all;
 }
 
@@ -124,13 +180,29 @@ stored_schedule find_schedule(const std::string& id_or_file, const std::string& 
         throw failure(id_or_file +
                       ": no such file; expected the id of a counterexample, or a schedule file");
     const corpus store = value_or_throw(corpus::open(corpus_file, corpus::access::read));
-    return as_stored(value_or_throw(store.find(id_or_file)), id_or_file);
+    return as_stored(value_or_throw(store.find(id_or_file)), id_or_file, corpus_file);
 }
 
-const application& application_of(const session& invocation, const stored_schedule& read) {
-    const auto found = find_application(invocation, read.schedule.application.name);
-    if (!found) refuse(read, fail_in(schedule_part::app_line, 0, found.error()).value());
-    return **found;
+result<void> resolve(const session& invocation, stored_schedule& read,
+                     const std::optional<std::string>& file) {
+    if (read.app != nullptr) return {};
+    auto app = find_application(invocation, read.schedule.application.name);
+    if (app && (*app)->load) app = load_for(invocation, read, **app, file);
+    if (!app) return tl::unexpected(app.error());
+    read.app = *app;
+    read.schedule = with_node_ids(read.app->host_names, std::move(read.schedule));
+    if (read.story) {
+        read.story->note_formats = read.app->told;
+        read.story->host_names = read.app->host_names;
+    }
+    return {};
+}
+
+const application& application_of(const session& invocation, stored_schedule& read,
+                                  const std::optional<std::string>& file) {
+    if (const auto status = resolve(invocation, read, file); !status)
+        refuse(read, fail_in(schedule_part::app_line, 0, status.error()).value());
+    return *read.app;
 }
 
 static bool lacks_steps(const application& application, const stored_schedule& read) {

@@ -20,9 +20,13 @@ struct stored_schedule {
     std::string name;                       ///< the path or id prefix that the user gave
     std::string text{};                     ///< of the file; empty for a corpus entry
     located_schedule exported{};            ///< set for `corpus export` output
+    std::filesystem::path directory{};      ///< of the file or corpus; paths are relative to it
+    const application* app = nullptr;       ///< set by resolve(); the session owns it
+    std::vector<std::string> notices{};     ///< set by resolve(): inputs that have changed
 };
 
-[[nodiscard]] stored_schedule as_stored(const counterexample&, std::string name);
+[[nodiscard]] stored_schedule as_stored(const counterexample&, std::string name,
+                                        const std::filesystem::path& corpus_file);
 
 /// Throws failure with file, line and column.
 [[nodiscard]] stored_schedule read_schedule(const std::filesystem::path&);
@@ -38,8 +42,13 @@ struct stored_schedule {
 [[nodiscard]] std::vector<counterexample> readable_entries(const corpus&,
                                                            std::size_t* damaged = nullptr);
 
-/// Returns the schedule's application. If unknown, throws failure with the file and line.
-[[nodiscard]] const application& application_of(const session&, const stored_schedule&);
+/// Finds the schedule's application, and loads its file, or `file` instead. Then rewrites the schedule
+/// for this command: the path becomes relative to the working directory, and hosts become `n1`.
+[[nodiscard]] result<void> resolve(const session&, stored_schedule&,
+                                   const std::optional<std::string>& file = {});
+/// Calls resolve() and returns the application. Throws failure with the file and line.
+[[nodiscard]] const application& application_of(const session&, stored_schedule&,
+                                                const std::optional<std::string>& file = {});
 
 /// Returns the schedule to run. A hand-written one without steps gets the default workload; only
 /// then does `note_on_steps` return a notice.

@@ -10,6 +10,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include <partita/text/list.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/worklist_notes.hpp>
 #include <partita/workers/worker.hpp>
@@ -55,7 +56,7 @@ std::set<std::string> types_sent(const application& application, const schedule&
     const auto sites_of = [&] { return trials.run_one({&probe, {}, wanted::sites}).sites; };
     const auto undisturbed = sites_of();
     add_types(undisturbed, types);
-    std::size_t probes = 0;
+    std::size_t probes = application.has_slow_trials ? probes_max : 0;
     for (const std::string_view label : undisturbed) {
         const bool at_node =
             label.find(" at ") != std::string::npos || label.find(" after ") != std::string::npos;
@@ -83,11 +84,17 @@ result<void> check_nodes(const application& application, const schedule& input) 
         const deviation& each = input.deviations[index];
         for (const std::string& node : nodes_in(each.site.text())) {
             if (std::ranges::count(names, node) != 0) continue;
-            return fail_in(schedule_part::deviations, index,
-                           {error_code::unknown_name,
-                            "'" + to_text(each) + "': unknown node '" + node +
-                                "': expected n1 to " + names.back(),
-                            node});
+            const auto host_of = [&](const std::string& it) {
+                return host_name(application.host_names, node_id(it));
+            };
+            const std::string expected = application.host_names.empty()
+                                             ? "n1 to " + names.back()
+                                             : "one of " + joined_names(names, host_of);
+            return fail_in(
+                schedule_part::deviations, index,
+                {error_code::unknown_name,
+                 "'" + to_text(each) + "': unknown node '" + node + "': expected " + expected,
+                 node});
         }
     }
     return {};
@@ -95,6 +102,8 @@ result<void> check_nodes(const application& application, const schedule& input) 
 
 result<void> check_message_types(const application& application, const schedule& input,
                                  const trial_report& report, runner& trials) {
+    // A trial whose set-up has failed has no sites to compare with.
+    if (report.violation && report.violation->property == setup_property) return {};
     std::optional<std::set<std::string>> types;
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         if (index < report.met.size() && report.met[index]) continue;
@@ -130,7 +139,9 @@ std::optional<argument_error> first_bad_argument(application probe, const schedu
     std::optional<argument_error> first;
     probe.start = nullptr;
     probe.script = nullptr;
+    probe.prologue = nullptr;
     probe.epilogue = nullptr;
+    probe.excuse = nullptr;
     probe.properties.clear();
     probe.occurrences.clear();
     probe.overlay_usual = "none";

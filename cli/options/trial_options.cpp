@@ -2,16 +2,12 @@
 
 #include <unistd.h>
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
-#include <sstream>
 
 #include <partita/schedules/codec.hpp>
-#include <partita/text/encoding.hpp>
 #include <partita/text/quote.hpp>
-#include <partita/text/shell_words.hpp>
+#include <partita/trials/host_names.hpp>
 
+#include <cli/options/application_files.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/site_check.hpp>
@@ -96,29 +92,34 @@ bool add_lines(const trial_options& options, schedule& base, std::optional<scena
     return has_commands && !appends;
 }
 
-/// If the target is a cluster file of the application `processes`, returns its parameters.
-std::map<std::string, std::string> cluster_parameters(const session& invocation,
-                                                      const std::string& target) {
-    constexpr std::uintmax_t bytes_max = 1 << 20;
-    std::error_code ignored;
-    if (find_application(invocation, target) ||
-        std::filesystem::file_size(target, ignored) > bytes_max)
-        return {};
-    std::ifstream file(target, std::ios::binary);
-    const auto content = decode_text({std::istreambuf_iterator<char>(file), {}});
-    std::istringstream lines(content ? lower_case(content->text) : "");
-    std::vector<std::string> first;
-    for (std::string line; first.empty() && std::getline(lines, line);) {
-        std::istringstream words(line.substr(0, line.find('#')));
-        first.assign(std::istream_iterator<std::string>(words), {});
+/// Returns the file that the options select for an application that needs one, if they do.
+std::optional<std::string> file_for(const application& app, const trial_options& options) {
+    std::optional<std::string> file;
+    if (app.file) file = options.target;
+    for (const setting& each : settings_in(options)) {
+        if (each.name == app.file_parameter) file = each.value;
     }
-    if (shell_line(first) != "app processes") return {};
-    const auto nodes = std::ranges::count_if(
-        value_or_throw(shell_words(lines.str(), target)), [](const word_line& it) {
-            return it.words.front() == "node" || it.words.front() == "node:";
-        });
-    return {{"cluster", target},
-            {"nodes", std::to_string(std::clamp<std::int64_t>(nodes, 1, 254))}};
+    return file;
+}
+
+/// Returns the application that the options select, loaded from its file if it has one. `named` is
+/// that of the target; null if the target is the schedule.
+const application& select_application(const session& invocation, const trial_options& options,
+                                      const application* named,
+                                      std::optional<stored_schedule>& read) {
+    if (read && (named == nullptr || named->name == read->schedule.application.name)) {
+        const auto blank = find_application(invocation, read->schedule.application.name);
+        if (named == nullptr && blank) named = *blank;
+        return application_of(invocation, *read,
+                              named != nullptr ? file_for(*named, options) : std::nullopt);
+    }
+    if (named->file_parameter.empty()) return *named;
+    const auto file = file_for(*named, options);
+    if (!file)
+        throw failure("'" + named->name + "' needs a " + named->file_parameter +
+                      " file: name the file instead");
+    const application& blank = *value_or_throw(find_application(invocation, named->name));
+    return *value_or_throw(load_application(invocation, blank, *file));
 }
 
 std::vector<std::string> words_for(const trial_options& options,
@@ -169,11 +170,11 @@ int subject::exit_code_for(const outcome& result) const {
 
 subject subject_of(const session& invocation, const trial_options& options) {
     std::optional<std::string> file = options.file;
-    const auto cluster = cluster_parameters(invocation, options.target);
-    const std::string name = cluster.empty() ? options.target : "processes";
-    const bool is_application = find_application(invocation, name).has_value();
+    const application* const described = application_in_file(invocation, options.target);
+    const bool is_application =
+        described != nullptr || find_application(invocation, options.target);
     const bool names_file = !is_application && is_file(options.target);
-    if (names_file && options.files && cluster.empty()) file = options.target;
+    if (names_file && options.files) file = options.target;
     std::optional<stored_schedule> read;
     if (file) read = read_schedule(*file);
     if (!is_application && !names_file && options.target.find_first_of("/.") != std::string::npos)
@@ -182,28 +183,28 @@ subject subject_of(const session& invocation, const trial_options& options) {
         throw failure(options.target + " is a file, not an application; use APP --schedule " +
                       options.target);
     }
-    const bool from_file_only = file && *file == options.target;
-    const application& app = from_file_only ? application_of(invocation, *read)
-                                            : *value_or_throw(find_application(invocation, name));
-    subject target{app, undisturbed(app), words_for(options, file)};
+    const application* named = described;
+    if (named == nullptr && !names_file)
+        named = value_or_throw(find_application(invocation, options.target));
+    const application& app = select_application(invocation, options, named, read);
+    subject target{app, {{app.name, {}}, {}, {}}, words_for(options, file)};
     if (read) {
         check_file(target.app, *read);
         target.base = effective_schedule(target.app, *read);
         target.note = note_on_steps(target.app, *read);
+        for (const std::string& each : read->notices) target.note += wrapped(each);
         target.story = std::move(read->story);
-        if (target.story) target.story->note_formats = app.told;
+    } else if (described != nullptr) {
+        target.base.application.parameters[app.file_parameter] = options.target;
     }
     application unchecked = app;  // check_settings needs all parameters together
     unchecked.check_settings = nullptr;
-    for (const auto& [key, value] : cluster) target.base.application.parameters[key] = value;
-    if (app.name == "processes" && app.check_settings &&
-        !target.base.application.parameters.contains("cluster"))
-        throw failure("'processes' needs a cluster file: name the file instead");
     for (const setting& each : settings_in(options))
         apply(unchecked, each, target.base.application);
     if (!read)
         target.base.steps = undisturbed(target.app, target.base.application.parameters).steps;
     target.replaces_workload = add_lines(options, target.base, target.story);
+    target.base = with_node_ids(app.host_names, std::move(target.base));
     normalise(unchecked, target.base.application);
     value_or_throw(check_schedule(target.app, target.base));
     value_or_throw(options.lines.empty() ? check_nodes(target.app, target.base)

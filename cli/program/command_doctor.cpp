@@ -1,16 +1,24 @@
-// `doctor`: runs one program in the simulator and reports what it uses.
+// `doctor`: runs a program or a cluster in the simulator and reports what it uses.
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
+#include <map>
 #include <set>
+#include <span>
 
+#include <cli/options/application_files.hpp>
+#include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
+#include <partita/processes/call_support.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/workers/isolation.hpp>
 
 #include "program_commands.hpp"
@@ -21,23 +29,78 @@ namespace {
 struct doctor_arguments {
     std::vector<std::string> command;
     std::vector<std::string> input;
+    std::vector<std::string> set;
     duration time = 5s;
     worker_options workers;
+    bool table = false;
     bool json = false;
 };
 
-struct doctor_report {
-    std::string verdict = "supported";
-    std::string ending = "is still running";
-    std::uint64_t threads = 0;
-    std::set<std::string> simulated;
-    std::set<std::string> absent;
-    std::set<std::string> limits;
-    std::set<std::string> files;
-    std::string uncontrolled{uncontrolled_in_programs};
-};
-PARTITA_MESSAGE(doctor_report, verdict, ending, threads, simulated, absent, limits, files,
-                uncontrolled)
+// ---- the table ---------------------------------------------------------------------------------
+
+constexpr std::array<std::string_view, 4> support_levels{"complete", "partial", "ignored",
+                                                         "refused"};
+
+constexpr const char* table_introduction = R"(# Linux calls
+
+What a [program](processes.md) can ask of the simulated Linux. `partita doctor --table` generates
+this page from the table that the simulator uses.
+
+| level | meaning |
+|---|---|
+| complete | behaves as on Linux |
+| partial | the note says what is missing |
+| ignored | succeeds without an effect; the note says why that is harmless |
+| refused | fails with the error in the note |
+
+A trial that fails after a program has used the missing part of a row marked **gap** is
+inconclusive. So is one that fails after a call that is not listed. Other rows never change a verdict.
+)";
+
+std::string table_row(const call_support& row) {
+    std::string note = row.error.empty() ? "" : row.error + (row.note.empty() ? "" : ": ");
+    for (const char each : row.note) {
+        if (std::string_view("|*<").find(each) != std::string_view::npos) note += '\\';
+        note += each;
+    }
+    return "| `" + std::string(row.name) + "` | " + std::string(row.level) +
+           (row.is_harmless ? "" : ", **gap**") + " | " + note + " |\n";
+}
+
+/// Lists the complete rows of a subject that need no note in one paragraph, and the rest as a table.
+std::string subject_section(std::span<const call_support> rows) {
+    constexpr std::size_t columns_max = 100;
+    std::string text = "\n## " + std::string(rows.front().subject) + "\n";
+    std::string complete = "\nComplete:";
+    std::string others;
+    for (const call_support& each : rows) {
+        if (each.level != "complete" || !each.note.empty()) {
+            others += table_row(each);
+            continue;
+        }
+        const std::string item = "`" + std::string(each.name) + "`,";
+        const std::size_t column = complete.size() - complete.rfind('\n');
+        complete += (column + item.size() > columns_max ? "\n" : " ") + item;
+    }
+    if (complete.ends_with(',')) text += complete.substr(0, complete.size() - 1) + ".\n";
+    return others.empty() ? text : text + "\n| call | level | note |\n|---|---|---|\n" + others;
+}
+
+std::string table_as_markdown() {
+    const std::vector<call_support> rows = supported_calls();
+    if (rows.empty()) throw failure("unchanged programs run only on x86-64 Linux");
+    std::string text = table_introduction;
+    for (auto first = rows.begin(); first != rows.end();) {
+        const auto last = std::find_if(first, rows.end(), [&](const call_support& it) {
+            return it.subject != first->subject;
+        });
+        text += subject_section({first, last});
+        first = last;
+    }
+    return text;
+}
+
+// ---- one program -------------------------------------------------------------------------------
 
 struct program_ending {
     std::int32_t status = 0;
@@ -48,8 +111,10 @@ PARTITA_MESSAGE(program_ending, status, text)
 class examined_process final : public process_actor {
    public:
     explicit examined_process(const doctor_arguments& args)
-        : process_actor(
-              {.command = args.command, .hosts = {{"n1", node_id("n1")}}, .traces_calls = true}),
+        : process_actor({.command = args.command,
+                         .hosts = {{"n1", node_id("n1")}},
+                         .traces_calls = true,
+                         .notes_limits = true}),
           input_(args.input) {}
     void on_start(context& self) override {
         process_actor::on_start(self);
@@ -64,59 +129,169 @@ class examined_process final : public process_actor {
     std::vector<std::string> input_;
 };
 
-doctor_report report_of(const trace& events) {
-    doctor_report report;
-    std::set<std::uint32_t> threads;
+subject program_subject(const doctor_arguments& args) {
+    if (!args.set.empty()) throw failure("--set: expected a cluster file, not a program");
+    value_or_throw(check_program({args.command}));
+    const application app =
+        define_application("doctor")
+            .nodes({.least = 1, .most = 1, .usual = 1})
+            .bounds({.settle_max = args.time})
+            .on_start([&args](node& host, const settings&) {
+                host.spawn_behaviour("process", std::make_unique<examined_process>(args));
+            });
+    return {app, undisturbed(app), {}};
+}
+
+subject cluster_subject(const session& invocation, const doctor_arguments& args) {
+    if (!args.input.empty()) throw failure("--input: expected a program, not a cluster file");
+    trial_options options;
+    options.target = args.command.front();
+    options.set = args.set;
+    subject target = subject_of(invocation, options);
+    target.base.steps = {wait_step{args.time}};
+    for (const std::string& each : {target.app.detail_parameter, target.app.limits_parameter})
+        target.base.application.parameters[each] = "on";
+    return target;
+}
+
+// ---- the report --------------------------------------------------------------------------------
+
+struct gap_report {
+    std::string node;
+    std::string program;
+    std::string call;
+    std::string text;
+    auto operator<=>(const gap_report&) const = default;
+};
+PARTITA_MESSAGE(gap_report, node, program, call, text)
+
+struct doctor_report {
+    std::string verdict = "supported";
+    std::string ending = "is still running";
+    std::uint64_t threads = 0;
+    std::set<std::string> simulated;  ///< system calls
+    std::set<std::string> absent;     ///< those that returned ENOSYS
+    std::set<std::string> rows;       ///< of the table; also commands and options
+    std::map<std::string, std::vector<std::string>> levels;  ///< the same, by level
+    std::set<gap_report> gaps;
+    std::set<std::string> crashes;
+    std::set<std::string> limits;
+    std::set<std::string> files;
+    std::string uncontrolled{uncontrolled_in_programs};
+};
+PARTITA_MESSAGE(doctor_report, verdict, ending, threads, simulated, absent, rows, levels, gaps,
+                crashes, limits, files, uncontrolled)
+
+void add_calls(const trace& events, doctor_report& report) {
+    std::set<std::pair<node_id, std::uint32_t>> threads;
     for (const auto& [host, time, call] : events.notes<system_call>()) {
-        threads.insert(call.thread);
+        threads.emplace(host, call.thread);
         (call.result == -ENOSYS ? report.absent : report.simulated).insert(call.name);
         const bool is_installed = call.path.starts_with("/usr/") || call.path.starts_with("/lib");
         if (call.name.starts_with("open") && call.result >= 0 && !is_installed)
             report.files.insert(escaped(call.path));
     }
     report.threads = threads.size();
+    for (const auto& each : events.notes<row_use>()) report.rows.insert(each.value.name);
+    for (const call_support& each : supported_calls()) {
+        if (report.rows.contains(std::string(each.name)))
+            report.levels[std::string(each.level)].emplace_back(each.name);
+    }
+    for (auto& [level, names] : report.levels) std::ranges::sort(names);
+}
+
+doctor_report report_of(const application& app, const trace& events) {
+    doctor_report report;
+    add_calls(events, report);
     for (const auto& each : events.notes<program_limit>()) report.limits.insert(each.value.text);
-    for (const auto& each : events.notes<program_ending>()) {
-        report.ending = each.value.text;
-        if (each.value.status != 0) report.verdict = "failed";
+    for (const auto& [host, time, gap] : events.notes<program_gap>())
+        report.gaps.insert({host_name(app.host_names, host), gap.program, gap.call, gap.text});
+    for (const auto& [host, time, child] : events.notes<child_crash>()) {
+        report.crashes.insert(child.program + " on " + host_name(app.host_names, host) +
+                              " was killed by " + child.signal);
     }
     return report;
 }
 
+/// Sets the verdict and the ending of the first run, and returns the exit code.
+int judge(const subject& target, const outcome& result, doctor_report& report) {
+    if (target.app.file)
+        report.ending = "the servers are still running, and all clients have ended";
+    bool has_failed = !report.crashes.empty() || !result.trace.notes<program_orphans>().empty();
+    for (const auto& each : result.trace.notes<program_ending>()) {
+        report.ending = each.value.text;
+        has_failed = has_failed || each.value.status != 0;
+    }
+    if (result.violation) report.ending = result.violation->explanation;
+    if (!report.gaps.empty()) {
+        report.verdict = "unsupported";
+        return exit_code::inconclusive;
+    }
+    // The watchdog or a bound says nothing about the program.
+    const bool is_cut_short =
+        may_kill_worker(result) || (result.violation && result.violation->property == "bounds");
+    if (has_failed || (result.violation && !is_cut_short)) {
+        report.verdict = "failed";
+        return exit_code::violated;
+    }
+    if (!is_cut_short) return exit_code::holds;
+    report.verdict = "inconclusive";
+    return exit_code::inconclusive;
+}
+
 void print_report(const doctor_report& report) {
-    const auto row = [](const std::string& label, const std::string& text) {
-        if (!text.empty()) print(hanging(label + ":", text, 17));
+    constexpr std::size_t label_columns = 17;
+    const auto row = [](std::string_view label, const std::string& text) {
+        if (!text.empty()) print(hanging(std::string(label) + ":", text, label_columns));
     };
     row("verdict", report.verdict);
     row("program", report.ending);
+    for (const gap_report& each : report.gaps) {
+        row("gap", each.call + ", used by " + each.program + " on " + each.node +
+                       (each.text.empty() ? "" : ": " + each.text));
+    }
+    for (const std::string& each : report.crashes) row("child", each);
     row("threads", std::to_string(report.threads));
-    row("simulated", joined(report.simulated));
-    row("absent (ENOSYS)", joined(report.absent));
+    const std::vector<call_support> calls = supported_calls();
+    for (const std::string_view level : support_levels) {
+        const auto names = report.levels.find(std::string(level));
+        if (names == report.levels.end()) continue;
+        if (level == support_levels.front()) {
+            row(level, joined(names->second));
+            continue;
+        }
+        for (const std::string& name : names->second) {
+            const call_support& call = *std::ranges::find(calls, name, &call_support::name);
+            row(level, name + (call.error.empty() ? "" : " (" + call.error + ")") +
+                           (call.note.empty() ? "" : ": " + std::string(call.note)));
+        }
+    }
     for (const std::string& each : report.limits) row("limit", each);
     row("opens", joined(report.files));
     row("not controlled", report.uncontrolled);
 }
 
-int examine(const doctor_arguments& args) {
-    value_or_throw(check_program({args.command}));
-    const application target =
-        define_application("doctor")
-            .nodes({.least = 1, .most = 1, .usual = 1})
-            .bounds({.settle_max = args.time})
-            .on_start([&](node& host, const settings&) {
-                host.spawn_behaviour("process", std::make_unique<examined_process>(args));
-            });
+int examine(const session& invocation, const doctor_arguments& args) {
+    if (args.table) {
+        if (!args.command.empty() || args.json)
+            throw failure("--table: expected no other argument");
+        print(table_as_markdown());
+        return exit_code::holds;
+    }
+    if (args.command.empty())
+        throw failure("doctor: expected a program, a cluster file or --table");
+    const bool is_cluster = args.command.size() == 1 &&
+                            application_in_file(invocation, args.command.front()) != nullptr;
+    const subject target = is_cluster ? cluster_subject(invocation, args) : program_subject(args);
     const auto run_once = [&] {
-        return run_isolated(target, undisturbed(target), isolation_of(args.workers));
+        return run_isolated(target.app, target.base, isolation_of(args.workers));
     };
     const outcome first = run_once();
-    doctor_report report = report_of(first.trace);
-    int code = report.verdict == "failed" ? exit_code::violated : exit_code::holds;
-    if (first.violation) {
-        report.verdict = "unsupported";
-        report.ending = first.violation->explanation;
-        code = exit_code::inconclusive;
-    } else if (const auto difference = first_divergence(first.trace, run_once().trace)) {
+    doctor_report report = report_of(target.app, first.trace);
+    int code = judge(target, first, report);
+    const auto difference =
+        may_kill_worker(first) ? std::nullopt : first_divergence(first.trace, run_once().trace);
+    if (difference) {
         report.verdict = "nondeterministic";
         report.ending =
             "differs in a second run: " + difference->first + ", then " + difference->second;
@@ -133,14 +308,18 @@ int examine(const doctor_arguments& args) {
 }  // namespace
 
 void add_doctor(declaration& parser, session& invocation) {
-    declaration command = parser.sub("doctor", "Check whether a program can run in the simulator",
-                                     "-- redis-server --port 7000");
+    declaration command =
+        parser.sub("doctor", "Check whether a program or a cluster can run in the simulator",
+                   "-- redis-server --port 7000");
     auto& args = command.runs<doctor_arguments>(invocation, examine);
-    command.words({"PROGRAM", "", "The program and its arguments, after --", true}, args.command);
+    command.words({"PROGRAM", "", "A cluster file, or a program and its arguments after --"},
+                  args.command);
     command.words({"--input", "LINE", "A line for its standard input; may be repeated"},
                   args.input);
+    command.words({"--set", "NAME=VALUE", "A parameter of the cluster; may be repeated"}, args.set);
     command.duration({"--for", "DURATION", "Virtual time to run it for (default: 5s)"}, {1ms, 1h},
                      args.time);
+    command.toggle("--table", "Print the table of all simulated calls as Markdown", args.table);
     declare(command, args.workers, false);
     command.toggle("--json", "Print JSON", args.json);
 }

@@ -28,7 +28,7 @@ std::uint64_t decisive_event(const outcome& outcome) {
 }
 
 /// Lists the sites that differ from `label` only in the ordinal, or else in one word.
-std::string near_sites(const std::string& label, const label_list& sites) {
+std::string near_sites(const std::string& label, const label_list& sites, const name_map& hosts) {
     constexpr std::size_t shown_max = 4;
     const auto stem_of = [](std::string_view site) { return site.substr(0, site.rfind(" #")); };
     const std::vector<std::string> wanted = words_in(stem_of(label));
@@ -46,13 +46,15 @@ std::string near_sites(const std::string& label, const label_list& sites) {
     std::size_t shown = 0;
     for (const auto& [stem, ordinal] : last[0].empty() ? last[1] : last[0]) {
         if (shown++ == shown_max) return text + ", ...";
-        text += (text.empty() ? "; similar sites: " : ", ") + stem +
-                (ordinal == " #1" ? "" : " #1 to") + ordinal;
+        const deviation named = with_host_names(hosts, deviation{"", site_label(stem + " #1"), {}});
+        text += (text.empty() ? "; similar sites: " : ", ") +
+                std::string(stem_of(named.site.text())) + (ordinal == " #1" ? "" : " #1 to") +
+                ordinal;
     }
     return text;
 }
 
-std::string format_unmet(const outcome& outcome, const schedule& input) {
+std::string format_unmet(const outcome& outcome, const schedule& input, const name_map& hosts) {
     std::string lines;
     for (std::size_t index = 0; index < outcome.met.size() && index < input.deviations.size();
          ++index) {
@@ -60,8 +62,8 @@ std::string format_unmet(const outcome& outcome, const schedule& input) {
         const deviation& unmet = input.deviations[index];
         // The site may exist but not admit the deviation, such as a write that was synced.
         const bool was_there = outcome.sites.contains(unmet.site.text());
-        lines += wrapped("not met: " + to_text(unmet) +
-                         (was_there ? "" : near_sites(unmet.site.text(), outcome.sites)));
+        lines += wrapped("not met: " + to_text(with_host_names(hosts, unmet)) +
+                         (was_there ? "" : near_sites(unmet.site.text(), outcome.sites, hosts)));
     }
     return lines;
 }
@@ -119,8 +121,9 @@ std::string format_history(const application& app, const outcome& result) {
         if (each.kind == event_kind::invoke && next != result.history.end())
             text += format_operation(*next++);
         std::string line;
-        if (each.kind == event_kind::fault) line = result.trace.text(each);
-        if (each.kind == event_kind::note) line = note_text(app.told, result.trace, each);
+        if (each.kind == event_kind::fault) line = fault_text(app, result.trace.text(each));
+        if (each.kind == event_kind::note)
+            line = note_text(app.told, result.trace, each, app.host_names);
         if (!line.empty()) text += line + "  (" + format_ms(each.at.time_since_epoch()) + ")\n";
     }
     for (; next != result.history.end(); ++next) text += format_operation(*next);
@@ -148,9 +151,9 @@ std::string format_trial(const application& app, const outcome& result, const sc
                                          (processes == 1 ? " process" : " processes");
     return format_verdict(result.verdict, result.violation) + details +
            format_refusals(result.trace) + format_history(app, result) +
-           format_unmet(result, input) + std::to_string(result.counters.events) + " events in " +
-           format_ms(result.counters.virtual_time) + " of " + footer + "\n" +
-           format_uncontrolled(app);
+           format_unmet(result, input, app.host_names) + std::to_string(result.counters.events) +
+           " events in " + format_ms(result.counters.virtual_time) + " of " + footer + "\n" +
+           format_uncontrolled(app, input);
 }
 
 std::string indented(const schedule& input) {
@@ -161,6 +164,14 @@ std::string indented(const schedule& input) {
     }
     text.resize(text.find_last_not_of(' ') + 1);
     return text;
+}
+
+std::string indented(const application& app, const schedule& input) {
+    return indented(with_host_names(app.host_names, input));
+}
+
+std::string fault_text(const application& app, std::string_view text) {
+    return app.host_names.empty() ? std::string(text) : with_names(text, app.host_names);
 }
 
 std::vector<std::string> unmet_deviations(const outcome& result, const schedule& input) {
@@ -175,8 +186,14 @@ std::optional<std::string> uncontrolled_in(const application& app) {
     return only_if(!app.uncontrolled.empty(), app.uncontrolled);
 }
 
-std::string format_uncontrolled(const application& app) {
-    return app.uncontrolled.empty() ? "" : wrapped("not controlled: " + app.uncontrolled);
+bool shows_uncontrolled(const application& app, const schedule& input) {
+    if (app.uncontrolled.empty()) return false;
+    const auto config = settings_of(app, input.application);
+    return app.limits_parameter.empty() || (config && config->is(app.limits_parameter, "on"));
+}
+
+std::string format_uncontrolled(const application& app, const schedule& input) {
+    return shows_uncontrolled(app, input) ? wrapped("not controlled: " + app.uncontrolled) : "";
 }
 
 std::string format_mismatch(const scenario& story, const outcome& result) {
@@ -209,6 +226,7 @@ std::string table_of(const application& application, const schedule& input, cons
             if (std::ranges::any_of(result.trace.events(), is_active)) nodes.push_back(id);
         }
     }
+    options.host_names = application.host_names;
     return to_table(result.trace, nodes, options);
 }
 

@@ -5,6 +5,7 @@
 
 #include <cli/report/json_report.hpp>
 #include <partita/sim/trace_table.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/scenario.hpp>
 
@@ -27,12 +28,19 @@ namespace partita::cli {
                               std::string_view reason);
 /// The schedule in its text form, indented.
 [[nodiscard]] std::string indented(const schedule&);
+/// The same with application::host_names.
+[[nodiscard]] std::string indented(const application&, const schedule&);
+
+/// The text of a fault event, with application::host_names.
+[[nodiscard]] std::string fault_text(const application&, std::string_view);
 
 [[nodiscard]] std::vector<std::string> unmet_deviations(const outcome&, const schedule&);
 
 /// The JSON member for application::uncontrolled.
 [[nodiscard]] std::optional<std::string> uncontrolled_in(const application&);
-[[nodiscard]] std::string format_uncontrolled(const application&);
+/// Whether text reports include it: always, or on request if the application has a parameter for it.
+[[nodiscard]] bool shows_uncontrolled(const application&, const schedule&);
+[[nodiscard]] std::string format_uncontrolled(const application&, const schedule&);
 
 /// Formats the first difference from a scenario's expected output; empty if there is none.
 [[nodiscard]] std::string format_mismatch(const scenario&, const outcome&);

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +33,8 @@ struct session {
     std::function<int()> chosen;
     const CLI::App* declared = nullptr;    ///< all sub-commands, for shell completion
     discovery_parser discovery = nullptr;  ///< null: the program does not link it
+    /// The applications of the files read so far, by absolute path; see application::load.
+    mutable std::map<std::string, std::shared_ptr<const application>> loaded{};
 };
 
 /// Returns the named application, or an error that lists the valid names.

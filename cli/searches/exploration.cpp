@@ -64,8 +64,8 @@ exploration explore_isolated(const exploration_request& request,
         timed.stop();
         if (request.options.found) request.options.found(failing, report);
     };
-    // Trials of programs are too slow to finish a batch, or to try a thousand other worlds.
-    const bool is_slow = request.app.outside_nodes != nullptr;
+    // Slow trials leave no time to finish a batch, or to try a thousand other worlds.
+    const bool is_slow = request.app.has_slow_trials;
     const bool is_timed = request.budget || is_slow;
     result.outcome = explore(request.app, request.reference, request.plan, options,
                              is_timed ? static_cast<runner&>(timed) : trials,

@@ -9,6 +9,7 @@
 #include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/host_names.hpp>
 
 namespace partita::cli {
 
@@ -42,15 +43,14 @@ void findings::add(const failing_trial& failing, const describe_function& descri
 }
 
 const counterexample& findings::add(schedule input, const trial_report& report) {
-    found_.push_back(counterexample_of(std::move(input), report, options_.strategy, options_.seed));
+    found_.push_back(entry_for(std::move(input), report));
     if (options_.save) store(found_.back());
     return found_.back();
 }
 
 const counterexample& findings::replace(schedule input, const trial_report& report) {
     if (found_.empty()) return add(std::move(input), report);
-    counterexample smaller =
-        counterexample_of(std::move(input), report, options_.strategy, options_.seed);
+    counterexample smaller = entry_for(std::move(input), report);
     const std::string before = std::exchange(found_.back(), std::move(smaller)).id;
     if (found_.back().id == before || !options_.save) return found_.back();
     // Add before removing, so that one entry survives if the process is killed.
@@ -58,6 +58,12 @@ const counterexample& findings::replace(schedule input, const trial_report& repo
     store(found_.back());
     if (was_new && !error_) remove(before);
     return found_.back();
+}
+
+counterexample findings::entry_for(schedule input, const trial_report& report) const {
+    const counterexample finding =
+        counterexample_of(application_, std::move(input), report, options_.strategy, options_.seed);
+    return options_.save ? for_corpus(application_, finding, options_.corpus_file) : finding;
 }
 
 void findings::withdraw() {
@@ -123,7 +129,7 @@ std::string findings::format(std::size_t total) const {
         text += hanging("  " + name_of(each).value_or("(not saved)"),
                         each.violation.kind + ": " + each.violation.explanation, 8);
         for (const deviation& line : each.schedule.deviations)
-            text += "        " + to_text(line) + "\n";
+            text += "        " + to_text(with_host_names(application_.host_names, line)) + "\n";
     }
     total = std::max(total, found_.size());
     if (total == listed) return text;

@@ -53,6 +53,7 @@ class findings {
     [[nodiscard]] const std::optional<nondeterminism>& leak() const { return leak_; }
 
    private:
+    [[nodiscard]] counterexample entry_for(schedule, const trial_report&) const;
     [[nodiscard]] bool is_minimal(const decision_set&);
     void compare(const failing_trial&, const schedule&, const outcome&);
     void store(const counterexample&);

@@ -110,7 +110,9 @@ void mark_ends(timeline& run, const outcome& result) {
     const auto [response, other_subjects] = subjects_of(run, terms);
     if (terms.contains("caller") || terms.contains("client"))
         mark(response != 0 ? response : run.positions.back());
-    const auto is_named = [&](const timeline_column& it) { return terms.contains(it.name); };
+    const auto is_named = [&](const timeline_column& it) {
+        return std::ranges::includes(terms, terms_of(it.name));
+    };
     const bool names_nodes = std::ranges::any_of(run.columns, is_named);
     for (std::size_t column = 0; column < run.columns.size(); ++column) {
         if (names_nodes && !is_named(run.columns[column])) continue;

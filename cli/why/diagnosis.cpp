@@ -17,11 +17,12 @@ constexpr std::size_t neighbours_max = 32;
 constexpr std::size_t neighbour_events_max = 200'000;
 constexpr std::size_t quote_bytes_max = 110;
 
-std::vector<neighbour_run> neighbours_of(const schedule& input) {
+std::vector<neighbour_run> neighbours_of(const schedule& input, const name_map& hosts) {
+    const schedule named = with_host_names(hosts, input);
     std::vector<neighbour_run> all;
     const auto add = [&](auto lines, std::size_t index, bool fault) {
         if (all.size() > neighbours_max) return;
-        all.push_back({legible(to_text((input.*lines)[index])), fault, input});
+        all.push_back({legible(to_text((named.*lines)[index])), fault, input});
         auto& rest = all.back().schedule.*lines;
         rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(index));
     };
@@ -77,7 +78,7 @@ std::string difference_sentence(const timeline& original, const neighbour_run& n
 void run_neighbours(diagnosis& why) {
     why_subject& subject = why.subject;
     std::size_t events = 0;
-    for (neighbour_run& each : neighbours_of(subject.schedule)) {
+    for (neighbour_run& each : neighbours_of(subject.schedule, subject.app.host_names)) {
         if (why.neighbours.size() == neighbours_max || events >= neighbour_events_max) {
             subject.notices.push_back("The trial is large or slow: removal was tried for only " +
                                       counted(why.neighbours.size(), "line") + ".");
@@ -199,7 +200,9 @@ std::optional<std::string> traffic_summary(const trace& log) {
 std::string replay_command(const why_subject& subject) {
     if (!subject.replay.empty()) return subject.replay + "\n";
     if (subject.words.empty())
-        return run_document({subject.program, {}, {}}, subject.schedule, subject.property);
+        return run_document({subject.program, {}, {}},
+                            with_host_names(subject.app.host_names, subject.schedule),
+                            subject.property);
     return shell_line({subject.program}) + " " + shell_line(subject.words) + " --trace\n";
 }
 
@@ -221,6 +224,7 @@ why_subject replayed_subject(const session& invocation, const stored_schedule& i
         if (corpus_file != corpus_usual)
             subject.words.insert(subject.words.end(), {"--corpus", corpus_file});
     }
+    subject.notices.insert(subject.notices.end(), replay.notices.begin(), replay.notices.end());
     return subject;
 }
 
@@ -237,7 +241,7 @@ diagnosis describe_trial(why_subject input) {
     mark_causal_past(why.run, why.result);
     why.headline = clipped(legible(headline_of(subject.app.name, why.result)), 300);
     why.replay = replay_command(subject);
-    if (!subject.app.uncontrolled.empty())
+    if (shows_uncontrolled(subject.app, subject.schedule))
         why.subject.notices.push_back("Not controlled: " + subject.app.uncontrolled);
     if (why.result.violation)
         why.because = clipped(legible(why.result.violation->explanation), 2'000);

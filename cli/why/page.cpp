@@ -13,6 +13,7 @@
 #include <cli/why/pictures.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/host_names.hpp>
 #include <why_page.hpp>
 
 namespace partita::cli {
@@ -147,7 +148,9 @@ void write_page(const std::string& file, const diagnosis& why) {
     data.raw("storage", why.storage ? as_json(*why.storage) : "null");
     data.text("headline", why.headline).text("because", why.because);
     data.raw("paragraphs", as_json(paragraphs_of(why))).raw("chain", as_json(why.chain));
-    data.text("schedule", whole(to_text(why.subject.schedule))).text("replay", whole(why.replay));
+    data.text("schedule",
+              whole(to_text(with_host_names(why.subject.app.host_names, why.subject.schedule))))
+        .text("replay", whole(why.replay));
     data.text("debugger", whole(debugger_command(why.subject)));
     data.raw("runs", runs_data(why)).raw("exports", exports_data(why));
     write_file(file,

@@ -5,6 +5,7 @@
 #include <cli/why/timeline.hpp>
 #include <partita/runtime/detail/node_storage.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/workers/worker.hpp>
 
 namespace partita::cli {
@@ -94,6 +95,8 @@ std::optional<storage_log> storage_log_of(const application& app, const schedule
         };
         const outcome result = run(watched, input, {.listener = &recorder});
         if (result.trace_hash != original.trace_hash || !recorder.is_complete()) return {};
+        for (stored_value& each : recorder.changes)
+            each.node = host_name(app.host_names, node_id(each.node));
         return recorder.changes;
     };
     return call_in_worker<std::optional<storage_log>>(record, isolation.watchdog)

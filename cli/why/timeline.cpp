@@ -5,6 +5,7 @@
 #include <set>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/event_groups.hpp>
 #include <partita/text/list.hpp>
@@ -17,10 +18,11 @@
 namespace partita::cli {
 namespace {
 
-/// Whether the event concerns a message of the runtime or of TCP.
-bool is_for_runtime(const traced_event& event) {
+/// Whether the event concerns a message of the runtime, or one that the application calls minor.
+bool is_for_runtime(const application& app, const traced_event& event) {
     return event.type != nullptr && event.kind != event_kind::note &&
-           (is_runtime_message(event) || event.type->name == "tcp_ack");
+           (is_runtime_message(event) ||
+            std::ranges::count(app.minor_messages, event.type->name) != 0);
 }
 
 /// Describes a fault of a program, which has no other event that shows its effect.
@@ -45,11 +47,11 @@ std::string program_fault_text(const std::string& line) {
     return match->before_node + words[verb + 1] + match->after_node;
 }
 
-std::string text_of(const traced_event& event, const std::string& words) {
+std::string text_of(const application& app, const traced_event& event, const std::string& words) {
     using enum event_kind;
-    const std::string node = event.node.name();
-    const std::string source = event.source.node.name();
-    const std::string destination = event.destination.node.name();
+    const std::string node = host_name(app.host_names, event.node);
+    const std::string source = host_name(app.host_names, event.source.node);
+    const std::string destination = host_name(app.host_names, event.destination.node);
     const auto effect = [&](const std::string& name) {
         return source + " -> " + destination + " " + name +
                (words.empty() || words == name ? ":" : " (" + words + "):");
@@ -73,7 +75,7 @@ std::string text_of(const traced_event& event, const std::string& words) {
         case note: return node + " notes";
         case invoke: return "client calls " + words;
         case respond: return "client gets " + words;
-        case fault: return words;
+        case fault: return fault_text(app, words);
         case failure: return node + " fails: " + words;
         case bound: return "reached: " + words;
         case arrive: return node + " has input " + words;
@@ -100,9 +102,10 @@ std::map<node_id, std::size_t> add_columns(timeline& run, const application& app
                           [&](node_id it) { return active.contains(it); });
     std::map<node_id, std::size_t> columns;
     for (const node_id node : nodes) {
-        if (called.contains(node)) run.columns.push_back({"client of " + node.name(), true});
+        const std::string name = host_name(app.host_names, node);
+        if (called.contains(node)) run.columns.push_back({"client of " + name, true});
         columns[node] = run.columns.size();
-        run.columns.push_back({node.name(), false});
+        run.columns.push_back({name, false});
         if (active.contains(node)) run.active_columns = run.columns.size();
     }
     return columns;
@@ -110,24 +113,25 @@ std::map<node_id, std::size_t> add_columns(timeline& run, const application& app
 
 /// Hides bookkeeping, and local messages and repeated timers that have no visible effect. The
 /// runtime's messages are hidden unless the application sends none of its own.
-void mark_minor(timeline& run, const trace& log) {
+void mark_minor(timeline& run, const application& app, const trace& log) {
     using enum event_kind;
     const bool has_messages = std::ranges::any_of(
-        log.events(), [](const auto& it) { return it.kind == send && !is_for_runtime(it); });
+        log.events(), [&](const auto& it) { return it.kind == send && !is_for_runtime(app, it); });
     std::set<std::string> timers;
     for (const traced_event& each : log.events()) {
         timeline_event& event = run[each.id.value];
         const bool is_local = each.source.valid() && each.source.node == each.destination.node;
         event.minor = is_one_of(each.kind, local, spawn, exit, arrive) ||
-                      (has_messages && is_for_runtime(each)) ||
+                      (has_messages && is_for_runtime(app, each)) ||
                       (is_local && is_one_of(each.kind, deliver, drop)) ||
                       (each.kind == fire &&
                        (each.type == nullptr || !timers.insert(event.sentence()).second));
         if (!event.minor && event.cause != 0 && is_one_of(run[event.cause].kind, deliver, fire))
             run[event.cause].minor = false;
-        const bool is_announced = event.number > 1 && run[event.number - 1].kind == fault &&
-                                  run[event.number - 1].text.ends_with(
-                                      std::string(to_text(each.kind)) + " " + each.node.name());
+        const bool is_announced =
+            event.number > 1 && run[event.number - 1].kind == fault &&
+            run[event.number - 1].text.ends_with(std::string(to_text(each.kind)) + " " +
+                                                 host_name(app.host_names, each.node));
         if (is_announced) run[event.number - 1].minor = true;
     }
 }
@@ -306,17 +310,18 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
                               .at = each.at,
                               .cause = each.cause.value < each.id.value ? each.cause.value : 0,
                               .column = columns[is_lost ? each.destination.node : each.node],
-                              .text = legible(text_of(each, std::string(log.text(each)))),
+                              .text = legible(text_of(app, each, std::string(log.text(each)))),
                               .content = legible(log.message_text(each)),
                               .fault = is_disturbance(each.kind)});
-        if (const auto words = each.kind == note ? note_text(app.told, log, each) : "";
+        if (const auto words =
+                each.kind == note ? note_text(app.told, log, each, app.host_names) : "";
             !words.empty())
             run.events.back().text = legible(words) + ":";
         if (each.kind == fault && app.runs_programs)
             run.events.back().text = program_fault_text(run.events.back().text);
         if (each.kind == invoke || each.kind == respond) run.positions.push_back(each.id.value);
     }
-    mark_minor(run, log);
+    mark_minor(run, app, log);
     add_operations(run, result);
     add_arrows(run);
     if (!run.events.empty()) add_spans(run, end_of_steps(run, app, input, result));

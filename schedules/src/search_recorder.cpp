@@ -101,6 +101,8 @@ void recorder::count(const decision_set& decisions, const trial_report& report) 
     summary.lost += report.lost ? 1 : 0;
     summary.passed += report.verdict == verdict::holds ? 1 : 0;
     summary.inconclusive += report.verdict == verdict::inconclusive ? 1 : 0;
+    if (report.verdict == verdict::inconclusive && !summary.first_inconclusive)
+        summary.first_inconclusive = report.violation;
     for (std::uint64_t bits = report.occurred; bits != 0; bits &= bits - 1) {
         ++summary.occurred[static_cast<std::size_t>(std::countr_zero(bits))];
     }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <partita/sim/event_groups.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
@@ -123,6 +124,11 @@ bool spans_columns(event_kind kind) {
     return is_one_of(kind, event_kind::fault, event_kind::failure, event_kind::bound);
 }
 
+std::string shown_name(const table_options& options, const std::string& node) {
+    const auto host = options.host_names.find(node);
+    return host == options.host_names.end() ? node : host->second;
+}
+
 /// Turns events into rows.
 class row_maker {
    public:
@@ -204,6 +210,12 @@ class row_maker {
     [[nodiscard]] std::string name_of(const traced_event& event) const {
         return event.type == nullptr ? "wake-up" : std::string(event.type->name);
     }
+    [[nodiscard]] std::string name_of(node_id id) const { return shown_name(options_, id.name()); }
+    [[nodiscard]] std::string fault_of(const traced_event& event) const {
+        if (options_.host_names.empty()) return words_of(event);
+        const auto name = [this](const std::string& word) { return shown_name(options_, word); };
+        return joined_names(words_in(words_of(event)), name, " ");
+    }
     [[nodiscard]] std::string message_of(const traced_event& event) const {
         return printable(trace_.message_text(event));
     }
@@ -217,11 +229,11 @@ class row_maker {
     [[nodiscard]] std::string text_of(const traced_event& event) const {
         switch (event.kind) {
             case event_kind::send:
-                return name_of(event) + " -> " + event.destination.node.name();
+                return name_of(event) + " -> " + name_of(event.destination.node);
             case event_kind::local:
                 return message_of(event) + " -> itself";
             case event_kind::deliver:
-                return "<- " + event.source.node.name() + " " + message_of(event);
+                return "<- " + name_of(event.source.node) + " " + message_of(event);
             case event_kind::fire:
                 return "timer " + message_of(event);
             case event_kind::drop:
@@ -229,7 +241,7 @@ class row_maker {
             case event_kind::duplicate:
             case event_kind::rewrite:
                 return (event.kind == event_kind::drop ? "x <- " : "<- ") +
-                       event.source.node.name() + " " + name_of(event);
+                       name_of(event.source.node) + " " + name_of(event);
             case event_kind::note:
                 return "* " + message_of(event);
             case event_kind::invoke:
@@ -242,11 +254,12 @@ class row_maker {
             case event_kind::resume:
                 return with_words("! " + upper_case(to_text(event.kind)), event);
             case event_kind::fault:
-                return "! " + words_of(event);
+                return "! " + fault_of(event);
             case event_kind::failure:
             case event_kind::bound:
                 return with_words(
-                    "! " + event.node.name() + " " + std::string(to_text(event.kind)) + ":", event);
+                    "! " + name_of(event.node) + " " + std::string(to_text(event.kind)) + ":",
+                    event);
             case event_kind::spawn:
             case event_kind::exit:
             case event_kind::arrive:
@@ -375,7 +388,8 @@ std::string to_table(const trace& trace, const std::vector<node_id>& nodes,
                      const table_options& options) {
     std::vector<row> rows = row_maker(trace, nodes, options).make();
     std::vector<std::string> titles(nodes.size());
-    std::ranges::transform(nodes, titles.begin(), &node_id::name);
+    std::ranges::transform(nodes, titles.begin(),
+                           [&](node_id id) { return shown_name(options, id.name()); });
     if (table_writer(rows, titles, options).is_cramped()) merge_columns(rows, titles);
     table_writer table(rows, titles, options);
     table.add_header(titles);

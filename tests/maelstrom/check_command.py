@@ -175,7 +175,7 @@ class Options(CommandTest):
             "--latency 20 --latency-dist exponential --topology line --concurrency 2n --log-stderr "
             "--first-id 0 --nemesis partition --seed 1 -- once --a,b", 1)
         for part in [r"args=once,--a\x2cb", "bin=./gossip.py", "latency=exponential:0ms+20ms",
-                     "pace=100ms", "topology=line", "n2 stderr: neighbours n0", "not controlled:"]:
+                     "pace=100ms", "topology=line", "n2 stderr: neighbours n0"]:
             self.assertIn(part, output)
 
     def test_the_time_limit_ends_a_search_that_holds(self) -> None:

@@ -42,7 +42,6 @@ std::string play_file(const session& invocation, const std::string& file) {
     if (!read.story || !read.story->has_expectations()) return file + ": expected a line ----";
     const application& app = application_of(invocation, read);
     check_file(app, read);
-    read.story->note_formats = app.told;
     const schedule input = effective_schedule(app, read);
     const outcome result = run_isolated(app, input, {});
     const std::string difference = format_mismatch(*read.story, result);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <partita/sim/event_groups.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/workers/event_log.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
@@ -37,19 +38,19 @@ void serve_one(const application& application, const schedule& schedule, shared_
 }
 
 /// Describes the last handler: ` while n2 handled commit{id: 1} from n1 (event 12)`.
-std::string handled_last(const trace& log) {
+std::string handled_last(const trace& log, const name_map& hosts) {
     using enum event_kind;
     const auto events = log.events();
     const auto found = std::find_if(events.rbegin(), events.rend(), [](const traced_event& each) {
         return is_one_of(each.kind, deliver, fire, invoke, restart);
     });
     if (found == events.rend()) return " before any node handled anything";
-    const std::string prefix = " while " + found->node.name();
+    const std::string prefix = " while " + host_name(hosts, found->node);
     const std::string suffix = " (event " + std::to_string(found->id.value) + ")";
     if (found->kind == restart) return prefix + " came back" + suffix;
     std::string text = found->type == nullptr ? "a wake-up" : log.message_text(*found);
     if (found->kind == invoke) text = "'" + std::string(log.text(*found)) + "'";
-    if (found->kind == deliver) text += " from " + found->source.node.name();
+    if (found->kind == deliver) text += " from " + host_name(hosts, found->source.node);
     return prefix + " handled " + text + suffix;
 }
 
@@ -106,10 +107,16 @@ std::optional<worker_end> try_once(const application& application, const schedul
         end = worker_end{garbled.what(), false};
     }
     violation problem = violation_of(end, options.watchdog);
-    problem.explanation += handled_last(result.trace);
+    problem.explanation += handled_last(result.trace, application.host_names);
     if (const std::string line = source_line(log.crash()); !line.empty())
         problem.explanation += ", at " + line;
     complete_unfinished(result, schedule, std::move(problem));
+    if (auto reason = application.excuse ? application.excuse(result.trace, *result.violation)
+                                         : std::nullopt) {
+        result.verdict = verdict::inconclusive;
+        result.violation = std::move(reason);
+        result.lost = true;
+    }
     return end;
 }
 

@@ -358,9 +358,19 @@ struct process_runner::pool {
         std::erase_if(unreported, [](const range& each) { return each.count == 0; });
         ++casualties_;
         idle_deaths_ = 0;
+        trial_report lost =
+            lost_report(requests_[index], violation_of(end, options_.watchdog), trace_hash);
+        if (application_.excuse) {
+            // An excuse needs the trace, which was lost with the worker.
+            const outcome again =
+                run_isolated(application_, local_.describe(requests_[index]), options_);
+            if (again.lost) {
+                lost.verdict = again.verdict;
+                lost.violation = again.violation;
+            }
+        }
         payload report;
-        encode(report,
-               lost_report(requests_[index], violation_of(end, options_.watchdog), trace_hash));
+        encode(report, lost);
         accept(index, 1, report.bytes());
     }
 

@@ -18,6 +18,10 @@
 
 extern char** environ;
 
+namespace partita {
+PARTITA_MESSAGE(application_file, path, text)
+}  // namespace partita
+
 namespace partita::cli {
 namespace {
 
@@ -27,7 +31,8 @@ constexpr int twin_descriptor = 3;
 /// A request to a twin, and its reply.
 struct twin_question {
     partita::schedule schedule;
-    std::uint64_t event = 0;  ///< event whose line to return, from 1; 0 for none
+    std::uint64_t event = 0;                 ///< event whose line to return, from 1; 0 for none
+    std::optional<application_file> file{};  ///< of the application, so that it is not read again
 };
 struct twin_answer {
     std::uint64_t trace_hash = 0;
@@ -35,7 +40,7 @@ struct twin_answer {
     std::string line{};
 };
 
-PARTITA_MESSAGE(twin_question, schedule, event)
+PARTITA_MESSAGE(twin_question, schedule, event, file)
 PARTITA_MESSAGE(twin_answer, trace_hash, lines, line)
 
 bool can_start_twin = false;
@@ -117,14 +122,13 @@ void wait_beyond(std::time_t second) {
 /// Finds where the traces diverge. `first` is from this process, `second` from the twin.
 divergence divergence_of(const application& application, sampled_trial trial, twin_process& twin,
                          std::uint64_t twin_hash, const isolation_options& options) {
-    // Nodes that are processes can trace their system calls, which differ before any message does.
-    if (!application.uncontrolled.empty() &&
-        std::ranges::count(application.parameters, "calls", &parameter::name) != 0)
-        trial.schedule.application.parameters["calls"] = "on";
+    // Details such as system calls differ before any message does.
+    if (!application.detail_parameter.empty())
+        trial.schedule.application.parameters[application.detail_parameter] = "on";
     const outcome local = run_isolated(application, trial.schedule, options);
     const auto events = local.trace.events();
     wait_beyond(std::time(nullptr));  // the clock may be the cause
-    const auto remote = twin.ask({trial.schedule, 1});
+    const auto remote = twin.ask({trial.schedule, 1, application.file});
     std::uint64_t index = 0;
     while (remote && index < std::min(events.size(), remote->lines.size()) &&
            name_hash(local.trace.line(events[index])) == remote->lines[index]) {
@@ -133,7 +137,7 @@ divergence divergence_of(const application& application, sampled_trial trial, tw
     if (!remote || (index == events.size() && index == remote->lines.size())) {
         return {0, "trace hash " + to_hex(trial.trace_hash), "trace hash " + to_hex(twin_hash)};
     }
-    const auto reply = twin.ask({trial.schedule, index + 1});
+    const auto reply = twin.ask({trial.schedule, index + 1, application.file});
     const std::string nothing = "(nothing)";
     const std::string line = index < events.size() ? local.trace.line(events[index]) : nothing;
     return with_source({index + 1, line, reply && !reply->line.empty() ? reply->line : nothing},
@@ -158,7 +162,7 @@ std::optional<nondeterminism> compare_with_twin(const application& application,
     }
     wait_beyond(start_time);
     for (const sampled_trial& each : trials) {
-        const auto answer = twin->ask({each.schedule, 0});
+        const auto answer = twin->ask({each.schedule, 0, application.file});
         if (!answer) return std::nullopt;
         if (answer->trace_hash == each.trace_hash) continue;
         return nondeterminism{each.schedule,
@@ -175,13 +179,20 @@ bool serve_as_twin(int argc, char** argv, const std::vector<application>& applic
     }
     const pipe_end parent(twin_descriptor);
     frame_buffer frames;
+    std::optional<application> loaded;  // all questions are about one application
     while (parent.read_more(frames.incoming())) {
         while (const auto frame = frames.next()) {
             const auto request = frame_reader(*frame).take<twin_question>();
             const auto app = std::ranges::find(applications, request.schedule.application.name,
                                                &application::name);
             if (app == applications.end()) return true;
-            if (!parent.write_all(frame_of(answer_to(*app, request)).bytes())) return true;
+            if (!loaded) {
+                const auto described =
+                    request.file ? app->load(*request.file) : result<application>(*app);
+                if (!described) return true;
+                loaded = *described;
+            }
+            if (!parent.write_all(frame_of(answer_to(*loaded, request)).bytes())) return true;
         }
     }
     return true;

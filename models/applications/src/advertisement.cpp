@@ -224,7 +224,7 @@ std::optional<finding> each_counts_once(const evidence& trial) {
     std::uint64_t crashes = 0;  // each may leave an impression stored but not shown
     for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) ++crashes;
-        if (!common::note_in<shown>(trial.trace, each)) continue;
+        if (!note_in<shown>(trial.trace, each)) continue;
         ++all;
         if (!common::contains(trial.down, each.node)) ++live_total;
     }

@@ -67,8 +67,10 @@ void driver::guard(const std::function<void()>& body) {
     } catch (const assertion_failed& failure) {
         set_verdict(verdict::violated, {"assertions", failure.kind, failure.what()});
     } catch (const bound_reached& bound) {
-        set_verdict(verdict::inconclusive,
-                    {"bounds", std::string(bound.which), std::string(bound.which)});
+        // A wait also fails because the trial has ended, which is the better explanation.
+        if (ended()) return;
+        const std::string_view kind = bound.which.substr(0, bound.which.find(": "));
+        set_verdict(verdict::inconclusive, {"bounds", std::string(kind), std::string(bound.which)});
     } catch (const std::exception& error) {
         set_verdict(verdict::violated, {"no failures", "exception", error.what()});
     } catch (...) {
@@ -76,8 +78,15 @@ void driver::guard(const std::function<void()>& body) {
     }
 }
 
+void driver::set_up() {
+    if (!schedule_.application->prologue) return;
+    schedule_.application->prologue(*this, schedule_.settings);
+    if (trial_control* const simulation = control()) simulation->allow_deviations(true);
+}
+
 void driver::run() {
     guard([this] {
+        set_up();
         for (step_ = 0; step_ < schedule_.steps.size(); ++step_) {
             if (ended() || !finish_background(false)) return;
             if (marks_steps) output.step_starts.push_back(venue_.trace().size());
@@ -92,6 +101,12 @@ void driver::run() {
         if (!ended()) (void)check(app.properties, false);
     });
     guard([this] { count_occurrences(); });
+    const auto& excuse = schedule_.application->excuse;
+    if (!excuse || !output.violation) return;
+    if (auto reason = excuse(venue_.trace(), *output.violation)) {
+        output.verdict = verdict::inconclusive;
+        output.violation = std::move(reason);
+    }
 }
 
 response driver::take(std::string_view line) {

@@ -50,6 +50,7 @@ class driver final : private live_trial {
     bool is_disturbed() const override { return disturbed_; }
     const partita::history& history() const override { return output.history; }
     const partita::trace& trace() override { return venue_.trace(); }
+    trial_control* control() override { return venue_.simulation(); }
 
     // Functions that return bool return false once the trial has a verdict, except ended().
     [[nodiscard]] bool execute(const prepared_step&);
@@ -58,6 +59,7 @@ class driver final : private live_trial {
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
     [[nodiscard]] bool check(std::span<const property>, bool all);
     void count_occurrences();
+    void set_up();
     [[nodiscard]] evidence collect_evidence();
     void set_verdict(partita::verdict, partita::violation);
     [[nodiscard]] bool ended();

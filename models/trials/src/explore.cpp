@@ -24,10 +24,9 @@ namespace {
 /// schedules do not depend on parallelism.
 constexpr std::uint64_t batch_trials = 64;
 
-/// Violations and exceeded bounds are findings; an invalid schedule is not.
-bool is_finding(const trial_report& report) {
-    if (report.verdict != verdict::inconclusive) return report.verdict == verdict::violated;
-    return report.violation && report.violation->property == "bounds";
+bool is_inconclusive_by(std::string_view property, const trial_report& report) {
+    return report.verdict == verdict::inconclusive && report.violation &&
+           report.violation->property == property;
 }
 
 std::vector<trial_request> requests_for(const std::vector<schedule>& schedules, wanted contents) {
@@ -42,7 +41,8 @@ class random_search {
     random_search(const application& application, const application_reference& reference,
                   const fault_plan& plan, const explore_options& options, runner& trials,
                   const progress_function& progress)
-        : options_(options),
+        : bounds_are_findings_(application.bounds_are_findings),
+          options_(options),
           trials_(trials),
           progress_(progress),
           undisturbed_(options.base.value_or(undisturbed(application, reference.parameters))),
@@ -76,7 +76,7 @@ class random_search {
                         if (!outcome_.found) take_report(batch[index], report);
                     });
         // A runner that reports no trial has ended the search.
-        return outcome_.found || outcome_.trials == old_trials;
+        return outcome_.found || outcome_.trials == old_trials || is_hopeless_;
     }
 
     void take_report(const schedule& input, const trial_report& report) {
@@ -87,7 +87,8 @@ class random_search {
         if (progress_) progress_({outcome_.trials, options_.trials_max, 0, 0});
         const bool is_inconclusive = report.verdict == verdict::inconclusive;
         // A bound reached because of a long generated wait is not the application's fault.
-        if (is_inconclusive && !options_.base && detail::longest_wait(input) >= detail::long_wait) {
+        if (is_inconclusive && (bounds_are_findings_ || is_inconclusive_by("bounds", report)) &&
+            !options_.base && detail::longest_wait(input) >= detail::long_wait) {
             ++outcome_.abandoned;
             return;
         }
@@ -95,7 +96,10 @@ class random_search {
         update_maxima(report.tally);
         if (is_inconclusive && ++outcome_.inconclusive == 1)
             outcome_.first_inconclusive.emplace(input, report);
-        if (!is_finding(report)) return;
+        is_hopeless_ = outcome_.trials == 1 && is_inconclusive_by(setup_property, report);
+        const bool is_finding = report.verdict == verdict::violated ||
+                                (bounds_are_findings_ && is_inconclusive_by("bounds", report));
+        if (!is_finding) return;
         outcome_.found = with_named_events(input, report);
         outcome_.report = report;
         // Report it now: the rest of the batch may be interrupted.
@@ -125,6 +129,8 @@ class random_search {
         maxima.waited_for |= tally.waited_for;
     }
 
+    bool bounds_are_findings_;
+    bool is_hopeless_ = false;  // the set-up of the undisturbed trial has failed
     explore_options options_;
     runner& trials_;
     const progress_function& progress_;

@@ -9,6 +9,7 @@
 
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
 
 namespace partita {
@@ -199,8 +200,14 @@ result<prepared_step> prepare(const prepared_schedule& base, const step& each) {
     if (const auto* request = std::get_if<command>(&each))
         return prepare_command(base, *request).map_error(name_step);
     auto fault = parse_fault(*base.application, std::get<fault_step>(each));
-    if (!fault) return tl::unexpected(fault.error());
-    return prepare_fault(base, std::move(*fault)).map_error(name_step);
+    const auto list_hosts = [&](error cause) {
+        const name_map& hosts = base.application->host_names;
+        const auto name_of = [&](node_id id) { return host_name(hosts, id); };
+        if (!hosts.empty()) cause.message += "; the nodes are " + joined_names(base.nodes, name_of);
+        return cause;
+    };
+    if (!fault) return tl::unexpected(list_hosts(fault.error()));
+    return prepare_fault(base, std::move(*fault)).map_error(name_step).map_error(list_hosts);
 }
 
 }  // namespace detail

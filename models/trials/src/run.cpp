@@ -126,7 +126,8 @@ vocabulary& local_runner::words() { return engine_->words; }
 std::optional<divergence> check_determinism(const application& application,
                                             const schedule& schedule) {
     // One rerun misses a comparison of two addresses with probability 1/2.
-    constexpr std::uint64_t shakes = 12;
+    constexpr std::uint64_t shakes_usual = 12;
+    const std::uint64_t shakes = application.has_slow_trials ? 1 : shakes_usual;
     const outcome first = run(application, schedule, {.record_sites = false});
     for (std::uint64_t seed = 1; seed <= shakes; ++seed) {
         // Enough blocks that the first allocations of a trial do not consume all of them.

@@ -7,6 +7,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/host_names.hpp>
 
 namespace partita {
 namespace {
@@ -165,9 +166,10 @@ class directive_printer {
              ++next_event_) {
             const traced_event& event = events.events()[next_event_];
             if (event.kind != event_kind::note) continue;
-            std::string text = scenario_.note_formats.empty()
-                                   ? event.node.name() + " " + events.message_text(event)
-                                   : note_text(scenario_.note_formats, events, event);
+            std::string text =
+                scenario_.note_formats.empty()
+                    ? event.node.name() + " " + events.message_text(event)
+                    : note_text(scenario_.note_formats, events, event, scenario_.host_names);
             if (!text.empty()) lines.push_back(std::move(text));
         }
         if (lines.empty()) lines.emplace_back("NO NOTES");
@@ -230,9 +232,14 @@ std::optional<scenario_mismatch> compare(const scenario_block& block,
 
 std::string note_text(const std::vector<told_note>& formats, const trace& events,
                       const traced_event& note) {
+    return note_text(formats, events, note, {});
+}
+
+std::string note_text(const std::vector<told_note>& formats, const trace& events,
+                      const traced_event& note, const name_map& hosts) {
     const auto format = std::ranges::find(formats, note.type->hash, &told_note::type);
     const std::string text = format == formats.end() ? "" : format->in_words(events.payload(note));
-    return text.empty() ? "" : note.node.name() + " " + text;
+    return text.empty() ? "" : host_name(hosts, note.node) + " " + text;
 }
 
 bool scenario::has_expectations() const {

@@ -7,6 +7,7 @@
 
 #include <partita/faults/cluster_boundary.hpp>
 #include <partita/sim/progress.hpp>
+#include <partita/trials/host_names.hpp>
 
 #include "behaviour.hpp"
 #include "driver.hpp"
@@ -132,8 +133,21 @@ void wait_for_members(world& simulation, const std::vector<node_id>& nodes) {
         simulation.run_for(pause);
 }
 
+/// Hides all sites from a chooser while it is closed.
+class gated_chooser final : public chooser {
+   public:
+    gated_chooser(chooser& inner, bool open) : is_open(open), inner_(inner) {}
+    action_id choose(const site& point, std::span<const action_id> alternatives) override {
+        return is_open ? inner_.choose(point, alternatives) : action_id{};
+    }
+    bool is_open;
+
+   private:
+    chooser& inner_;
+};
+
 /// One trial: a world, its nemesis, and a driver that takes the steps one after the other.
-class trial_run final : private venue {
+class trial_run final : private venue, private trial_control {
    public:
     trial_run(const prepared_schedule& schedule, std::span<const decision> decisions,
               const trial_query& query, const run_options& config, workspace& space)
@@ -154,6 +168,7 @@ class trial_run final : private venue {
                         : std::vector<node_id>{}),
           world_(world_configuration(query, config.detail), space),
           chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
+          gate_(chooser_, !schedule.application->prologue),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(schedule.decisions, schedule.actions);
@@ -179,7 +194,9 @@ class trial_run final : private venue {
             if (varies) chooser_.thin_out(salt_of(schedule));
             sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
         }
-        nemesis_.ask(chooser_, sites);
+        // Only a prologue or an epilogue closes the gate; other trials save a call per site.
+        const bool has_phases = schedule.application->prologue || schedule.application->epilogue;
+        nemesis_.ask(has_phases ? static_cast<chooser&>(gate_) : chooser_, sites);
     }
 
     /// Call once.
@@ -344,7 +361,24 @@ class trial_run final : private venue {
                 }));
     }
 
+    // ---- trial_control ----
+
+    bool run_until(const std::function<bool()>& condition, duration bound) override {
+        return condition() || world_.run_until(condition, later(world_.now(), bound));
+    }
+
+    node* find(node_id id) override { return world_.find(id); }
+
+    std::size_t deviations_met() const override { return chooser_.met_count(); }
+
+    void allow_deviations(bool allowed) override {
+        gate_.is_open = allowed;
+        if (!allowed) nemesis_.waits().end_all();
+    }
+
     // ---- venue ----
+
+    trial_control* simulation() override { return this; }
 
     const partita::trace& trace() override { return world_.trace(); }
 
@@ -352,7 +386,11 @@ class trial_run final : private venue {
         if (bad_argument_)
             return trial_end{verdict::inconclusive, {"schedule", "bad argument", *bad_argument_}};
         if (!world_.end()) return std::nullopt;
-        return end_by(world_.end()->kind, world_.end()->node, world_.end()->text);
+        const auto& [kind, text, id] = *world_.end();
+        trial_end ending = end_by(kind, id, text);
+        ending.violation.explanation =
+            host_name(schedule_.application->host_names, id) + ": " + text;
+        return ending;
     }
 
     bool quiescent() override {
@@ -500,6 +538,7 @@ class trial_run final : private venue {
     cluster_boundary boundary_;
     partita::world world_;
     scripted_chooser chooser_;
+    gated_chooser gate_;
     partita::nemesis nemesis_;
     std::optional<std::string> bad_argument_;
     bool only_repeats_ = false;   // quiescent except for periodic timers

@@ -260,9 +260,9 @@ std::optional<finding> one_leader_per_term(const evidence& trial) {
 std::optional<finding> acknowledged_writes_stay(const evidence& trial) {
     applied last;
     for (const traced_event& event : trial.trace.events()) {
-        const auto done = common::note_in<applied>(trial.trace, event);
+        const auto done = note_in<applied>(trial.trace, event);
         if (done && done->leads && done->index > last.index) last = *done;
-        const auto leader = common::note_in<leads>(trial.trace, event);
+        const auto leader = note_in<leads>(trial.trace, event);
         if (!leader || leader->term <= last.term || leader->last >= last.index) continue;
         return finding{"write lost", event.node.name() + " leads without " + last.value +
                                          ", which was written at index " +

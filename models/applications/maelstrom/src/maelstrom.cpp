@@ -6,6 +6,7 @@
 #include <set>
 #include <sstream>
 
+#include <partita/applications/program_nodes.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/duration.hpp>
@@ -36,7 +37,7 @@ std::vector<program> programs_of(const settings& config) {
         program& each = programs.emplace_back();
         each.command = words_of_list(config.value("args"));
         each.command.insert(each.command.begin(), file);
-        each.traces_calls = config.is("calls", "on");
+        apply_settings(config, each);
     }
     return programs;
 }
@@ -177,8 +178,7 @@ application application_of(const workload& definition) {
                       {"recovery", definition.is_behind ? "10s" : "2s",
                        "the time between the last fault and the final reads"},
                       {"availability", "0", "the fraction of requests that must succeed, or total"},
-                      {"stderr", "off", "record standard error in the trace", {"off", "on"}},
-                      {"calls", "off", "record system calls in the trace", {"off", "on"}}})
+                      {"stderr", "off", "record standard error in the trace", {"off", "on"}}})
             .options(definition.parameters)
             .on_start([has_topology = definition.name == "broadcast"](node& host,
                                                                       const settings& config) {
@@ -196,7 +196,6 @@ application application_of(const workload& definition) {
             .tells<logged>([](const logged& it) {
                 return "stderr: " + without_controls(it.line, logged_bytes_max);
             })
-            .tells<program_limit>([](const program_limit& it) { return it.text; })
             // Programs with timers are never quiescent; `recovery` is their time to settle.
             .bounds({.events_max = 200'000, .command_max = 20min, .settle_max = 1s});
     app.outside_nodes = [](const settings&) {
@@ -211,9 +210,8 @@ application application_of(const workload& definition) {
         expect_success(trial, config);
     };
     app.check_settings = check_parameters;
-    app.uncontrolled = uncontrolled_in_programs;
-    app.has_slow_trials = true;
-    return app;
+    app.log_parameter = "stderr";
+    return with_programs(std::move(app));
 }
 
 }  // namespace

@@ -38,7 +38,7 @@ std::optional<finding> nothing_is_delivered_twice(const evidence& trial) {
     std::map<node_id, std::set<broadcast_id>> delivered;  // in this incarnation
     for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) delivered.erase(each.node);
-        const auto note = common::note_in<value_delivered>(trial.trace, each);
+        const auto note = note_in<value_delivered>(trial.trace, each);
         if (!note || delivered[each.node].insert(note->id).second) continue;
         return finding{"delivered twice", each.node.name() + " delivered " + note->text + " twice"};
     }
@@ -55,7 +55,7 @@ bool is_disturbance(const trace& trace, const traced_event& event) {
         case event_kind::drop:
             return trace.text(event) != "came by another way before";
         default:
-            return common::note_in<link_changed>(trace, event).has_value();
+            return note_in<link_changed>(trace, event).has_value();
     }
 }
 
@@ -83,11 +83,11 @@ struct final_state {
                 links.erase(each.node);
                 for (broadcast& before : broadcasts) before.survivors.erase(each.node);
             }
-            if (auto note = common::note_in<value_made>(trace, each))
+            if (auto note = note_in<value_made>(trace, each))
                 broadcasts.push_back({std::move(*note), each.at, up});
-            if (const auto note = common::note_in<value_delivered>(trace, each))
+            if (const auto note = note_in<value_delivered>(trace, each))
                 delivered[each.node].insert(note->id);
-            if (const auto note = common::note_in<link_changed>(trace, each)) {
+            if (const auto note = note_in<link_changed>(trace, each)) {
                 if (note->is_up) links[each.node].insert(note->with);
                 if (!note->is_up) links[each.node].erase(note->with);
             }
@@ -141,11 +141,11 @@ std::optional<finding> grafts_go_to_live_nodes(const evidence& trial) {
     std::map<node_id, std::set<node_id>> down;
     for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) down.erase(each.node);
-        if (const auto link = common::note_in<link_changed>(trial.trace, each)) {
+        if (const auto link = note_in<link_changed>(trial.trace, each)) {
             if (link->is_up) down[each.node].erase(link->with);
             if (!link->is_up) down[each.node].insert(link->with);
         }
-        const auto request = common::note_in<asks>(trial.trace, each);
+        const auto request = note_in<asks>(trial.trace, each);
         if (!request || !down[each.node].contains(request->whom)) continue;
         return finding{"asks who is gone", each.node.name() + " asked " + request->whom.name() +
                                                " for a message after it lost it"};
@@ -164,16 +164,16 @@ struct broadcast_cost {
 
     void add(const trace& trace, const traced_event& event) {
         constexpr duration latency_max = std::chrono::milliseconds(50);  // below the graft timeout
-        if (const auto note = common::note_in<value_delivered>(trace, event)) {
+        if (const auto note = note_in<value_delivered>(trace, event)) {
             undisturbed = undisturbed && note->id == id && event.at - time < latency_max;
             delivered[event.node] = note->by;
-        } else if (const auto again = common::note_in<came_again>(trace, event)) {
+        } else if (const auto again = note_in<came_again>(trace, event)) {
             undisturbed = undisturbed && again->id == id;
             // Duplicates created by the network do not count.
             if (delivered[event.node] != again->by) duplicates.emplace(again->by, event.node);
-        } else if (const auto stop = common::note_in<told_to_stop>(trace, event)) {
+        } else if (const auto stop = note_in<told_to_stop>(trace, event)) {
             prunes.emplace(event.node, stop->by);
-        } else if (const auto request = common::note_in<asked_for>(trace, event)) {
+        } else if (const auto request = note_in<asked_for>(trace, event)) {
             undisturbed = undisturbed && request->wanted == id;
         } else if (is_disturbance(trace, event)) {
             undisturbed = false;
@@ -190,7 +190,7 @@ bool is_in_flight(const trace& trace, const broadcast_id& id, event_id event) {
     return std::ranges::any_of(trace.events(), [&](const traced_event& each) {
         if (each.id.value < event.value) return false;
         if (each.kind == event_kind::drop) return each.cause.value < event.value;
-        const auto again = common::note_in<came_again>(trace, each);
+        const auto again = note_in<came_again>(trace, each);
         return again && again->id == id;
     });
 }
@@ -199,7 +199,7 @@ std::optional<finding> one_message_per_node(const evidence& trial) {
     broadcast_cost last;
     bool is_tree = false;  // after the previous broadcast
     for (const traced_event& each : trial.trace.events()) {
-        if (const auto note = common::note_in<value_made>(trial.trace, each)) {
+        if (const auto note = note_in<value_made>(trial.trace, each)) {
             is_tree = last.makes_a_tree(trial.nodes.size()) &&
                       !is_in_flight(trial.trace, last.id, each.id);
             last = {note->id, each.at};

@@ -210,10 +210,9 @@ struct delivery_log {
 
     void add(const trace& trace, const traced_event& event) {
         if (event.kind == event_kind::crash) up.erase(event.node);
-        if (common::note_in<node_started>(trace, event)) up.insert(event.node);
-        if (const auto note = common::note_in<message_made>(trace, event))
-            values[note->id] = note->value;
-        if (const auto note = common::note_in<message_delivered>(trace, event))
+        if (note_in<node_started>(trace, event)) up.insert(event.node);
+        if (const auto note = note_in<message_made>(trace, event)) values[note->id] = note->value;
+        if (const auto note = note_in<message_delivered>(trace, event))
             delivered[event.node].insert(note->id);
     }
     [[nodiscard]] std::string value_of(const message_id& id) const {
@@ -233,9 +232,9 @@ std::optional<finding> delivers_in_causal_order(const evidence& trial) {
     delivery_log log;
     std::map<message_id, message_ids> causes;
     for (const traced_event& event : trial.trace.events()) {
-        if (const auto note = common::note_in<message_made>(trial.trace, event))
+        if (const auto note = note_in<message_made>(trial.trace, event))
             causes[note->id] = log.delivered[event.node];
-        if (const auto note = common::note_in<message_delivered>(trial.trace, event)) {
+        if (const auto note = note_in<message_delivered>(trial.trace, event)) {
             for (const message_id& cause : causes[note->id]) {
                 if (log.delivered[event.node].contains(cause)) continue;
                 return finding{"delivered before its cause",
@@ -262,7 +261,7 @@ std::optional<finding> delivers_only_broadcasts(const evidence& trial) {
     delivery_log log;
     for (const traced_event& event : trial.trace.events()) {
         log.add(trial.trace, event);
-        const auto note = common::note_in<message_delivered>(trial.trace, event);
+        const auto note = note_in<message_delivered>(trial.trace, event);
         if (!note || (log.values.contains(note->id) && log.values[note->id] == note->value))
             continue;
         return finding{"delivered what nobody sent", event.node.name() + " delivered " +

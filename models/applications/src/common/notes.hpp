@@ -6,22 +6,12 @@
 #include <string>
 
 #include <partita/sim/trace.hpp>
-#include <partita/trials/application.hpp>
+#include <partita/trials/account.hpp>
 
 #include "containers.hpp"
 
 /// Trace helpers shared by the properties of several applications.
 namespace partita::common {
-
-/// Returns the content of the event if it is a note of type T.
-template <described T>
-[[nodiscard]] std::optional<T> note_in(const trace& trace, const traced_event& event) {
-    if (event.kind != event_kind::note || event.type->hash != message_type_of<T>.hash)
-        return std::nullopt;
-    T value{};
-    if (!decode(trace.payload(event), value)) return std::nullopt;
-    return value;
-}
 
 /// Returns the last note of type T from the current incarnation of each live node.
 template <described T>

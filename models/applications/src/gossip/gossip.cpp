@@ -55,10 +55,10 @@ struct final_state {
     explicit final_state(const trace& trace) : updates(trace.notes<update_made>()) {
         for (const traced_event& each : trace.events()) {
             if (each.kind == event_kind::crash) up.erase(each.node);
-            if (common::note_in<node_started>(trace, each)) up.insert(each.node);
-            if (auto note = common::note_in<node_holds>(trace, each))
+            if (note_in<node_started>(trace, each)) up.insert(each.node);
+            if (auto note = note_in<node_holds>(trace, each))
                 contents[each.node][note->key] = std::move(note->content);
-            if (const auto note = common::note_in<message_delivered>(trace, each))
+            if (const auto note = note_in<message_delivered>(trace, each))
                 delivered[each.node].insert(note->id);
         }
         for (const timed_update& each : updates) keys.insert(each.value.key);

@@ -32,15 +32,15 @@ class convergence {
         : trial_(trial), options_(options_of(trial.settings)) {
         for (const traced_event& each : trial.trace.events()) {
             if (each.kind == event_kind::crash) up_.erase(each.node);
-            if (common::note_in<replica_started>(trial.trace, each)) {
+            if (note_in<replica_started>(trial.trace, each)) {
                 up_.insert(each.node);
                 objects_.erase(each.node);
             }
-            if (auto note = common::note_in<ring_is>(trial.trace, each))
+            if (auto note = note_in<ring_is>(trial.trace, each))
                 rosters_[each.node] = std::move(note->members);
-            if (auto note = common::note_in<replica_holds>(trial.trace, each))
+            if (auto note = note_in<replica_holds>(trial.trace, each))
                 objects_[each.node][note->key] = std::move(note->content);
-            if (auto note = common::note_in<version_made>(trial.trace, each))
+            if (auto note = note_in<version_made>(trial.trace, each))
                 versions_[note->key].push_back({each.node, each.at, std::move(note->what)});
         }
     }

@@ -123,7 +123,7 @@ bool were_connected_recently(const evidence& trial) {
     all_views views;
     for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) views.erase(each.node);
-        auto note = common::note_in<node_views>(trial.trace, each);
+        auto note = note_in<node_views>(trial.trace, each);
         if (!note) continue;
         views.erase(each.node);
         if (note->belongs) views[each.node] = std::move(*note);

@@ -123,9 +123,9 @@ std::optional<finding> one_leader_per_term(const evidence& trial) {
 std::optional<finding> leaders_are_complete(const evidence& trial) {
     std::map<log_index, applied> committed;
     for (const traced_event& event : trial.trace.events()) {
-        if (auto note = common::note_in<applied>(trial.trace, event))
+        if (auto note = note_in<applied>(trial.trace, event))
             committed.try_emplace(note->index, *note);
-        const auto leader = common::note_in<elected>(trial.trace, event);
+        const auto leader = note_in<elected>(trial.trace, event);
         if (!leader) continue;
         for (const auto& [index, each] : committed) {
             const bool has = index <= leader->log.size() &&
@@ -155,9 +155,9 @@ std::optional<finding> all_apply_the_same(const evidence& trial) {
 std::optional<finding> committed_entries_stay(const evidence& trial) {
     std::map<node_id, log_index> reached;  // highest applied index
     for (const traced_event& event : trial.trace.events()) {
-        if (const auto note = common::note_in<applied>(trial.trace, event))
+        if (const auto note = note_in<applied>(trial.trace, event))
             reached[event.node] = std::max(reached[event.node], note->index);
-        const auto cut = common::note_in<log_cut>(trial.trace, event);
+        const auto cut = note_in<log_cut>(trial.trace, event);
         if (!cut || cut->from > reached[event.node]) continue;
         return finding{"committed entry cut off", event.node.name() + " cut its log at " +
                                                       number(cut->from) + ", and had applied " +
@@ -194,9 +194,8 @@ std::map<node_id, last_state> last_states(const evidence& trial) {
         last_state& state = all[event.node];
         if (event.kind == event_kind::crash) state = {false, {}, 0};
         if (event.kind == event_kind::restart) state.is_up = true;
-        if (auto config = common::note_in<configured>(trial.trace, event))
-            state.members = config->members;
-        if (const auto note = common::note_in<applied>(trial.trace, event))
+        if (auto config = note_in<configured>(trial.trace, event)) state.members = config->members;
+        if (const auto note = note_in<applied>(trial.trace, event))
             state.applied_index = note->index;
     }
     return all;

@@ -166,13 +166,13 @@ std::optional<finding> durable(const evidence& trial) {
     std::map<node_id, node_state> all;
     for (const traced_event& event : trial.trace.events()) {
         node_state& state = all[event.node];
-        if (const auto note = common::note_in<committing>(trial.trace, event))
+        if (const auto note = note_in<committing>(trial.trace, event))
             state.pending.push_back(note->contents);
-        if (common::note_in<committed>(trial.trace, event)) {
+        if (note_in<committed>(trial.trace, event)) {
             state.acknowledged.push_back(state.pending.back());
             state.pending.clear();
         }
-        const auto recovery = common::note_in<recovered>(trial.trace, event);
+        const auto recovery = note_in<recovered>(trial.trace, event);
         if (!recovery) continue;
         const std::string& found = recovery->contents;
         const std::string& last = state.acknowledged.back();

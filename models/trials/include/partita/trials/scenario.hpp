@@ -52,6 +52,7 @@ struct scenario {
     std::vector<told_note> note_formats{};
     std::size_t steps_before = 0;  ///< that the trial takes before those of the scenario
     std::size_t app_line = 0;      ///< in the file, from 1
+    name_map host_names{};         ///< application::host_names, for notes
 
     /// Whether any block has expected output.
     [[nodiscard]] bool has_expectations() const;

@@ -5,6 +5,7 @@
 namespace partita {
 
 /// The application `processes`: the servers and clients of a cluster file; see docs/processes.md.
+/// It runs no trial itself: application::load returns the application of one file.
 [[nodiscard]] application process_cluster();
 
 }  // namespace partita

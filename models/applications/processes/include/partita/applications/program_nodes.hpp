@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include <partita/processes/process_actor.hpp>
+#include <partita/schedules/trial.hpp>
+#include <partita/trials/application.hpp>
+
+/// What all applications share whose nodes are unchanged programs.
+namespace partita {
+
+/// Adds the parameters `calls`, `disk` and `limits`, the formats of a process_actor's notes, and
+/// the rule that a failure after a program_gap is inconclusive.
+[[nodiscard]] application with_programs(application);
+
+/// Applies those parameters to a program.
+void apply_settings(const settings&, program&);
+
+/// Describes the first program_gap that precedes the event with this number, if there is one:
+/// `postgres on db used mount, which is not simulated`.
+[[nodiscard]] std::optional<std::string> first_gap(const name_map& hosts, const trace&,
+                                                   std::uint64_t before_event = UINT64_MAX);
+
+/// Returns the reason of an inconclusive trial that had this failure after this gap.
+[[nodiscard]] std::optional<violation> after_gap(const violation& failure,
+                                                 const std::optional<std::string>& gap);
+
+}  // namespace partita

@@ -1,0 +1,197 @@
+#include "cluster_actor.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include <partita/text/duration.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/trials/printed_history.hpp>
+
+namespace partita::detail {
+namespace {
+
+constexpr std::chrono::seconds probe_time_max{10};
+// The pause between probes grows, because each of them starts a program.
+constexpr std::chrono::milliseconds probe_pause_min{100};
+constexpr std::chrono::milliseconds probe_pause_max{1'000};
+
+struct job_timeout {};
+PARTITA_MESSAGE(job_timeout)
+struct probe_timeout {};
+PARTITA_MESSAGE(probe_timeout)
+
+/// Runs the set-up commands, then the program, then the probes. At most one job runs at a time.
+class cluster_actor final : public process_actor {
+   public:
+    explicit cluster_actor(cluster_actor_options options)
+        : process_actor(options.host.program), options_(std::move(options)) {}
+
+    void on_start(context& self) override {
+        if (const history_checker* const checker = options_.checker)
+            self.note(history_check{checker->model, checker->consistency});
+        if (host().role == host_role::setup) return;
+        if (options_.is_first_start && !host().setup.empty()) return begin_setup(self);
+        after_setup(self);
+    }
+
+    handling on_envelope(context& self, const envelope& message) override {
+        const message_type& type = *message.type;
+        if (type == message_type_of<start_client>) {
+            if (std::exchange(is_requested_, true)) return handling::handled;
+            if (host().role == host_role::setup) {
+                begin_setup(self);
+            } else {
+                start(self);
+            }
+        } else if (type == message_type_of<start_probes>) {
+            begin_probes(self);
+        } else if (type == message_type_of<sync_files>) {
+            sync_disk(self);
+        } else if (type == message_type_of<probe_timeout>) {
+            run_job(self, probe_time_max);
+        } else if (type == message_type_of<job_timeout>) {
+            has_timed_out_ = true;
+            kill_job(self, job_);
+        } else {
+            return process_actor::on_envelope(self, message);
+        }
+        return handling::handled;
+    }
+
+   private:
+    [[nodiscard]] const cluster_host& host() const { return options_.host; }
+    [[nodiscard]] const std::vector<word_list>& commands() const {
+        return is_probing_ ? host().probes : host().setup;
+    }
+
+    void boot_once(context& self) {
+        if (!std::exchange(is_booted_, true)) boot(self);
+    }
+
+    void start(context& self) {
+        if (host().role == host_role::server) self.note(program_start{host().address.name});
+        boot_once(self);
+        start_program(self);
+    }
+
+    void after_setup(context& self) {
+        const bool is_server = host().role == host_role::server;
+        if (is_server || (host().role == host_role::client && !options_.waits_for_setup))
+            start(self);
+        if (options_.is_first_start && !host().probes.empty()) begin_probes(self);
+    }
+
+    // ---- jobs ----
+
+    void begin_setup(context& self) {
+        boot_once(self);
+        run_job(self, setup_time_max);
+    }
+
+    void begin_probes(context& self) {
+        is_probing_ = true;
+        command_ = 0;
+        pause_ = probe_pause_min;
+        probes_end_ = later(self.now(), setup_time_max);
+        run_job(self, probe_time_max);
+    }
+
+    void run_job(context& self, duration time_max) {
+        const word_list& command = commands().at(command_);
+        if (!is_probing_) self.note(setup_start{shell_line(command)});
+        last_output_.clear();
+        has_timed_out_ = false;
+        job_timer_ = self.send_after(time_max, job_timeout{});
+        // The job may end, and the next one begin, before start_job() returns.
+        const std::uint64_t number = ++jobs_started_;
+        const job_id job = start_job(self, command);
+        if (number == jobs_started_) job_ = job;
+    }
+
+    void on_job_exit(context& self, job_id, const program_end& end) override {
+        if (!has_timed_out_) self.cancel(job_timer_);
+        if (end.status != 0 || has_timed_out_) return handle_failure(self, end);
+        if (++command_ < commands().size())
+            return run_job(self, is_probing_ ? duration(probe_time_max) : setup_time_max);
+        if (is_probing_) return self.note(server_ready{});
+        sync_disk(self);
+        self.note(setup_done{});
+        after_setup(self);
+    }
+
+    void handle_failure(context& self, const program_end& end) {
+        if (is_probing_ && self.now() < probes_end_) {
+            self.send_after(pause_, probe_timeout{});
+            pause_ = std::min<duration>(2 * pause_, probe_pause_max);
+            return;
+        }
+        const std::string bound = counted(setup_time_max.count(), "minute");
+        std::string text =
+            "`" + shell_line(commands().at(command_)) + "` on " + host().address.name;
+        if (is_probing_) {
+            text += " did not succeed within " + bound + "; the last attempt";
+            if (has_timed_out_)
+                text += " took more than " + to_text(duration(probe_time_max)) + " and";
+        } else if (has_timed_out_) {
+            text += " did not end within " + bound + " and";
+        }
+        text += " " + end.description;
+        if (!last_output_.empty())
+            text += "; standard output ends with: " + joined(last_output_, " | ");
+        self.note(job_failure{text});
+    }
+
+    void on_job_line(context& self, job_id, output_stream stream, std::string_view line) override {
+        constexpr std::size_t lines_max = 3;
+        constexpr std::size_t line_bytes_max = 200;
+        if (options_.logs) self.note(program_output{std::string(line)});
+        // The description of the job's end has the last lines of standard error.
+        if (stream != output_stream::standard_output || line.empty()) return;
+        last_output_.push_back(without_controls(line, line_bytes_max));
+        if (last_output_.size() > lines_max) last_output_.pop_front();
+    }
+
+    // ---- the program ----
+
+    void on_line(context& self, output_stream stream, std::string_view line) override {
+        if (host().role != host_role::server && stream == output_stream::standard_output) {
+            self.note(history_line{std::string(line)});
+        } else if (options_.logs) {
+            self.note(program_output{std::string(line)});
+        }
+    }
+
+    void on_exit(context& self, int status, const std::string& description) override {
+        self.note(program_exit{status != 0 || host().role == host_role::server,
+                               host().address.name + " " + description});
+    }
+
+    void on_killed(context& self, const program_end& end) override {
+        self.note(program_killed{end.description});
+    }
+
+    void on_restart(context& self) override { self.note(program_start{host().address.name}); }
+
+    cluster_actor_options options_;
+    bool is_booted_ = false;
+    bool is_requested_ = false;  // start_client has arrived
+    bool is_probing_ = false;
+    std::size_t command_ = 0;  // the index in commands() of the current job
+    std::uint64_t jobs_started_ = 0;
+    job_id job_ = 0;
+    timer_id job_timer_;
+    bool has_timed_out_ = false;
+    std::deque<std::string> last_output_;  // of the job
+    duration pause_{0};                    // before the next probe
+    time_point probes_end_;
+};
+
+}  // namespace
+
+std::unique_ptr<behaviour> make_cluster_actor(cluster_actor_options options) {
+    return std::make_unique<cluster_actor>(std::move(options));
+}
+
+}  // namespace partita::detail

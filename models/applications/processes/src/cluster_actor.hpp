@@ -1,0 +1,74 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include <partita/runtime/describe.hpp>
+
+#include "cluster_file.hpp"
+
+/// The actor of one machine of a cluster, the requests that it accepts and the notes that it makes.
+namespace partita::detail {
+
+inline constexpr std::string_view cluster_actor_name = "process";
+
+/// Virtual time for one `setup` command, and for a server to become ready.
+inline constexpr std::chrono::minutes setup_time_max{5};
+
+// Requests.
+
+/// Starts a client that is waiting, or the `setup:` commands.
+struct start_client {};
+PARTITA_MESSAGE(start_client)
+/// Repeats the `ready` commands until they succeed; server_ready or job_failure follows.
+struct start_probes {};
+PARTITA_MESSAGE(start_probes)
+struct sync_files {};
+PARTITA_MESSAGE(sync_files)
+
+// Notes.
+
+struct program_start {
+    std::string name;
+};
+PARTITA_MESSAGE(program_start, name)
+struct program_output {
+    std::string line;
+};
+PARTITA_MESSAGE(program_output, line)
+/// The program has ended without a fault.
+struct program_exit {
+    bool is_failure = false;
+    std::string description;
+};
+PARTITA_MESSAGE(program_exit, is_failure, description)
+/// The program has ended after the fault `kill` or `stop`.
+struct program_killed {
+    std::string description;
+};
+PARTITA_MESSAGE(program_killed, description)
+struct setup_start {
+    std::string command;
+};
+PARTITA_MESSAGE(setup_start, command)
+/// All `setup` commands of the machine have succeeded.
+struct setup_done {};
+PARTITA_MESSAGE(setup_done)
+struct server_ready {};
+PARTITA_MESSAGE(server_ready)
+/// A `setup` command has failed, or a `ready` command has not succeeded in time.
+struct job_failure {
+    std::string description;
+};
+PARTITA_MESSAGE(job_failure, description)
+
+struct cluster_actor_options {
+    cluster_host host;
+    const history_checker* checker = nullptr;  ///< to note; null except on the first client
+    bool is_first_start = true;
+    bool waits_for_setup = false;  ///< a client starts only at start_client
+    bool logs = false;
+};
+[[nodiscard]] std::unique_ptr<behaviour> make_cluster_actor(cluster_actor_options);
+
+}  // namespace partita::detail

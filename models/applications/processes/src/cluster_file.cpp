@@ -1,0 +1,378 @@
+#include "cluster_file.hpp"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+
+#include <partita/faults/kind.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/encoding.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+
+namespace partita::detail {
+namespace {
+
+auto bad_input(std::string message) { return fail(error_code::bad_input, std::move(message)); }
+
+// ---- lines -------------------------------------------------------------------------------------
+
+/// `KEY [HOST]: WORDS`.
+struct labelled_line {
+    std::size_t number = 0;
+    std::string key;  ///< empty if the line has no valid label
+    std::string host;
+    word_list words;
+};
+
+/// The lines that list `NAME=value` need no colon, and their values may end in one.
+labelled_line labelled(const word_line& line) {
+    const word_list& words = line.words;
+    const auto ends_label = [](const std::string& it) {
+        return it.ends_with(':') || it.find('=') != std::string::npos;
+    };
+    const auto last = std::ranges::find_if(words, ends_label);
+    const bool has_colon = last != words.end() && last->find('=') == std::string::npos;
+    const auto rest = has_colon ? last + 1 : words.begin() + 1;
+    word_list label(words.begin(), rest);
+    if (has_colon) label.back().pop_back();
+    std::erase(label, "");
+    if (label.empty() || label.size() > 2) return {line.number, "", "", words};
+    const std::string key = lower_case(label[0]);
+    if (!has_colon && key != "env" && key != "param") return {line.number, "", "", words};
+    return {line.number, key, label.size() == 2 ? lower_case(label[1]) : "", {rest, words.end()}};
+}
+
+/// Returns the name in `NAME=value`.
+result<std::string> assigned_name(const std::string& word) {
+    constexpr std::string_view letters =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
+    const std::size_t end = word.find_first_not_of(letters);
+    if (end == 0 || end == std::string::npos || word[end] != '=' || is_digit(word[0]))
+        return bad_input("found " + shown(word) + ", expected NAME=value");
+    return word.substr(0, end);
+}
+
+/// Replaces each `${NAME}` that has a value. Does not look into the values.
+std::string substituted(std::string_view word, const std::map<std::string, std::string>& values) {
+    std::string text;
+    while (!word.empty()) {
+        const std::size_t end = word.starts_with("${") ? word.find('}') : std::string::npos;
+        const auto value = end == std::string::npos
+                               ? values.end()
+                               : values.find(std::string(word.substr(2, end - 2)));
+        const bool is_parameter = value != values.end();
+        text += is_parameter ? std::string_view(value->second) : word.substr(0, 1);
+        word.remove_prefix(is_parameter ? end + 1 : 1);
+    }
+    return text;
+}
+
+// ---- faults ------------------------------------------------------------------------------------
+
+constexpr std::uint32_t fault_bound_max = 1'000'000;
+
+/// Checks `KIND[=MAX][:SIZE+SIZE]`. The search checks that the sizes suit the kind.
+result<void> check_fault_kind(const std::string& word) {
+    const std::size_t colon = std::min(word.find(':'), word.size());
+    const std::size_t sign = std::min(word.find('='), colon);
+    const std::string name = word.substr(0, sign);
+    if (name != "all" && name != "usual" && !parse_fault_kind(name)) {
+        word_list names{"all", "usual"};
+        for (const fault_kind each : all_fault_kinds()) names.emplace_back(to_text(each));
+        return fail_unknown("unknown fault " + shown(name), names);
+    }
+    if (sign != colon &&
+        !parse_number<std::uint32_t>(word.substr(sign + 1, colon - sign - 1), 0, fault_bound_max))
+        return bad_input("found " + shown(word) + ", expected a number after '='");
+    for (std::size_t start = colon + 1; start <= word.size();) {
+        const std::size_t end = std::min(word.find('+', start), word.size());
+        const std::string size = word.substr(start, end - start);
+        if (size != "permanent" && size != "quiet" && size != "once" && !parse_duration(size))
+            return bad_input("found " + shown(word) + ", expected sizes such as 1s+5s after ':'");
+        start = end + 1;
+    }
+    return {};
+}
+
+/// Parses `KIND ... [, at most N [at once]]`. Commas count as blanks.
+result<declared_faults> faults_in(const word_list& line) {
+    std::string text = joined(line, " ");
+    std::ranges::replace(text, ',', ' ');
+    const word_list words = words_in(text);
+    if (words.empty()) return bad_input("expected faults, such as `kill crash, at most 1`");
+    const auto limit = std::ranges::find(words, "at");
+    const word_list kinds(words.begin(), limit);
+    for (const std::string& each : kinds) {
+        if (const auto status = check_fault_kind(each); !status)
+            return tl::unexpected(status.error());
+    }
+    declared_faults faults{joined(kinds, ","), std::nullopt};
+    if (limit == words.end()) return faults;
+    const word_list rest(limit, words.end());
+    const std::string number = rest.size() > 2 ? rest[2] : "";
+    const std::string phrase = joined(rest, " ");
+    faults.tolerance = parse_number<std::uint32_t>(number, 0, cluster_hosts_max);
+    if (faults.tolerance &&
+        (phrase == "at most " + number || phrase == "at most " + number + " at once"))
+        return faults;
+    return bad_input("found " + shown(phrase) + ", expected `at most N`, a number of nodes");
+}
+
+// ---- the layout --------------------------------------------------------------------------------
+
+/// Each add_ function is one pass over all lines, so that a line may name a host that a later line
+/// declares, and the settings of one host override those of all.
+class layout_builder {
+   public:
+    explicit layout_builder(std::string directory) : directory_(std::move(directory)) {}
+
+    result<void> add_host(const labelled_line& line) {
+        if (line.key == "node") return add(host_role::server, line);
+        if (line.key == "client") return add(host_role::client, line);
+        if (line.key == "final") return add(host_role::final_client, line);
+        constexpr std::array other_keys{"setup", "ready",  "env",   "user",
+                                        "check", "faults", "param", "children"};
+        if (std::ranges::count(other_keys, line.key) != 0) return {};
+        return bad_input("found " + shown(line.key.empty() ? shell_line(line.words) : line.key) +
+                         ", expected `node NAME: COMMAND`, `client: COMMAND`, `final: COMMAND`, " +
+                         "or a line with one of " + joined(other_keys));
+    }
+
+    /// Its address and number come last, so that those of the programs do not depend on it.
+    result<void> add_setup_host(const labelled_line& line) {
+        if (line.key != "setup" || !line.host.empty() || find(host_role::setup) != nullptr)
+            return {};
+        return add(host_role::setup, {line.number, line.key, find("setup") ? "" : "setup", {}});
+    }
+
+    result<void> add_common_setting(const labelled_line& line) {
+        if (!line.host.empty()) return {};
+        if (line.key == "check") return set_checker(line.words);
+        if (line.key == "faults") return set_faults(line.words);
+        for (cluster_host& each : layout_.hosts) {
+            if (auto status = configure(each, line); !status) return status;
+        }
+        return {};
+    }
+
+    result<void> add_host_setting(const labelled_line& line) {
+        if (line.host.empty() || is_declaration(line)) return {};
+        if (line.key == "check" || line.key == "faults")
+            return bad_input("found " + shown(line.host) + ", expected `" + line.key + ":`");
+        if (cluster_host* const host = find(line.host)) return configure(*host, line);
+        word_list names;
+        for (const cluster_host& each : layout_.hosts) names.push_back(each.address.name);
+        return fail_unknown("unknown host " + shown(line.host), names);
+    }
+
+    /// Requires: all settings are added.
+    result<void> add_command(const labelled_line& line) {
+        const bool is_job = line.key == "setup" || line.key == "ready";
+        if (!is_job && !is_declaration(line)) return {};
+        if (line.words.empty()) return bad_input("expected a command after the colon");
+        cluster_host* const host = !is_job             ? &layout_.hosts.at(programs_++)
+                                   : line.host.empty() ? find(host_role::setup)
+                                                       : find(line.host);
+        if (line.key == "ready" && (host == nullptr || host->role != host_role::server))
+            return bad_input("expected `ready NODE: COMMAND` with the name of a server");
+        if (is_job) (line.key == "setup" ? host->setup : host->probes).push_back(line.words);
+        layout_.has_setup = layout_.has_setup || is_job;
+        layout_.requirements.emplace_back(line.number, host->program).second.command = line.words;
+        return {};
+    }
+
+    cluster_layout take() {
+        for (cluster_host& host : layout_.hosts) {
+            for (const cluster_host& each : layout_.hosts)
+                host.program.hosts.push_back(each.address);
+        }
+        return std::move(layout_);
+    }
+
+   private:
+    static bool is_declaration(const labelled_line& line) {
+        return line.key == "node" || line.key == "client" || line.key == "final";
+    }
+
+    cluster_host* find(const std::string& name) {
+        const auto host = std::ranges::find_if(
+            layout_.hosts, [&](const cluster_host& it) { return it.address.name == name; });
+        return host == layout_.hosts.end() ? nullptr : &*host;
+    }
+    cluster_host* find(host_role role) {
+        const auto host = std::ranges::find(layout_.hosts, role, &cluster_host::role);
+        return host == layout_.hosts.end() ? nullptr : &*host;
+    }
+
+    result<void> add(host_role role, const labelled_line& line) {
+        constexpr std::size_t name_bytes_max = 63;
+        if (layout_.hosts.size() == cluster_hosts_max)
+            return bad_input("more than " + counted(cluster_hosts_max, "program"));
+        const std::size_t servers = layout_.nodes_with(host_role::server).size();
+        const node_id id(role == host_role::server
+                             ? "n" + std::to_string(servers + 1)
+                             : "c" + std::to_string(layout_.hosts.size() - servers + 1));
+        const std::string name = line.host.empty() ? id.name() : line.host;
+        if (name.size() > name_bytes_max || name == "localhost" || name[0] < 'a' ||
+            name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != std::string::npos)
+            return bad_input("found " + shown(name) + ", expected a host name such as db-1");
+        if (find(name) != nullptr) return bad_input("the name " + name + " is used twice");
+        layout_.hosts.push_back({role, {name, id}, {line.words, directory_}});
+        return {};
+    }
+
+    /// Applies an `env` or `user` line, and ignores others.
+    result<void> configure(cluster_host& host, const labelled_line& line) {
+        if (line.key == "user") {
+            if (line.words.size() != 1 || line.words[0].empty())
+                return bad_input("expected `user [NODE]: NAME`");
+            host.program.user = line.words[0];
+            // Checked before the commands, so that an unknown user is reported at its own line.
+            layout_.requirements.emplace_back(
+                line.number, program{.command = {"/bin/sh"}, .user = line.words[0]});
+        }
+        if (line.key != "env") return {};
+        if (line.words.empty()) return bad_input("expected `env [NODE:] NAME=value ...`");
+        for (const std::string& each : line.words) {
+            const auto name = assigned_name(each);
+            if (!name) return tl::unexpected(name.error());
+            std::erase_if(host.program.environment,
+                          [&](const std::string& it) { return it.starts_with(*name + "="); });
+            host.program.environment.push_back(each);
+        }
+        return {};
+    }
+
+    result<void> set_checker(const word_list& words) {
+        if (layout_.checker != nullptr) return bad_input("a second check: expected one");
+        const std::string name = lower_case(shell_line(words));
+        for (const history_checker& each : history_checkers()) {
+            if (name != each.model && name != each.model + " " + each.consistency) continue;
+            layout_.checker = &each;
+            return {};
+        }
+        return bad_input("unknown check " + shown(shell_line(words)) +
+                         ": expected MODEL [CONSISTENCY] from `check --list`");
+    }
+
+    result<void> set_faults(const word_list& words) {
+        if (std::exchange(has_faults_, true)) return bad_input("a second `faults:`: expected one");
+        return faults_in(words).map([this](const declared_faults& it) { layout_.faults = it; });
+    }
+
+    std::string directory_;
+    cluster_layout layout_;
+    std::size_t programs_ = 0;  // that add_command() has seen
+    bool has_faults_ = false;
+};
+
+}  // namespace
+
+std::vector<node_id> cluster_layout::nodes_with(host_role role) const {
+    std::vector<node_id> nodes;
+    for (const cluster_host& each : hosts) {
+        if (each.role == role) nodes.push_back(each.address.node);
+    }
+    return nodes;
+}
+
+// ---- the file ----------------------------------------------------------------------------------
+
+result<std::shared_ptr<const cluster_file>> cluster_file::parse(
+    const application_file& source, const std::vector<parameter>& reserved) {
+    const auto lines = shell_words(source.text, source.path);
+    if (!lines) return tl::unexpected(lines.error());
+    if (lines->empty() || lower_case(shell_line(lines->front().words)) != "app processes")
+        return bad_input(source.path + ": expected `app processes` as the first line");
+    auto file = std::make_shared<cluster_file>();
+    file->path_ = source.path;
+    file->lines_.assign(lines->begin() + 1, lines->end());
+    for (const word_line& each : file->lines_) {
+        if (const auto status = file->declare(each, reserved); !status)
+            return file->error_at(each.number, status.error());
+    }
+    word_list values;
+    for (const parameter& each : file->parameters_) values.push_back(each.usual);
+    auto layout = file->build(values);
+    if (!layout) return tl::unexpected(layout.error());
+    file->usual_ = std::move(*layout);
+    return file;
+}
+
+/// Reads the lines that declare parameters or their defaults.
+result<void> cluster_file::declare(const word_line& source,
+                                   const std::vector<parameter>& reserved) {
+    const labelled_line line = labelled(source);
+    if (line.key == "children") {
+        children_ = joined(line.words, " ");
+        if (line.host.empty() && (children_ == "on" || children_ == "off")) return {};
+        return bad_input("expected `children: on` or `children: off`");
+    }
+    if (line.key != "param") return {};
+    if (!line.host.empty() || line.words.empty()) return bad_input("expected `param NAME=value`");
+    for (const std::string& each : line.words) {
+        const auto name = assigned_name(each);
+        if (!name) return tl::unexpected(name.error());
+        if (std::ranges::count(reserved, *name, &parameter::name) != 0)
+            return bad_input("every cluster has a parameter " + *name + ": expected another name");
+        if (std::ranges::count(parameters_, *name, &parameter::name) != 0)
+            return bad_input("the parameter " + *name + " is declared twice");
+        parameters_.push_back({*name, each.substr(name->size() + 1), "declared in " + path_});
+        parameter_lines_.push_back(line.number);
+    }
+    return {};
+}
+
+result<cluster_layout> cluster_file::build(const word_list& values) const {
+    std::vector<labelled_line> lines;
+    std::map<std::string, std::string> declared;
+    for (const word_line& source : lines_) {
+        for (std::size_t index = declared.size();
+             index < values.size() && parameter_lines_[index] < source.number; ++index)
+            declared[parameters_[index].name] = values[index];
+        for (std::string& word : lines.emplace_back(labelled(source)).words)
+            word = substituted(word, declared);
+    }
+    layout_builder builder(std::filesystem::path(path_).parent_path() / ".");
+    for (const auto pass : {&layout_builder::add_host, &layout_builder::add_setup_host,
+                            &layout_builder::add_common_setting, &layout_builder::add_host_setting,
+                            &layout_builder::add_command}) {
+        for (const labelled_line& each : lines) {
+            if (const auto status = (builder.*pass)(each); !status)
+                return error_at(each.number, status.error());
+        }
+    }
+    cluster_layout layout = builder.take();
+    if (layout.nodes_with(host_role::server).empty())
+        return bad_input(path_ + ": expected a line `node NAME: COMMAND`");
+    return layout;
+}
+
+const result<cluster_layout>& cluster_file::layout(const settings& parameters) const {
+    word_list values;
+    for (const parameter& each : parameters_) values.push_back(parameters.value(each.name));
+    const std::scoped_lock lock(mutex_);
+    if (const auto entry = layouts_.find(values); entry != layouts_.end()) return entry->second;
+    auto layout = build(values).and_then(
+        [this](cluster_layout it) { return with_checked_programs(std::move(it)); });
+    return layouts_.emplace(std::move(values), std::move(layout)).first->second;
+}
+
+result<cluster_layout> cluster_file::with_checked_programs(cluster_layout layout) const {
+    for (const auto& [line, target] : layout.requirements) {
+        std::vector<word_list> key{target.command, target.environment, {target.user}};
+        if (checked_programs_.contains(key)) continue;
+        if (const auto status = check_program(target); !status)
+            return error_at(line, status.error());
+        checked_programs_.insert(std::move(key));
+    }
+    return layout;
+}
+
+tl::unexpected<error> cluster_file::error_at(std::size_t line, const error& cause) const {
+    return bad_input(path_ + ":" + std::to_string(line) + ": " + cause.message);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <optional>
+
+#include <partita/schedules/chooser.hpp>
+#include <partita/trials/live_trial.hpp>
+
+#include "cluster_file.hpp"
+
+/// The parts of a cluster's trial before and after the steps of its schedule.
+namespace partita::detail {
+
+/// A note: the set-up has ended, and the clients start.
+struct setup_end {};
+PARTITA_MESSAGE(setup_end)
+
+/// Waits for the set-up of all machines and for the servers, runs the `setup:` commands, syncs the
+/// disks and starts the clients. Throws bound_reached if any of that fails.
+void set_up_cluster(live_trial&, const cluster_layout&);
+
+/// If the set-up of this trial has not ended, describes why. `failure` is how the trial ended.
+[[nodiscard]] std::optional<std::string> setup_problem(const name_map& hosts, const trace&,
+                                                       const violation& failure);
+
+/// Ends the faults and waits for the clients, then for the servers, then for the final clients.
+void finish_cluster(live_trial&, const cluster_layout&);
+
+}  // namespace partita::detail
