@@ -12,8 +12,8 @@ namespace partita::cli {
 [[nodiscard]] result<const application*> load_application(const session&, const application& blank,
                                                           const std::string& path);
 
-/// Returns the application that `target` describes, or null if it is not such a file. Throws failure
-/// if the description is invalid.
+/// Returns the application that `target` describes, or null if it is not such a file. Throws
+/// failure if the description is invalid.
 [[nodiscard]] const application* application_in_file(const session&, const std::string& target);
 
 /// Converts a path that is relative to `directory` into one for the working directory.

@@ -21,8 +21,8 @@ namespace partita::cli {
 [[nodiscard]] counterexample counterexample_of(const application&, schedule, const trial_report&,
                                                std::string strategy, std::string seed = {});
 
-/// Returns the counterexample as a corpus at this path stores it: the path of its application's file
-/// is relative to the corpus.
+/// Returns the counterexample as a corpus at this path stores it: the path of its application's
+/// file is relative to the corpus.
 [[nodiscard]] counterexample for_corpus(const application&, const counterexample&,
                                         const std::string& corpus_file);
 
@@ -51,8 +51,8 @@ namespace partita::cli {
 /// not safe to run outside a worker.
 [[nodiscard]] bool may_kill_worker(const trial_report&);
 
-/// Runs the schedule again, only once if trials are slow, and compares the runs. Skips a trial whose worker died, which
-/// leaves no complete trace.
+/// Runs the schedule again, only once if trials are slow, and compares the runs. Skips a trial
+/// whose worker died, which leaves no complete trace.
 [[nodiscard]] std::optional<nondeterminism> find_nondeterminism(const application&, const schedule&,
                                                                 const trial_report&,
                                                                 const isolation_options&);

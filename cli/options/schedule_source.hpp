@@ -42,8 +42,9 @@ struct stored_schedule {
 [[nodiscard]] std::vector<counterexample> readable_entries(const corpus&,
                                                            std::size_t* damaged = nullptr);
 
-/// Finds the schedule's application, and loads its file, or `file` instead. Then rewrites the schedule
-/// for this command: the path becomes relative to the working directory, and hosts become `n1`.
+/// Finds the schedule's application, and loads its file, or `file` instead. Then rewrites the
+/// schedule for this command: the path becomes relative to the working directory, and hosts become
+/// `n1`.
 [[nodiscard]] result<void> resolve(const session&, stored_schedule&,
                                    const std::optional<std::string>& file = {});
 /// Calls resolve() and returns the application. Throws failure with the file and line.

@@ -67,7 +67,8 @@ std::string table_row(const call_support& row) {
            (row.is_harmless ? "" : ", **gap**") + " | " + note + " |\n";
 }
 
-/// Lists the complete rows of a subject that need no note in one paragraph, and the rest as a table.
+/// Lists the complete rows of a subject that need no note in one paragraph, and the rest as a
+/// table.
 std::string subject_section(std::span<const call_support> rows) {
     constexpr std::size_t columns_max = 100;
     std::string text = "\n## " + std::string(rows.front().subject) + "\n";

@@ -38,7 +38,8 @@ namespace partita::cli {
 
 /// The JSON member for application::uncontrolled.
 [[nodiscard]] std::optional<std::string> uncontrolled_in(const application&);
-/// Whether text reports include it: always, or on request if the application has a parameter for it.
+/// Whether text reports include it: always, or on request if the application has a parameter for
+/// it.
 [[nodiscard]] bool shows_uncontrolled(const application&, const schedule&);
 [[nodiscard]] std::string format_uncontrolled(const application&, const schedule&);
 

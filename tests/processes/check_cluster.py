@@ -45,7 +45,7 @@ class ClusterCase(Case):
         return " ".join(self.partita(*words, code=code).split())
 
     def report(self, *words: str, code: int = 0) -> dict[str, Any]:
-        return json.loads(self.partita(*words, "--json", code=code))
+        return dict(json.loads(self.partita(*words, "--json", code=code)))
 
     def account(self, file: str, *lines: str, code: int = 0) -> dict[str, list[float]]:
         """The times in seconds of each line of the account."""
@@ -194,7 +194,8 @@ class Phases(ClusterCase):
         file = self.cluster("node db: false", "ready db: true")
         report = self.report("explore", file, code=4)
         self.assertEqual((report["trials"], report["counterexamples"]), (1, []))
-        self.assertIn("db exited with code 1", report["first_inconclusive"]["reason"]["explanation"])
+        reason = report["first_inconclusive"]["reason"]
+        self.assertIn("db exited with code 1", reason["explanation"])
 
     def test_a_set_up_that_spins_is_no_violation(self) -> None:
         file = self.cluster("node db: cat", "setup db: sh -c 'while :; do :; done'")
