@@ -271,8 +271,9 @@ long control_file(description& target, int command, long argument) {
     auto* const file = as_kind<tree::open_file>(target);
     if (command == F_GETLEASE) return F_UNLCK;
     if (command == F_NOTIFY) {
-        const bool has_events = has(as<unsigned>(argument), ~unsigned{DN_MULTISHOT});
-        return has_events ? missing(row_family::fcntl, F_NOTIFY, "any event", -EINVAL) : 0;
+        if (!has(as<unsigned>(argument), ~unsigned{DN_MULTISHOT})) return 0;
+        if (file == nullptr || !file->node().is_directory()) return -ENOTDIR;
+        return missing(row_family::fcntl, F_NOTIFY, "any event", -EINVAL);
     }
     if (command == F_ADD_SEALS || command == F_GET_SEALS) {
         if (file == nullptr || !file->node().is_regular()) return -EINVAL;
