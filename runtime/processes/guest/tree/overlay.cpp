@@ -25,7 +25,8 @@ bool is_visible(std::string_view path, unsigned type) {
 }
 
 protocol::inode_attributes attributes_of(const struct stat& status) {
-    protocol::inode_attributes attributes = image_attributes(status.st_mode);
+    // Changes are private, so a cluster also works from a read-only copy of its directory.
+    protocol::inode_attributes attributes = image_attributes(status.st_mode | S_IWUSR);
     const bool is_real_users = machine().real_user != 0 && status.st_uid == machine().real_user;
     if (machine().user == 0 && !is_real_users) {
         attributes.user = status.st_uid;
