@@ -14,6 +14,7 @@
 #include <map>
 
 #include <partita/runtime/node.hpp>
+#include <partita/runtime/progress.hpp>
 
 #include "../protocol/machine_records.hpp"
 
@@ -154,6 +155,7 @@ protocol::record guest_process::receive() {
     constexpr std::size_t body_bytes_max = 256;
     write_outgoing();
     for (;;) {
+        count_progress();
         protocol::record_header header;
         std::memcpy(&header, take(sizeof header).data(), sizeof header);
         if (header.body_bytes > body_bytes_max || header.data_bytes > protocol::data_bytes_max)
