@@ -52,6 +52,11 @@ os.rename('d', 'e'), os.sync()
         self.assertEqual(lines, ["alias inner replaced d/inner/kept d/moved", "False"] * 2)
         self.assertEqual(sorted(os.listdir("d")), ["inner", "link", "moved", "removed", "replaced"])
 
+    def test_a_read_only_directory_accepts_the_files_of_the_node(self) -> None:
+        os.mkdir("d", 0o555)
+        file = self.servers("os.mkdir('d/own'), print(*os.listdir('d'))")
+        self.assertEqual(self.printed(file), ["own"])
+
     def test_a_link_of_the_machine_leads_to_the_simulated_proc(self) -> None:
         os.symlink("/proc/self/stat", "link")
         file = self.servers("print(open('link').read().split()[0] == str(os.getpid()))")

@@ -22,6 +22,14 @@ class open_generated_file final : public open_file {
         return buffer.fill(std::string_view(text_).substr(as<std::size_t>(offset)));
     }
 
+    long write_at(io_buffer& buffer, long /*offset*/) override {
+        const generated_file file = TRY(generator_(node().origin, false));
+        if (file.write == nullptr) return -EINVAL;
+        const std::string text = TRY(buffer.take(page_bytes));
+        TRY(file.write(file.subject, text));
+        return std::ssize(text);
+    }
+
    private:
     file_generator generator_;
     std::string text_;

@@ -75,7 +75,8 @@ long check_access(const inode& node, int wanted) {
     constexpr unsigned group_shift = 3;
     const credentials& user = caller();
     unsigned mode = node.attributes.mode;
-    if (has(wanted, W_OK) && node.is_regular() && !node.system.accepts_changes()) return -EACCES;
+    const bool is_constant = !node.system.accepts_changes() && !has(mode, S_IWUSR);
+    if (has(wanted, W_OK) && node.is_regular() && is_constant) return -EACCES;
     if (user.user.files == 0) {
         const bool can_execute = node.is_directory() || has(mode, S_IXUSR | S_IXGRP | S_IXOTH);
         return has(wanted, X_OK) && !can_execute ? -EACCES : 0;
