@@ -65,11 +65,13 @@ constexpr table_row machine_rows[] = {
     PARTITA_FILE("/proc/PID/mounts"),
     PARTITA_FILE("/proc/PID/mountinfo"),
     PARTITA_FILE("/proc/PID/cgroup"),
-    PARTITA_FILE("/proc/PID/oom_score_adj"),
+    PARTITA_FILE("/proc/PID/oom_score_adj")
+        .ignored("only read back; no process is killed for its memory"),
     PARTITA_FILE("/proc/PID/exe"),
     PARTITA_FILE("/proc/PID/cwd"),
     PARTITA_FILE("/proc/PID/root"),
     PARTITA_FILE("/proc/PID/fd"),
+    PARTITA_FILE("/proc/PID/fdinfo").ignored("diagnostics; it has only the position and the flags"),
     PARTITA_FILE("/proc/PID/task"),
     PARTITA_FILE("/sys"),
     PARTITA_FILE("/proc/meminfo").ignored(constant_memory),
@@ -85,7 +87,6 @@ constexpr table_row machine_rows[] = {
     PARTITA_FILE("/proc/PID/smaps_rollup").absent(ENOENT, "optional in Linux"),
     PARTITA_FILE("/proc/PID/pagemap").absent(ENOENT, "optional in Linux"),
     PARTITA_FILE("/proc/PID/mem").refused(ENOENT, not_generated),
-    PARTITA_FILE("/proc/PID/fdinfo").refused(ENOENT, not_generated),
     PARTITA_FILE("/proc/locks").refused(ENOENT, not_generated),
     PARTITA_FILE("/proc/sysvipc").refused(ENOENT, not_generated),
 };

@@ -1,6 +1,7 @@
 // The calls that describe the machine and a process's use of it, and prctl.
 
 #include <linux/capability.h>
+#include <linux/securebits.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/sysinfo.h>
@@ -131,7 +132,7 @@ long control_process(int option, long value) {
         case PR_CAPBSET_READ:
             return value >= 0 && value <= CAP_LAST_CAP ? 1 : -EINVAL;
         case PR_GET_SECUREBITS:
-            return 0;
+            return self.settings[PR_SET_KEEPCAPS] != 0 ? SECBIT_KEEP_CAPS : 0;
         default:
             return control_setting(option, value);
     }

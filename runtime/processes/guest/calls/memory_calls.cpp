@@ -177,6 +177,11 @@ void add_memory_calls() {
         const long offset = address & (page_bytes - 1);
         return std::min(mapped_length(address - offset, size + as<std::size_t>(offset)), 0L);
     });
+    on(SYS_mlockall, [](int flags) {
+        const bool is_valid = has(flags, MCL_CURRENT | MCL_FUTURE) &&
+                              !has(flags, ~(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT));
+        return is_valid ? 0 : -EINVAL;
+    });
     on(SYS_futex, futex);
     on(SYS_shmget, open_segment);
     on(SYS_shmat, attach_segment);

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <linux/futex.h>
 #include <sched.h>
+#include <sys/prctl.h>
 
 #include "../files/descriptor_table.hpp"
 #include "../files/event_files.hpp"
@@ -32,6 +33,8 @@ process& copy_process(process& parent, unsigned long flags) {
     child.actions = parent.actions;
     child.exit_signal = as<int>(flags & CSIGNAL);
     child.is_dumpable = parent.is_dumpable;
+    child.oom_score_adjustment = parent.oom_score_adjustment;
+    child.settings = parent.settings;
     child.has_no_new_privileges = parent.has_no_new_privileges;
     const bool shares_memory = has(flags, CLONE_VM);
     child.carrier = shares_memory ? parent.carrier : new_carrier(true);
@@ -54,6 +57,7 @@ thread& copy_thread(const thread& parent, process& owner) {
     child.nice = parent.nice;
     child.policy = parent.policy;
     child.priority = parent.priority;
+    child.io_priority = parent.io_priority;
     child.mask = parent.mask;
     child.takes_shared_signals = true;
     return child;
@@ -158,6 +162,7 @@ void reset_for_program(process& owner) {
     }
     for (identity* const each : {&owner.credentials.user, &owner.credentials.group})
         each->saved = each->files = each->effective;
+    owner.settings.erase(PR_SET_KEEPCAPS);
     owner.exit_signal = SIGCHLD;
     owner.has_executed = owner.is_dumpable = true;
     owner.own_changes.wake();

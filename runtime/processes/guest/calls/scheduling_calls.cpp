@@ -74,6 +74,18 @@ long read_niceness(int which, int id) {
     return -nice_min - nice;  // the call returns no negative number
 }
 
+/// The kinds of targets of ioprio_set and ioprio_get are those of setpriority, plus 1.
+long set_io_priority(int which, int id, int priority) {
+    constexpr int class_shift = 13;
+    constexpr int real_time_class = 1;
+    constexpr int idle_class = 3;
+    const int priority_class = priority >> class_shift;
+    if (priority < 0 || priority_class > idle_class) return -EINVAL;
+    if (priority_class == real_time_class && !this_process().credentials.is_root()) return -EPERM;
+    for (thread* const each : TRY(threads_selected(which - 1, id))) each->io_priority = priority;
+    return 0;
+}
+
 }  // namespace
 
 void add_scheduling_calls() {
@@ -117,6 +129,10 @@ void add_scheduling_calls() {
     });
     on(SYS_setpriority, set_niceness);
     on(SYS_getpriority, read_niceness);
+    on(SYS_ioprio_set, set_io_priority);
+    on(SYS_ioprio_get, [](int which, int id) -> long {
+        return TRY(threads_selected(which - 1, id)).front()->io_priority;
+    });
 }
 
 }  // namespace partita::guest

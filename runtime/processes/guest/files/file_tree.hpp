@@ -78,11 +78,15 @@ struct generated_file {
     std::vector<std::string> names;  ///< of a directory, in order, without `.` and `..`
     /// Of a link in /proc/PID/fd: following the link reaches this instead of `text`.
     std::shared_ptr<description> target;
+    /// Of a regular file that its mode makes writable. Receives `subject` and the bytes of one
+    /// write, and returns 0 or an error.
+    long (*write)(int subject, std::string_view) = nullptr;
+    int subject = 0;
 };
 /// Describes the file with that absolute path, which has no links. Unless `with_content`, it may
 /// leave out the names of a directory and the text of a regular file.
 using file_generator = result<generated_file> (*)(const std::string& path, bool with_content);
-/// Covers a file or a directory of the machine. Call during the boot. Writes fail with -EACCES.
+/// Covers a file or a directory of the machine. Call during the boot.
 void mount_generated(std::string_view path, file_generator, long file_system_type);
 
 /// The text of /proc/mounts, or with `detailed` that of /proc/PID/mountinfo.

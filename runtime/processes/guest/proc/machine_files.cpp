@@ -7,6 +7,7 @@
 
 #include "../base/heap.hpp"
 #include "../host/machine.hpp"
+#include "../net/interfaces.hpp"
 #include "../net/network.hpp"
 #include "../tasks/gaps.hpp"
 #include "generated.hpp"
@@ -16,11 +17,12 @@ namespace {
 
 using std::to_string;
 
+constexpr std::string_view hexadecimal_digits = "0123456789abcdef";
+
 std::string random_uuid() {
     std::string text = "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx\n";
-    constexpr std::string_view digits = "0123456789abcdef";
     for (char& each : text) {
-        if (each == 'x') each = digits[next_random() % digits.size()];
+        if (each == 'x') each = hexadecimal_digits[next_random() % hexadecimal_digits.size()];
     }
     return text;
 }
@@ -177,8 +179,43 @@ result<generated_file> proc_file_at(const std::string& path, bool with_content) 
     return listed_file_at(path, with_content);
 }
 
+std::string hardware_address_text(const network_interface& device) {
+    std::string text;
+    for (const std::uint8_t byte : device.hardware_address)
+        text += {hexadecimal_digits[byte >> 4], hexadecimal_digits[byte & 15], ':'};
+    text.pop_back();
+    return text;
+}
+
+/// `path` is the rest after /sys/class/net.
+result<generated_file> interface_file_at(std::string_view path) {
+    std::vector<std::string> names;
+    const std::string_view name = path.empty() ? path : take_name(path);
+    for (const network_interface& device : network_interfaces()) {
+        if (name.empty()) names.emplace_back(device.name);
+        if (name != device.name) continue;
+        const std::pair<std::string_view, std::string> files[] = {
+            {"/address", hardware_address_text(device)},
+            {"/ifindex", to_string(device.index)},
+            {"/mtu", to_string(device.mtu)},
+            {"/operstate", device.is_loopback() ? "unknown" : "up"},
+            {"/type", to_string(device.hardware_type)}};
+        for (const auto& [file, text] : files) {
+            if (path == file) return generated_text(text + "\n");
+            if (path.empty()) names.emplace_back(file.substr(1));
+        }
+    }
+    if (names.empty()) return -ENOENT;
+    return generated_directory(std::move(names));
+}
+
 result<generated_file> sys_file_at(const std::string& path, bool with_content) {
+    constexpr std::string_view interfaces = "/sys/class/net";
     TRY(enter_file_row("/sys"));
+    if (path == "/sys") return generated_directory({"class", "devices"});
+    if (path == "/sys/class") return generated_directory({"net"});
+    if ((path + "/").starts_with("/sys/class/net/"))
+        return interface_file_at(std::string_view(path).substr(interfaces.size()));
     return listed_file_at(path, with_content);
 }
 

@@ -195,9 +195,29 @@ std::string memory_text(const described_task& task) {
     return task.owner.memory ? (*task.owner.memory).*Member : "";
 }
 
+long write_name(int thread_id, std::string_view text) {
+    constexpr std::size_t name_bytes_max = 15;
+    thread& target = *find_thread(thread_id);
+    if (target.owner != &this_process()) return -EINVAL;
+    target.name = text.substr(0, std::min(text.find('\0'), name_bytes_max));
+    return 0;
+}
+
+/// As in a container, even root cannot protect a process.
+long write_oom_score(int thread_id, std::string_view text) {
+    constexpr int score_max = 1000;
+    int score = score_max + 1;
+    std::from_chars(text.data(), text.data() + text.size(), score);
+    if (score < -score_max || score > score_max) return -EINVAL;
+    if (score < 0) return -EACCES;
+    find_thread(thread_id)->owner->oom_score_adjustment = score;
+    return 0;
+}
+
 struct task_file {
     std::string_view name;
     std::string (*text)(const described_task&);
+    long (*write)(int thread_id, std::string_view) = nullptr;
 };
 constexpr task_file task_files[] = {
     {"stat", stat_text},
@@ -208,18 +228,31 @@ constexpr task_file task_files[] = {
     {"cmdline", memory_text<&address_space::arguments>},
     {"environ", memory_text<&address_space::environment>},
     {"auxv", memory_text<&address_space::auxiliary_vector>},
-    {"comm", [](const described_task& task) { return task.name() + "\n"; }},
+    {"comm", [](const described_task& task) { return task.name() + "\n"; }, write_name},
     {"mounts", [](const described_task&) { return describe_mounts(false); }},
     {"mountinfo", [](const described_task&) { return describe_mounts(true); }},
     {"cgroup", [](const described_task&) { return std::string("0::/\n"); }},
-    {"oom_score_adj", [](const described_task&) { return std::string("0\n"); }},
+    {"oom_score_adj",
+     [](const described_task& task) { return to_string(task.owner.oom_score_adjustment) + "\n"; },
+     write_oom_score},
     {"io", [](const described_task&) {
          return std::string(
              "rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\n"
              "cancelled_write_bytes: 0\n");
      }}};
 
-result<generated_file> descriptor_file_at(const process& owner, std::string_view path,
+std::string descriptor_text(const descriptor_table::entry& slot) {
+    constexpr int octal = 8;
+    const long* const position = position_of(*slot.target);
+    std::array<char, 16> digits{};
+    const int flags = slot.target->flags | (slot.closes_on_exec ? O_CLOEXEC : 0);
+    std::to_chars(digits.data(), digits.data() + digits.size(), flags, octal);
+    return "pos:\t" + to_string(position != nullptr ? *position : 0) + "\nflags:\t0" +
+           digits.data() + "\n";
+}
+
+/// A file of /proc/PID/fd, or with `is_info` of /proc/PID/fdinfo.
+result<generated_file> descriptor_file_at(const process& owner, std::string_view path, bool is_info,
                                           bool with_content) {
     const unsigned user_id = owner.credentials.user.effective;
     if (path.empty()) {
@@ -234,6 +267,7 @@ result<generated_file> descriptor_file_at(const process& owner, std::string_view
                                  ? owner.descriptors->find(number_in(path.substr(1)).value_or(-1))
                                  : nullptr;
     if (slot == nullptr) return -ENOENT;
+    if (is_info) return generated_text(descriptor_text(*slot), user_id);
     generated_file link = generated_link(slot->target->link_text(), user_id);
     link.target = slot->target;
     return link;
@@ -258,18 +292,26 @@ result<generated_file> task_file_at(const described_task& task, std::string_view
     process& owner = task.owner;
     const unsigned user_id = owner.credentials.user.effective;
     if (path.empty()) {
-        std::vector<std::string> names{"task", "fd", "net", "exe", "cwd", "root"};
+        std::vector<std::string> names{"task", "fd", "fdinfo", "net", "exe", "cwd", "root"};
         for (const task_file& each : task_files) names.emplace_back(each.name);
         return generated_directory(std::move(names), user_id);
     }
     const std::string_view name = take_name(path);
     TRY(enter_file_row("/proc/PID/" + std::string(name)));
-    if (name == "fd") return descriptor_file_at(owner, path, with_content);
+    if (name == "fd" || name == "fdinfo")
+        return descriptor_file_at(owner, path, name == "fdinfo", with_content);
     if (name == "task") return thread_file_at(owner, path, with_content);
     if (name == "net") return network_file_at(path);
     if (!path.empty()) return -ENOENT;
     for (const task_file& each : task_files) {
-        if (each.name == name) return generated_text(with_content ? each.text(task) : "", user_id);
+        if (each.name != name) continue;
+        generated_file file = generated_text(with_content ? each.text(task) : "", user_id);
+        if (each.write != nullptr && task.member != nullptr) {
+            file.mode |= S_IWUSR;
+            file.write = each.write;
+            file.subject = task.member->id;
+        }
+        return file;
     }
     if (owner.status) return -ENOENT;
     if (name == "exe") return generated_link(owner.executable, user_id);

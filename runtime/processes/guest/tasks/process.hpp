@@ -130,6 +130,7 @@ struct thread {
     int nice = 0;
     int policy = 0;
     int priority = 0;
+    int io_priority = 0;
     /// An executable that replaces the program before the thread next runs.
     std::shared_ptr<program_image> next_image;
 
@@ -179,6 +180,7 @@ struct process {
     bool is_subreaper = false;
     bool is_dumpable = true;
     bool has_no_new_privileges = false;
+    int oom_score_adjustment = 0;
     std::map<int, long> settings;  ///< by option of prctl: values that are only read back
     bool has_executed = false;     ///< has called execve since its fork
 

@@ -116,6 +116,16 @@ bool is_in_orphaned_group(const process& member) {
     });
 }
 
+/// A handler starts with the usual rounding, masked exceptions and an empty x87 stack.
+void reset_floating_point(thread& self) {
+    constexpr std::uint16_t usual_control_word = 0x37f;
+    constexpr std::uint32_t usual_vector_control = 0x1f80;
+    auto* const state = as<_libc_fpstate*>(self.vector_registers.data());
+    state->cwd = usual_control_word;
+    state->swd = state->ftw = 0;
+    state->mxcsr = usual_vector_control;
+}
+
 long push_frame(thread& self, const signal_action& action, const siginfo_t& details) {
     constexpr long red_zone = 128;
     constexpr long vector_alignment = 64;
@@ -137,6 +147,7 @@ long push_frame(thread& self, const signal_action& action, const siginfo_t& deta
     TRY(copy_to_user(vectors, self.vector_registers.data(), self.vector_registers.size()));
     TRY(user<signal_frame>{address}.write(frame));
 
+    reset_floating_point(self);
     constexpr long direction_flag = 0x400;
     self.registers[REG_EFL] &= ~direction_flag;
     self.registers[REG_RIP] = action.handler;

@@ -123,6 +123,7 @@ result<std::shared_ptr<description>> file_system::open(const entry_pointer& entr
 }
 
 long truncate_file(const directory_entry& entry, long size) {
+    if (!entry.node->system.accepts_changes()) return 0;  // a setting in /proc has no size
     TRY(resize_content(*entry.node, size));
     report_event(entry, IN_MODIFY);
     return 0;

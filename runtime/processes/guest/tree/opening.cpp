@@ -49,8 +49,7 @@ result<std::shared_ptr<description>> open_existing(const entry_pointer& entry, i
     if (!node.foreign) TRY(check_access(node, wanted));
     if (has(flags, O_NOATIME) && !is_owner(node)) return -EPERM;
     std::shared_ptr<description> file = TRY(open_entry(entry, flags));
-    if (has(flags, O_TRUNC) && node.is_regular() && node.system.accepts_changes())
-        TRY(truncate_file(*entry, 0));
+    if (has(flags, O_TRUNC) && node.is_regular()) TRY(truncate_file(*entry, 0));
     return file;
 }
 
