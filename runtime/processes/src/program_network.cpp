@@ -126,6 +126,7 @@ void program_network::apply(context& self, const protocol::record& record) {
         if (!is_killed()) connect(self, record.as<protocol::tcp_connect>());
     } else if (record.is<protocol::datagram>()) {
         if (is_killed()) return;
+        complete_handshake(self);
         send_fields(self, hosts_, wire_type_of<wire::udp>, record.as<protocol::datagram>().route,
                     {.data = std::string(record.data)});
     } else if (record.is<protocol::datagram_refused>()) {
@@ -337,11 +338,24 @@ void program_network::settle(context& self, entry it) {
 }
 
 void program_network::transmit(context& self, const route& key, tcp::packet content) {
+    if (connected_ == key) connected_.reset();
+    complete_handshake(self);
     send_fields(self, hosts_, tcp_wire_types.at(static_cast<std::size_t>(content.kind)), key,
                 {.data = std::move(content.data),
                  .sequence = content.sequence,
                  .acknowledged = content.acknowledged,
                  .window = content.window});
+}
+
+/// The third packet of a handshake waits for the connection's first data. Linux sends it before
+/// connect() returns, so no packet of another socket may overtake it.
+void program_network::complete_handshake(context& self) {
+    if (!connected_) return;
+    const auto it = endpoints_.find(*connected_);
+    connected_.reset();
+    if (it == endpoints_.end()) return;
+    if (std::optional<tcp::packet> owed = it->second.connection.next_acknowledgement())
+        transmit(self, it->first, std::move(*owed));
 }
 
 void program_network::flush(context& self) {
@@ -382,6 +396,7 @@ void program_network::report_changes(entry it) {
         ++accept_queues_[{key.port, key.is_ipv6}];
         report(protocol::tcp_connect{key});
     } else if (changes.is_connected) {
+        connected_ = key;
         report(protocol::tcp_connected{key});
     }
     if (changes.acknowledged_bytes != 0) {

@@ -101,6 +101,7 @@ class program_network {
     template <typename Body>
     void report(const Body&, std::string_view data = {});
     void transmit(context&, const route&, tcp::packet);
+    void complete_handshake(context&);
     void schedule(entry, time_point deadline);
     void set_timer(context&);
 
@@ -116,6 +117,7 @@ class program_network {
     std::map<port_key, protocol::tcp_listen> listeners_;
     std::map<port_key, std::uint32_t> accept_queues_;  ///< their lengths
     std::optional<route> held_;                        ///< see send_held()
+    std::optional<route> connected_;                   ///< see complete_handshake()
     std::vector<route> touched_;                       ///< since the last flush()
 
     std::set<std::pair<time_point, route>> deadlines_;
