@@ -381,13 +381,13 @@ std::vector<std::string> lines_of(const std::vector<schedule>& all) {
 }
 
 TEST(milder_for_programs, turns_crashes_into_kills_and_pauses_into_freezes) {
-    const schedule base =
-        *parse_schedule("app x\nfault pause n2\nfault resume n2\nrestart n1 at write db #2\n");
-    const label_list sites{"n1 at write db #1\nn2 at write db #1\nn1 at write db #2\n"};
+    const schedule base = *parse_schedule(
+        "app x\nfault pause n2\nfault resume n2\nrestart n1 at send n1 -> n2 a #1\n");
+    const label_list sites{"n1 at write db #1\nn2 at write db #1\nn1 at send n1 -> n2 a #1\n"};
     EXPECT_EQ(lines_of(milder_for_programs(base, sites)),
               (std::vector<std::string>{
-                  "fault freeze n2\nfault thaw n2\nrestart n1 at write db #2\n",
-                  "fault pause n2\nfault resume n2\nkill n1 at write db #2 for 1ms\n",
+                  "fault freeze n2\nfault thaw n2\nrestart n1 at send n1 -> n2 a #1\n",
+                  "fault pause n2\nfault resume n2\nkill n1 at send n1 -> n2 a #1 for 1ms\n",
                   "fault pause n2\nfault resume n2\nkill n1 at write db #1 for 1ms\n"}));
 }
 

@@ -31,7 +31,7 @@ namespace partita {
 [[nodiscard]] bool has_crash(const schedule&);
 
 /// Returns up to two schedules with kills in place of all crashes: at the same sites, and just
-/// before them. Returns none if a step crashes nodes that it does not name.
+/// before those of sends. Returns none if a step crashes nodes that it does not name.
 [[nodiscard]] std::vector<schedule> with_kills_for_crashes(const schedule& base,
                                                            const label_list& sites);
 
