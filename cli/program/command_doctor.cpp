@@ -14,6 +14,7 @@
 #include <cli/report/json_report.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
+#include <partita/applications/processes.hpp>
 #include <partita/processes/call_support.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/node.hpp>
@@ -54,7 +55,7 @@ this page from the table that the simulator uses.
 | refused | fails with the error in the note |
 
 A trial that fails after a program has used the missing part of a row marked **gap** is
-inconclusive. So is one that fails after a call that is not listed. Other rows never change a verdict.
+inconclusive. So is one that fails after a call that is not listed. No other row changes a verdict.
 )";
 
 std::string table_row(const call_support& row) {
@@ -229,8 +230,10 @@ int judge(const subject& target, const outcome& result, doctor_report& report) {
         return exit_code::inconclusive;
     }
     // The watchdog or a bound says nothing about the program.
-    const bool is_cut_short =
-        may_kill_worker(result) || (result.violation && result.violation->property == "bounds");
+    const bool is_bound =
+        result.violation && result.violation->kind != setup_failed &&
+        (result.violation->property == "bounds" || result.violation->property == setup_property);
+    const bool is_cut_short = is_bound || may_kill_worker(result);
     if (has_failed || (result.violation && !is_cut_short)) {
         report.verdict = "failed";
         return exit_code::violated;

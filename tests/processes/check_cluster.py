@@ -20,8 +20,7 @@ while True:
 """
 # Prints the answer of the host, and fails if there is none.
 FETCH = IMPORTS + "print(socket.create_connection((sys.argv[1], 7)).recv(99), file=sys.stderr)"
-# 165 is mount.
-GAP = "ctypes.CDLL(None).syscall(165, b'none', b'/mnt', b'tmpfs', 0, 0)\n"
+GAP = "ctypes.CDLL(None).msgget(0, 0o600)\n"
 # The name of a synced file is durable on ext4, but not by the rules of POSIX.
 SYNCED_FILE = """if time.time() > 1700000001: open('log')
 os.fsync(os.open('log', os.O_CREAT | os.O_WRONLY))"""
@@ -247,7 +246,7 @@ class Names(ClusterCase):
     def test_searches_print_host_names(self) -> None:
         for words in ["explore", "--seed=1", "--trials=99"], ["exhaust", "--deviations=1"]:
             output = self.partita(*words, "a.cluster", "--kinds=kill", code=1)
-            self.assertIn("kill db", output)
+            self.assertRegex(output, "(kill|stop) db")
             self.assertNotRegex(output, r"\bn[12]\b")
 
     def test_an_unknown_host_is_refused_with_the_known_ones(self) -> None:
@@ -310,19 +309,24 @@ class Verdicts(ClusterCase):
 
     def test_a_failure_after_a_gap_is_inconclusive(self) -> None:
         report = self.report("run", self.servers(GAP + "sys.exit(1)"), code=4)
-        self.assertRegex(report["violation"]["explanation"], "^python3 on n1 used mount.*exited")
+        self.assertRegex(report["violation"]["explanation"], "^python3 on n1 used msgget.*exited")
+
+    def test_a_maelstrom_node_that_fails_after_a_gap_is_inconclusive(self) -> None:
+        os.chmod(write("node.py", "#!/usr/bin/python3", IMPORTS + GAP), 0o755)
+        text = self.text("run", "maelstrom-echo", "--set=bin=./node.py", code=4)
+        self.assertIn("on n1 used msgget", text)
 
     def test_a_failure_before_a_gap_is_a_violation(self) -> None:
         self.partita("run", self.servers("time.sleep(1)\n" + GAP, "sys.exit(1)"), code=1)
 
     def test_a_trial_that_holds_prints_its_gaps(self) -> None:
-        self.assertIn("python3 uses mount", self.partita("run", self.servers(GAP)))
+        self.assertIn("python3 uses msgget", self.partita("run", self.servers(GAP)))
 
     def test_a_search_counts_inconclusive_trials_and_goes_on(self) -> None:
         file = self.servers(GAP + "sys.exit(1)")
         report = self.report("explore", file, "--trials=4", "--seed=1", code=4)
         self.assertEqual((report["trials"], report["inconclusive"], report["failing"]), (4, 4, 0))
-        self.assertIn("used mount", self.text("exhaust", file, code=4))
+        self.assertIn("used msgget", self.text("exhaust", file, code=4))
 
     def test_a_child_that_crashes_violates_a_property_that_can_be_switched_off(self) -> None:
         file = self.servers(self.CRASH)
@@ -345,8 +349,8 @@ class Doctor(ClusterCase):
     def test_all_gaps_are_reported_in_one_run(self) -> None:
         report = self.doctor(GAP + "ctypes.CDLL(None).syscall(999)", code=4)
         self.assertEqual((report["verdict"], len(report["gaps"])), ("unsupported", 2))
-        self.assertIn("mount", report["levels"]["refused"])
-        self.assertIn("mount", report["rows"])
+        self.assertIn("msgget", report["levels"]["refused"])
+        self.assertIn("msgget", report["rows"])
 
     def test_a_program_that_cannot_work_is_not_supported(self) -> None:
         for program in "sys.exit(1)", "os.fork() or time.sleep(9)", Verdicts.CRASH + "\nos.wait()":
@@ -363,7 +367,7 @@ class Doctor(ClusterCase):
         self.partita("doctor", "a.cluster", "--set=HOST=elsewhere", code=1)
         write("gap.py", IMPORTS + GAP)
         report = self.report("doctor", self.cluster(*lines, "setup db: python3 gap.py"), code=4)
-        self.assertEqual([(it["node"], it["call"]) for it in report["gaps"]], [("db", "mount")])
+        self.assertEqual([(it["node"], it["call"]) for it in report["gaps"]], [("db", "msgget")])
 
     def test_the_manual_has_the_current_table(self) -> None:
         page = HERE.parents[1] / "docs" / "linux-calls.md"

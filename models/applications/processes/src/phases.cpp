@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include <partita/applications/processes.hpp>
 #include <partita/partita.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/trials/account.hpp>
@@ -81,7 +82,7 @@ void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<n
         return nodes.empty() || has_failed;
     };
     if (!trial.control()->run_until(is_over, time_for_jobs(cluster)) || has_failed)
-        throw bound_reached{setup_property};
+        throw bound_reached{setup_failed};
 }
 
 /// Ends all faults, including held messages.

@@ -128,7 +128,8 @@ std::optional<violation> excuse_failure(const cluster_layout& cluster, const nam
     const auto gap = first_gap(hosts, log, failing_event(log, failure.property));
     const auto problem = cluster.has_setup ? setup_problem(hosts, log, failure) : std::nullopt;
     if (!problem) return after_gap(failure, gap);
-    return violation{std::string(setup_property), "set-up failed",
+    // A limit of Partita or the watchdog keeps its own kind.
+    return violation{std::string(setup_property), failure.kind,
                      *problem + (gap ? ". Before that, " + *gap : "")};
 }
 

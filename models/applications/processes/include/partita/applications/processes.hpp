@@ -4,6 +4,9 @@
 
 namespace partita {
 
+/// The kind of violation if a command or a server has failed during the set-up.
+inline constexpr std::string_view setup_failed = "set-up failed";
+
 /// The application `processes`: the servers and clients of a cluster file; see docs/processes.md.
 /// It runs no trial itself: application::load returns the application of one file.
 [[nodiscard]] application process_cluster();
