@@ -13,11 +13,11 @@ const char* sentence_of(power_loss_role role) {
         case power_loss_role::kill_suffices:
             return "needs no power loss: it also fails with kill in place of crash";
         case power_loss_role::needed:
-            return "needs a power loss: with kill in place of crash the trial does not fail";
+            return "needs a power loss: with kill in place of crash the trial holds";
         case power_loss_role::unknown:
             break;
     }
-    return "may need a power loss: kill in place of crash did not give this failure";
+    return "may need a power loss: kill in place of crash gives another result";
 }
 
 }  // namespace
