@@ -109,6 +109,8 @@ TEST(udp, several_datagrams_move_in_one_call) {
     EQ(texts[0] + texts[1], "cdabe");
     put(client_of(server), "x");
     EQ(recvmmsg(server, headers, 2, MSG_WAITFORONE, nullptr), 1);
+    const auto sender = later([&] { put(client_of(server), "x"); });
+    EQ(recvmmsg(server, headers, 2, MSG_WAITFORONE, nullptr), 1);
 }
 
 TEST(udp, control_messages_describe_a_datagram) {

@@ -56,7 +56,10 @@ void signal_owner_of(const description& source, int signal) {
 
 long or_wait(description& target, long outcome, unsigned event, bool nonblocking) {
     if (outcome != -EAGAIN) return outcome;
-    if (nonblocking || has(target.flags, O_NONBLOCK)) return wait_until(0, -EAGAIN);
+    if (nonblocking || has(target.flags, O_NONBLOCK)) {
+        // An earlier attempt may have blocked, and its deadline no longer applies.
+        return this_thread().call.is_retry ? -EAGAIN : wait_until(0, -EAGAIN);
+    }
     const long timeout = event == POLLIN ? target.receive_timeout : target.send_timeout;
     watch(target.waiters, event | POLLERR | POLLHUP | POLLRDHUP);
     return wait_until(deadline_after(timeout), -EAGAIN,
