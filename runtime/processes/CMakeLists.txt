@@ -35,7 +35,8 @@ foreach(folder protocol guest/base guest/host guest/tasks guest/files guest/tree
 endforeach()
 # `guest` keeps its symbols, for finding the offset of a fault.
 add_custom_command(
-    OUTPUT guest_image.cpp BYPRODUCTS guest guest_image DEPENDS ${guest_objects} embed.cmake VERBATIM
+    OUTPUT guest_image.cpp BYPRODUCTS guest guest_image DEPENDS ${guest_objects} embed.cmake
+    VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} ${guest_objects} -static -nostdlib
             -Wl,-Ttext-segment=0x600000000000,--no-relax -lstdc++ -o guest
     COMMAND ${CMAKE_STRIP} guest -o guest_image

@@ -8,13 +8,26 @@ add_custom_command(
             ${CMAKE_CURRENT_SOURCE_DIR}/programs/random_calls.cpp -o random_calls)
 add_custom_target(partita_process_programs ALL DEPENDS random_calls)
 
-foreach(group Kernel Isolation Network Disk Input Servers Fuzzing)
-    add_test(NAME processes.${group}
-             COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_processes.py
-                     $<TARGET_FILE:partita_program> ${CMAKE_CURRENT_BINARY_DIR}/random_calls
-                     ${group})
-    set_tests_properties(processes.${group} PROPERTIES LABELS processes TIMEOUT 600
-                                                       SKIP_REGULAR_EXPRESSION "OK \\(skipped")
+# Adds a test for each class of check_NAME.py that has test cases.
+function(partita_add_process_tests name)
+    set(script ${CMAKE_CURRENT_SOURCE_DIR}/check_${name}.py)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
+    file(STRINGS ${script} classes REGEX "^class [A-Za-z0-9]+\\(.*Case\\):")
+    list(TRANSFORM classes REPLACE "^class ([A-Za-z0-9]+).*" "\\1")
+    list(FILTER classes EXCLUDE REGEX "Case$")
+    foreach(class IN LISTS classes)
+        add_test(NAME processes.${name}.${class}
+                 COMMAND Python3::Interpreter -B ${script} $<TARGET_FILE:partita_program> ${ARGN}
+                         ${class})
+        set_tests_properties(
+            processes.${name}.${class}
+            PROPERTIES LABELS processes TIMEOUT 600 SKIP_REGULAR_EXPRESSION "OK \\(skipped")
+    endforeach()
+endfunction()
+
+partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
+foreach(name cluster disks faults network sockets tree)
+    partita_add_process_tests(${name})
 endforeach()
 
 add_subdirectory(calls)

@@ -73,7 +73,10 @@ def library_of(path):
 
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
-           "runtime/processes/src/guest_process.cpp")
+           "runtime/processes/src/guest_process.cpp", "runtime/processes/src/launch.cpp")
+
+# The folders of the guest kernel. Each may include only earlier ones.
+GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "proc", "calls")
 
 # The path prefixes that may include each third-party library.
 THIRD_PARTIES = {
@@ -248,6 +251,10 @@ def include_findings(path, raw_lines):
         # Tests and benchmarks may include private headers.
         if foreign and top != "bench" and not path.startswith(f"tests/{foreign.group(1)}/"):
             yield number, f"{name} is another folder's own; include a public header"
+        own_layer = re.match(r"runtime/processes/guest/(\w+)/", path)
+        layer = re.match(r"\.\./(\w+)/", name)
+        if own_layer and layer and layer[1] not in GUEST_LAYERS[:GUEST_LAYERS.index(own_layer[1])]:
+            yield number, f"{own_layer[1]} must not include {name}, which is not below it"
         library = library_of(path)
         if library is None:
             continue
@@ -398,6 +405,8 @@ def self_cases():
     yield "include", True, "corpus/src/a.cpp", "#include <partita/runtime/ids.hpp>"
     yield "include", False, "tests/sim/a_test.cpp", "#include <partita/cli/program.hpp>"
     yield "include", True, "cli/report/a.cpp", "#include <cli/options/files.hpp>"
+    yield "layer", True, "runtime/processes/guest/tasks/a.cpp", '#include "../files/pipe.hpp"'
+    yield "layer", False, "runtime/processes/guest/net/a.cpp", '#include "../files/pipe.hpp"'
     yield "umbrella", True, "sim/src/a.cpp", "#include <partita/partita.hpp>"
     yield "third party", True, "schedules/include/a.hpp", guard + "#include <nlohmann/json.hpp>"
     yield "third party", False, "text/src/a.cpp", "#include <nlohmann/json.hpp>"
