@@ -12,8 +12,8 @@ constexpr std::string_view in_turn =
     "checked and read back; threads run in turn, as Linux may let them";
 constexpr std::string_view only_read_back = "only read back; it tunes the kernel";
 constexpr std::string_view in_container = "as in a container";
-constexpr std::string_view no_capability_sets =
-    "root has all capabilities, and other users have none";
+constexpr std::string_view root_with_fewer_capabilities =
+    "for root, which always has all capabilities";
 
 constexpr table_row process_rows[] = {
     PARTITA_CALL(clone).partial(
@@ -142,9 +142,9 @@ constexpr table_row process_rows[] = {
     PARTITA_PRCTL(PR_SET_THP_DISABLE).ignored(only_read_back),
     PARTITA_PRCTL(PR_SET_KEEPCAPS)
         .ignored("only read back; capset reports a gap if a program keeps some capabilities"),
-    PARTITA_PRCTL(PR_SET_SECUREBITS).refused(EPERM, no_capability_sets),
-    PARTITA_PRCTL(PR_CAPBSET_DROP).refused(EPERM, no_capability_sets),
-    PARTITA_PRCTL(PR_CAP_AMBIENT).refused(EPERM, no_capability_sets),
+    PARTITA_PRCTL(PR_SET_SECUREBITS).partial(root_with_fewer_capabilities),
+    PARTITA_PRCTL(PR_CAPBSET_DROP).partial(root_with_fewer_capabilities),
+    PARTITA_PRCTL(PR_CAP_AMBIENT),
     PARTITA_PRCTL(PR_SET_VMA).absent(EINVAL, "optional in Linux"),
     PARTITA_PRCTL(PR_SET_PTRACER).absent(EINVAL, "optional in Linux"),
     PARTITA_PRCTL(PR_SET_SECCOMP).absent(EINVAL, "optional in Linux"),

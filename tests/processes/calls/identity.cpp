@@ -31,6 +31,8 @@ TEST(identity, a_user_keeps_its_ids) {
         OK(syscall(call, group, group, group));
         FAILS(syscall(call, 54321, 54321, 54321), EPERM);
     }
+    EQ(three_ids(SYS_getresuid).find(std::to_string(user) + " "), 0);
+    EQ(three_ids(SYS_getresgid).find(std::to_string(group) + " "), 0);
     FAILS(setgroups(0, nullptr), EPERM);
     EQ(SYS(setfsuid, 0), user);
     EQ(SYS(setfsuid, -1), user);
@@ -182,6 +184,13 @@ TEST(identity, process_flags_read_back) {
     FAILS(prctl(PR_SET_DUMPABLE, 5L), EINVAL);
     EQ(prctl(PR_GET_SECUREBITS), SECBIT_KEEP_CAPS);
     OK(prctl(PR_CAPBSET_READ, CAP_CHOWN));
+    EQ(prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0L, 0L, 0L), 0);
+    EQ(prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, CAP_CHOWN, 0L, 0L), 0);
+    if (geteuid() != 0) {
+        FAILS(prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_CHOWN, 0L, 0L), EPERM);
+        FAILS(prctl(PR_CAPBSET_DROP, CAP_CHOWN), EPERM);
+        FAILS(prctl(PR_SET_SECUREBITS, 0L), EPERM);
+    }
     FAILS(prctl(PR_CAPBSET_READ, 99L), EINVAL);
     EQ(personality(0xffffffff) & PER_MASK, PER_LINUX);
 }

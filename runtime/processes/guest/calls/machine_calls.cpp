@@ -129,6 +129,14 @@ long control_process(int option, long value) {
             return 0;
         case PR_GET_NO_NEW_PRIVS:
             return self.has_no_new_privileges;
+        case PR_CAP_AMBIENT:
+            // The set is empty, and stays so because no capability is inheritable.
+            if (value < PR_CAP_AMBIENT_IS_SET || value > PR_CAP_AMBIENT_CLEAR_ALL) return -EINVAL;
+            return value == PR_CAP_AMBIENT_RAISE ? -EPERM : 0;
+        case PR_SET_SECUREBITS:
+        case PR_CAPBSET_DROP:
+            if (!self.credentials.is_root()) return -EPERM;
+            return missing(row_family::prctl, option, "a subset of the capabilities", -EPERM);
         case PR_CAPBSET_READ:
             return value >= 0 && value <= CAP_LAST_CAP ? 1 : -EINVAL;
         case PR_GET_SECUREBITS:

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "../base/heap.hpp"
+#include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
 #include "dispatch.hpp"
 
@@ -14,8 +16,12 @@ constexpr int real_time_priority_max = 99;
 constexpr int nice_min = -20;
 constexpr int nice_max = 19;
 
+/// Stands for the parent of each job, which has no real thread.
+constinit shared_state<thread> init_thread;
+
 result<thread*> thread_named(int id) {
     if (id < 0) return -EINVAL;
+    if (id == init_id) return &*init_thread;
     thread* const target = id == 0 ? &this_thread() : find_thread(id);
     if (target == nullptr) return -ESRCH;
     return target;
