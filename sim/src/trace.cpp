@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstring>
 
 #include <partita/sim/event_groups.hpp>
 
@@ -32,6 +33,22 @@ struct rolling_hash {
 /// Whether to hash the payload. Other events cannot change it.
 bool includes_content(event_kind kind) {
     return kind <= event_kind::local || kind == event_kind::rewrite || kind == event_kind::note;
+}
+
+/// Finds a recent event of the same large message, so that sending and receiving share its bytes.
+const traced_event* event_with_payload(const trace& earlier, const traced_event& event,
+                                       std::span<const std::byte> bytes) {
+    constexpr std::size_t shared_bytes_min = 1024;
+    constexpr std::size_t searched_events_max = 256;
+    if (bytes.size() < shared_bytes_min) return nullptr;
+    const std::span<const traced_event> events = earlier.events();
+    const auto recent = events.last(std::min(events.size(), searched_events_max));
+    const auto it = std::find_if(recent.rbegin(), recent.rend(), [&](const traced_event& each) {
+        return each.payload_size == bytes.size() && each.ordinal == event.ordinal &&
+               each.type == event.type && each.source == event.source &&
+               std::memcmp(earlier.payload(each).data(), bytes.data(), bytes.size()) == 0;
+    });
+    return it == recent.rend() ? nullptr : &*it;
 }
 
 std::string time_text(time_point time) {
@@ -85,9 +102,13 @@ void trace::keep(const trace_event& event) {
         entry.ordinal = message.ordinal;
         if (detail_ == trace_detail::full || event.kind == event_kind::note) {
             const auto bytes = message.payload.bytes();
-            entry.payload_at = static_cast<std::uint32_t>(payloads_.size());
             entry.payload_size = static_cast<std::uint32_t>(bytes.size());
-            payloads_.insert(payloads_.end(), bytes.begin(), bytes.end());
+            if (const traced_event* earlier = event_with_payload(*this, entry, bytes)) {
+                entry.payload_at = earlier->payload_at;
+            } else {
+                entry.payload_at = static_cast<std::uint32_t>(payloads_.size());
+                payloads_.insert(payloads_.end(), bytes.begin(), bytes.end());
+            }
         }
     }
     entry.text_at = static_cast<std::uint32_t>(texts_.size());
