@@ -114,7 +114,7 @@ class Streams(Case):
 
     def test_the_seed_joins_small_writes_but_never_cuts_them(self) -> None:
         outcomes = self.reads_by_seed("link.send(bytes(1448)), link.send(bytes(4))")
-        self.assertEqual(set(map(tuple, outcomes)), {(1448, 4), (1452,)})
+        self.assertEqual({tuple(it) for it in outcomes}, {(1448, 4), (1452,)})
 
     def test_a_slow_reader_slows_the_writer(self) -> None:
         server = ACCEPT + "time.sleep(5)\nprint(len(peer.makefile('rb').read()))"
@@ -133,7 +133,8 @@ while True: link.send(bytes(1 << 20)), time.sleep(0.01)""")
         file = self.servers(ECHO, "import signal\nsignal.alarm(20)\n" + CLIENT +
                             "\nassert result == 'abc'\nsignal.alarm(0)")
         self.partita("exhaust", file, "--with=sleep 30", "--deviations=1",
-                     "--kinds=omission,duplication,corruption,late_copy,reordering:50ms")
+                     "--kinds=omission,duplication,corruption,late_copy,segmentation,"
+                     "reordering:50ms")
 
     def test_a_request_and_its_reply_take_eight_packets(self) -> None:
         """Stored schedules refer to these packets by their type and number."""
