@@ -1,0 +1,52 @@
+#!/usr/bin/python3
+"""Each number is a message in the quorum queue `set`. Connections go to the nodes in turn."""
+import itertools
+import signal
+import sys
+from typing import Any, Iterable
+
+import pika  # type: ignore[import]
+from workload import main, retry
+
+NODES = ["rabbit1", "rabbit2", "rabbit3"]
+nodes = itertools.cycle(NODES)
+numbers: set[int] = set()  # A read that fails keeps its messages checked out for some time.
+
+
+def connect(node: str) -> Any:
+    return pika.BlockingConnection(pika.ConnectionParameters(node, heartbeat=2, stack_timeout=1))
+
+
+def create() -> None:
+    channels = [connect(it).channel() for it in NODES]  # Only running nodes get a replica.
+    channels[0].queue_declare("set", durable=True, arguments={"x-queue-type": "quorum"})
+
+
+def add(number: int) -> None:
+    signal.alarm(1)  # pika has no timeout for requests.
+    try:
+        channel = connect(next(nodes)).channel()
+        channel.confirm_delivery()
+        channel.basic_publish("", "set", str(number), mandatory=True)
+        channel.connection.close()
+    finally:
+        signal.alarm(0)
+
+
+def time_out(*_: object) -> None:
+    raise TimeoutError
+
+
+def read() -> Iterable[int]:
+    with connect(next(nodes)) as connection:
+        channel = connection.channel()
+        for body in iter(lambda: channel.basic_get("set")[2], None):
+            numbers.add(int(body))
+    return numbers
+
+
+signal.signal(signal.SIGALRM, time_out)
+if sys.argv[1] == "create":
+    retry(create)
+else:
+    main(add, read)
