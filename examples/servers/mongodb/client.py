@@ -1,0 +1,14 @@
+#!/usr/bin/python3
+"""Each number is the key of a document."""
+import sys
+
+from pymongo import MongoClient  # type: ignore[import]
+from workload import main, retry
+
+database = MongoClient("db", journal=True, serverSelectionTimeoutMS=1000, socketTimeoutMS=1000).test
+
+if sys.argv[1] == "ping":
+    retry(lambda: database.command("ping"))
+else:
+    main(lambda number: database.numbers.insert_one({"_id": number}),
+         lambda: database.numbers.distinct("_id"))
