@@ -247,7 +247,9 @@ run_difference difference_of(const timeline& original, const timeline& neighbour
     };
     // The announcement of a fault is not yet a difference.
     const auto skip = [](const timeline& run, std::size_t number) {
-        while (number <= run.events.size() && run[number].kind == fault) ++number;
+        while (number <= run.events.size() && run[number].kind == fault &&
+               !run[number].affects_program)
+            ++number;
         return number <= run.events.size() ? number : 0;
     };
     run_difference difference{skip(original, 1), skip(neighbour, 1)};

@@ -26,7 +26,7 @@ bool is_for_runtime(const application& app, const traced_event& event) {
 }
 
 /// Describes a fault of a program, which has no other event that shows its effect.
-std::string program_fault_text(const std::string& line) {
+void describe_program_fault(timeline_event& event) {
     struct wording {
         std::string_view verb;
         const char* before_node;
@@ -39,12 +39,13 @@ std::string program_fault_text(const std::string& line) {
                                     {"reset", "a connection of ", " is reset"},
                                     {"split", "", " receives the next packet in two parts"},
                                     {"join", "", " receives the next two packets as one"}};
-    const std::vector<std::string> words = words_in(line);
-    const std::size_t verb = line.starts_with("fault ") ? 1 : 0;
-    if (words.size() < verb + 2) return line;
+    const std::vector<std::string> words = words_in(event.text);
+    const std::size_t verb = event.text.starts_with("fault ") ? 1 : 0;
+    if (words.size() < verb + 2) return;
     const wording* const match = std::ranges::find(wordings, words[verb], &wording::verb);
-    if (match == std::end(wordings)) return line;
-    return match->before_node + words[verb + 1] + match->after_node;
+    if (match == std::end(wordings)) return;
+    event.text = match->before_node + words[verb + 1] + match->after_node;
+    event.affects_program = true;
 }
 
 std::string text_of(const application& app, const traced_event& event, const std::string& words) {
@@ -317,8 +318,7 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
                 each.kind == note ? note_text(app.told, log, each, app.host_names) : "";
             !words.empty())
             run.events.back().text = legible(words) + ":";
-        if (each.kind == fault && app.runs_programs)
-            run.events.back().text = program_fault_text(run.events.back().text);
+        if (each.kind == fault && app.runs_programs) describe_program_fault(run.events.back());
         if (each.kind == invoke || each.kind == respond) run.positions.push_back(each.id.value);
     }
     mark_minor(run, app, log);

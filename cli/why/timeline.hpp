@@ -31,13 +31,14 @@ struct timeline_event {
     std::string content{};  ///< `commit{id: 1}`
     /// The arrow that ends here, if any: `message`, `late`, `copy`, `altered`, `lost` or `call`.
     std::string_view arrow{};
-    std::size_t origin = 0;  ///< the event at which the arrow begins
-    std::size_t from = 0;    ///< column
-    std::size_t to = 0;      ///< column
-    bool fault = false;      ///< a fault, or its effect
-    bool minor = false;      ///< hidden by default
-    bool named = false;      ///< the checker refers to it
-    bool past = false;       ///< in the causal past of the violation
+    std::size_t origin = 0;        ///< the event at which the arrow begins
+    std::size_t from = 0;          ///< column
+    std::size_t to = 0;            ///< column
+    bool fault = false;            ///< a fault, or its effect
+    bool minor = false;            ///< hidden by default
+    bool named = false;            ///< the checker refers to it
+    bool past = false;             ///< in the causal past of the violation
+    bool affects_program = false;  ///< a fault whose effect has no event of its own
 
     [[nodiscard]] std::string sentence() const {
         return content.empty() ? text : text + " " + content;

@@ -144,7 +144,8 @@ class Searches(Case):
             f"app processes cluster={self.with_client(IGNORES_END)} nodes=1\n"
             "wait 2s\nfault kill n1\n")
         text = self.partita("why", "a.schedule", code=1)
-        self.assertIn("the program of n1 is killed (SIGKILL)", text)
+        self.assertRegex(" ".join(text.split()),
+                         r"first differ at event \d+: the program of n1 is killed \(SIGKILL\)")
 
 
 if __name__ == "__main__":
