@@ -56,7 +56,9 @@ result<std::shared_ptr<socket>> make_netlink_socket(const socket_kind& kind, uns
     if (kind.protocol_number == NETLINK_ROUTE) {
         return std::make_shared<netlink_socket>(kind.type, owner);
     }
-    if (kind.protocol_number == NETLINK_AUDIT) return -EPROTONOSUPPORT;  // as without CONFIG_AUDIT
+    // Linux may lack the audit system and the diagnostics of sockets; `ss` then reads /proc/net.
+    if (kind.protocol_number == NETLINK_AUDIT || kind.protocol_number == NETLINK_SOCK_DIAG)
+        return -EPROTONOSUPPORT;
     return missing(row_family::socket_family, AF_NETLINK,
                    "protocol " + std::to_string(kind.protocol_number), -EPROTONOSUPPORT);
 }
