@@ -257,6 +257,7 @@ void print_report(const doctor_report& report) {
     for (const std::string& each : report.crashes) row("child", each);
     row("threads", std::to_string(report.threads));
     const std::vector<call_support> calls = supported_calls();
+    std::set<std::string> limits = report.limits;  // those that no row below repeats
     for (const std::string_view level : support_levels) {
         const auto names = report.levels.find(std::string(level));
         if (names == report.levels.end()) continue;
@@ -266,11 +267,14 @@ void print_report(const doctor_report& report) {
         }
         for (const std::string& name : names->second) {
             const call_support& call = *std::ranges::find(calls, name, &call_support::name);
+            const std::string note(call.note);
+            const char* const separator = level == "partial" ? "; lacks: " : ": ";
             row(level, name + (call.error.empty() ? "" : " (" + call.error + ")") +
-                           (call.note.empty() ? "" : ": " + std::string(call.note)));
+                           (note.empty() ? "" : separator + note));
+            limits.erase(name + ": " + note);
         }
     }
-    for (const std::string& each : report.limits) row("limit", each);
+    for (const std::string& each : limits) row("limit", each);
     row("opens", joined(report.files));
     row("not controlled", report.uncontrolled);
 }
