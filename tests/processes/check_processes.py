@@ -176,6 +176,17 @@ class Servers(Case):
         self.assertIn("exact", self.partita("replay", entry, code=1))
 
 
+@unittest.skipUnless(all(map(os.path.exists, ["/usr/bin/gunicorn", "/usr/sbin/nginx",
+                                              "/usr/lib/postgresql/15"])), "no servers")
+class Examples(Case):
+    def test_three_servers_survive_their_faults_with_equal_traces(self) -> None:
+        command = [EXAMPLES.parents[1] / "tools" / "servers", "gunicorn", "nginx", "postgresql"]
+        path = os.environ["PATH"] + ":/usr/sbin"
+        result = subprocess.run(command, env={**os.environ, "PARTITA": PARTITA, "PATH": path},
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.assertEqual((result.returncode, result.stdout.count("holds")), (0, 3), result.stdout)
+
+
 class Fuzzing(Case):
     def test_random_calls_are_repeatable_and_leave_no_trace(self) -> None:
         pathlib.Path("original").write_text("text")
