@@ -118,6 +118,7 @@ long control_description(description& target, int command, long argument) {
 long control_flags(int number, int command, long argument) {
     description& target = *TRY(description_of(number, true));
     TRY(enter_row(row_family::fcntl, command, -EINVAL));
+    if (command == F_SETFL) target.io_descriptor = number;
     switch (command) {
         case F_DUPFD:
         case F_DUPFD_CLOEXEC:
@@ -145,6 +146,7 @@ long control_device(int number, unsigned request, user<int> argument) {
         return 0;
     }
     if (request != FIONBIO && request != FIOASYNC) return target.control(request, argument.address);
+    target.io_descriptor = number;
     const int bit = request == FIONBIO ? O_NONBLOCK : O_ASYNC;
     const int flags = (target.flags & ~bit) | (TRY(argument.read()) != 0 ? bit : 0);
     TRY(set_status_flags(target, flags));

@@ -13,6 +13,7 @@
 #include "../tasks/gaps.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
+#include "../tasks/signals.hpp"
 #include "dispatch.hpp"
 
 namespace partita::guest {
@@ -24,6 +25,7 @@ process& copy_process(process& parent, unsigned long flags) {
     process& child = add_process();
     child.parent = has(flags, CLONE_PARENT) ? parent.parent : parent.id;
     if (process* const holder = find_process(child.parent)) holder->children.push_back(child.id);
+    child.parent_thread = has(flags, CLONE_PARENT) ? parent.parent_thread : this_thread().id;
     child.group = parent.group;
     child.session = parent.session;
     child.name = parent.name;
@@ -88,8 +90,10 @@ long wait_for_vfork() {
     const int id = as<int>(self.call.progress);
     process* const child = find_process(id);
     if (child == nullptr || child->status || child->has_executed) return id;
-    if (!self.mask_after_call)
-        self.mask_after_call = std::exchange(self.mask, ~signal_bit(SIGKILL));
+    if (!self.mask_after_call) self.mask_after_call = self.mask;
+    for (int signal = 1; signal <= signal_max; ++signal) {
+        if (has_handler(*self.owner, signal)) self.mask |= signal_bit(signal);
+    }
     return wait_for(child->own_changes);
 }
 
@@ -111,6 +115,7 @@ long clone_task(unsigned long flags, long stack, user<int> id_in_parent, user<in
     if (!has(flags, CLONE_VM) || has(flags, CLONE_VFORK)) child.signal_stack = self.signal_stack;
     child.is_fresh_fork = !has(flags, CLONE_VM);
     wake(child);
+    count_activity();
     if (!has(flags, CLONE_VFORK) || has(flags, CLONE_THREAD)) return child.id;
     self.call.progress = child.id;
     return wait_for_vfork();

@@ -146,9 +146,19 @@ long copy_between(copy_side source, copy_side sink, std::size_t size, bool nonbl
 long send_file(int to, int from, user<long> offset, std::size_t size) {
     description& source = *TRY(source_of(from));
     description& sink = *TRY(sink_of(to));
-    const copy_side input = TRY(copy_side::of_descriptor(source, offset));
+    TRY(copy_side::of_descriptor(source, offset));
     if (!is_file(source) || S_ISDIR(source.status().st_mode) || as<long>(size) < 0) return -EINVAL;
-    return copy_between(input, TRY(copy_side::of_descriptor(sink, {})), size);
+    const bool sends_all =
+        !is_file(sink) && as_kind<pipe_end>(sink) == nullptr && !has(sink.flags, O_NONBLOCK);
+    size = std::min(size, io_buffer::bytes_max);
+    for (long& total = this_thread().call.progress;;) {
+        const long count =
+            copy_between(TRY(copy_side::of_descriptor(source, offset)),
+                         TRY(copy_side::of_descriptor(sink, {})), size - as<std::size_t>(total));
+        if (count <= 0) return count == blocked || total == 0 ? count : total;
+        total += count;
+        if (!sends_all) return total;
+    }
 }
 
 long splice_bytes(int from, user<long> from_offset, int to, user<long> to_offset, std::size_t size,

@@ -43,14 +43,18 @@ bool description::is_writable() const {
 void signal_owner_of(const description& source, int signal) {
     const auto [type, id] = source.signal_owner;
     if (id == 0) return;
+    siginfo_t details = signal_from_kernel(signal);
+    if (signal == source.io_signal) {
+        details.si_code = POLL_IN;
+        details.si_band = readable;
+        details.si_fd = source.io_descriptor;
+    }
     if (type == F_OWNER_TID) {
-        if (thread* const target = find_thread(id))
-            send_signal(*target, signal_from_kernel(signal));
+        if (thread* const target = find_thread(id)) send_signal(*target, details);
         return;
     }
     for (auto& [own_id, each] : all_processes()) {
-        if (id == (type == F_OWNER_PGRP ? each.group : own_id))
-            send_signal(each, signal_from_kernel(signal));
+        if (id == (type == F_OWNER_PGRP ? each.group : own_id)) send_signal(each, details);
     }
 }
 

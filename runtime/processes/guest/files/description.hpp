@@ -50,6 +50,7 @@ class description : public std::enable_shared_from_this<description> {
     long send_timeout = never;
     f_owner_ex signal_owner{F_OWNER_PID, 0};  ///< receives SIGIO and SIGURG
     int io_signal = 0;                        ///< F_SETSIG
+    int io_descriptor = -1;                   ///< the number that `io_signal` reports
     const ino_t identity;                     ///< unique among descriptions
 };
 

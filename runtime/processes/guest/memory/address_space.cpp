@@ -128,10 +128,25 @@ long address_space::choose_address(const map_request& request) {
     return address;
 }
 
+bool address_space::exceeds_data_limit(long address, long bytes) const {
+    const rlim_t limit = this_process().limits[RLIMIT_DATA].rlim_cur;
+    if (limit == RLIM_INFINITY) return false;
+    long total = bytes;
+    for (const auto& [start, range] : ranges_) {
+        const bool is_stack = range.end == stack_top;
+        if (is_stack || range.is_shared() || !has(range.protection, PROT_WRITE)) continue;
+        const long overlap = std::min(range.end, address + bytes) - std::max(start, address);
+        total += range.end - start - std::max(overlap, 0L);
+    }
+    return as<rlim_t>(total) > limit;
+}
+
 long address_space::map(const map_request& request) {
     if (!has(request.flags, MAP_FIXED) && exceeds_limit(total_bytes_ + request.bytes))
         return -ENOMEM;
     const long address = TRY(choose_address(request));
+    const bool is_data = has(request.protection, PROT_WRITE) && !has(request.flags, MAP_SHARED);
+    if (is_data && exceeds_data_limit(address, request.bytes)) return -ENOMEM;
     // Other flags would make the result depend on the real machine, or only cost time.
     const int flags = (has(request.flags, MAP_SHARED) ? MAP_SHARED : MAP_PRIVATE) | MAP_FIXED |
                       (request.flags & MAP_NORESERVE) | (request.real_file < 0 ? MAP_ANONYMOUS : 0);
@@ -161,6 +176,8 @@ long address_space::protect(long address, long bytes, int protection) {
         if (has(protection, PROT_WRITE) && it->second.is_shared() && !it->second.source->may_write)
             return -EACCES;
     }
+    const bool is_data = has(protection, PROT_WRITE) && first != last && !first->second.is_shared();
+    if (is_data && exceeds_data_limit(address, bytes)) return -ENOMEM;
     TRY(real(SYS_mprotect, address, bytes, protection));
     for (auto it = first; it != last; ++it) {
         mapping& range = it->second;

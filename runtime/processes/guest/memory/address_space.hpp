@@ -84,6 +84,8 @@ class address_space {
 
    private:
     [[nodiscard]] bool is_free(long address, long bytes) const;
+    /// Whether RLIMIT_DATA forbids that this range becomes private and writable.
+    [[nodiscard]] bool exceeds_data_limit(long address, long bytes) const;
     [[nodiscard]] long find_gap(long address, long bytes) const;
     [[nodiscard]] long choose_address(const map_request&);
     void split_at(long address);

@@ -54,6 +54,23 @@ void announce_exit(process& child) {
         remove_process(child);
 }
 
+/// Whether the parent, such as a shell, could continue the child's process group.
+bool controls_group_of(const process* parent, const process& child) {
+    return parent != nullptr && parent->group != child.group && parent->session == child.session;
+}
+
+/// Stopped processes that no parent can continue would otherwise stay stopped.
+void hang_up_if_orphaned(int group) {
+    const auto is_stopped_member = [&](const auto& it) {
+        return it.second.group == group && it.second.is_stopped;
+    };
+    if (!std::ranges::any_of(all_processes(), is_stopped_member) || !is_orphaned(group)) return;
+    for (auto& [id, each] : all_processes()) {
+        if (each.group != group) continue;
+        for (const int signal : {SIGHUP, SIGCONT}) send_signal(each, signal_from_kernel(signal));
+    }
+}
+
 void give_children_away(process& parent) {
     process* reaper = find_process(parent.parent);
     while (reaper != nullptr && !reaper->is_subreaper) reaper = find_process(reaper->parent);
@@ -62,6 +79,7 @@ void give_children_away(process& parent) {
         child.parent = reaper != nullptr ? reaper->id : init_id;
         child.exit_signal = SIGCHLD;
         if (reaper != nullptr) reaper->children.push_back(id);
+        if (controls_group_of(&parent, child)) hang_up_if_orphaned(child.group);
         if (child.status) {
             announce_exit(child);
         } else if (child.parent_death_signal != 0) {
@@ -117,6 +135,11 @@ void exit_thread(int status) {
     process& owner = *self.owner;
     if (self.id == owner.id) owner.first_thread_status = status;
     if (owner.threads.size() == 1) return exit_process(owner.first_thread_status);
+    for (const int id : owner.children) {
+        process& child = *find_process(id);
+        if (child.parent_thread == self.id && child.parent_death_signal != 0)
+            send_signal(child, signal_from_caller(child.parent_death_signal));
+    }
     set_mask(~signal_set{0});  // passes the signals of the process on
     end_thread(self);
 }
@@ -138,6 +161,7 @@ void exit_process(int status) {
     owner.semaphore_undo.reset();
     owner.carrier.reset();
     give_children_away(owner);
+    if (controls_group_of(find_process(owner.parent), owner)) hang_up_if_orphaned(owner.group);
     owner.own_changes.wake();
     leave_job(owner);
     announce_exit(owner);
@@ -148,6 +172,14 @@ void become_only_thread() {
     end_other_threads();
     exit_hook(self);
     if (self.id != self.owner->id) make_leader(self);
+}
+
+bool is_orphaned(int group) {
+    return std::ranges::none_of(all_processes(), [&](const auto& it) {
+        const process& member = it.second;
+        return member.group == group && !member.status &&
+               controls_group_of(find_process(member.parent), member);
+    });
 }
 
 void stop_process(process& target, int signal) {

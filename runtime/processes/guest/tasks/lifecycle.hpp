@@ -27,6 +27,8 @@ void exit_process(int status);
 /// For execve: ends the other threads, and gives the current one the id of its process.
 void become_only_thread();
 
+/// Whether no shell could continue the process group, so that SIGTSTP does not stop it.
+bool is_orphaned(int group);
 /// Stops all threads of the process until continue_process().
 void stop_process(process&, int signal);
 void continue_process(process&);

@@ -104,6 +104,12 @@ struct thread_alarm final : timer {
 
 /// Detects a loop that polls without waiting; see scheduler.cpp.
 struct polling_state {
+    /// Brent's search for a cycle among the calls that found nothing to do.
+    struct cycle_search {
+        std::pair<long, long> marked_call{-1, 0};  ///< its number and its first argument
+        long steps = 0;                            ///< since the mark was set or met
+        long steps_max = 0;
+    } cycle;
     long weight = 0;             ///< of its recent calls that found nothing to do
     bool has_polled = false;     ///< since its last wait or pause
     long pause = millisecond;    ///< the length of its next pause
@@ -153,6 +159,7 @@ class signal_timer;
 struct process {
     int id = 0;
     int parent = 0;
+    int parent_thread = 0;  ///< its exit sends `parent_death_signal`
     int group = 0;
     int session = 0;
     unsigned job = 0;

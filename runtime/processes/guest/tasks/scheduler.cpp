@@ -41,8 +41,24 @@ polling_state& polling_of(thread& target) {
     if (std::exchange(polling.activity, scheduler->activity) != scheduler->activity) {
         polling.weight = 0;
         polling.pause = millisecond;
+        polling.cycle = {};
     }
     return polling;
+}
+
+/// A sweep over many idle sockets or children is not a loop that polls, so only a call that comes
+/// round again has the full weight.
+void count_empty_poll(thread& self) {
+    polling_state& polling = polling_of(self);
+    polling_state::cycle_search& cycle = polling.cycle;
+    const std::pair<long, long> call{self.registers[REG_RAX], self.registers[REG_RDI]};
+    polling.has_polled = true;
+    polling.weight += call == cycle.marked_call ? empty_poll_weight : 1;
+    if (call == cycle.marked_call) {
+        cycle.steps = 0;
+    } else if (++cycle.steps > cycle.steps_max) {
+        cycle = {call, 0, 2 * cycle.steps};
+    }
 }
 
 /// Without this, threads that keep each other busy would stop virtual time.
@@ -82,10 +98,7 @@ long wait_until(long deadline, long timeout_result, interruption on_signal) {
     if (!call.is_retry) call.deadline = deadline;
     call.on_signal = on_signal;
     if (call.deadline > (call.is_date ? wall_time() : now())) return blocked;
-    if (!call.is_retry) {
-        count_polling(empty_poll_weight);
-        this_thread().polling.has_polled = true;
-    }
+    if (!call.is_retry) count_empty_poll(this_thread());
     return timeout_result;
 }
 
@@ -110,6 +123,7 @@ void suspend(thread& self) {
     self.call.is_retry = true;
     self.polling.weight = 0;
     self.polling.has_polled = false;
+    self.polling.cycle = {};
     self.alarm.set(self.call.deadline, self.call.is_date);
 }
 

@@ -28,7 +28,7 @@ void switch_thread();
 
 /// Lets the time of a clock read pass for the current thread.
 void count_clock_read();
-/// Records that the current thread found nothing to do. An empty poll has the weight 512.
+/// Records that the current thread found nothing to do. A repeated empty poll has the weight 512.
 void count_polling(long weight);
 /// Pauses the thread if it polls in a loop, which would otherwise stop virtual time.
 void pause_if_polling(thread&);

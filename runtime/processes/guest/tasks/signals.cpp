@@ -107,15 +107,6 @@ long kill_process(process& target, const siginfo_t& details) {
     return 0;
 }
 
-/// Whether no shell could continue the process's group, so that SIGTSTP does not stop it.
-bool is_in_orphaned_group(const process& member) {
-    return std::ranges::none_of(all_processes(), [&](const auto& it) {
-        const process* const parent = find_process(it.second.parent);
-        return it.second.group == member.group && parent != nullptr &&
-               parent->group != member.group && parent->session == member.session;
-    });
-}
-
 /// A handler starts with the usual rounding, masked exceptions and an empty x87 stack.
 void reset_floating_point(thread& self) {
     constexpr std::uint16_t usual_control_word = 0x37f;
@@ -274,7 +265,7 @@ void deliver_signal(thread& self, const siginfo_t& details) {
     const int signal = details.si_signo;
     if (!has_handler(owner, signal)) {
         if (!has(stopping, signal_bit(signal))) return exit_process(signal);
-        if (signal == SIGSTOP || !is_in_orphaned_group(owner)) stop_process(owner, signal);
+        if (signal == SIGSTOP || !is_orphaned(owner.group)) stop_process(owner, signal);
         return;
     }
     const signal_action action = action_of(owner, signal);

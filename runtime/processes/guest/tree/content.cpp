@@ -200,6 +200,12 @@ long write_content(inode& node, io_buffer& buffer, long offset) {
     while (buffer.remaining() > 0) {
         const std::size_t position = buffer.position();
         auto piece = buffer.take(protocol::data_bytes_max);
+        if (!piece.ok()) {
+            // The pages before an invalid one are still written.
+            buffer.seek(position);
+            piece = buffer.take(
+                as<std::size_t>(page_bytes - (as<long>(buffer.next().data()) & (page_bytes - 1))));
+        }
         const long error = piece.ok() ? write_piece(node, *piece, offset + total) : piece.error();
         if (error != 0) {
             buffer.seek(position);
