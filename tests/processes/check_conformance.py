@@ -56,11 +56,13 @@ for name in SUBJECTS:
 class Table(Case):
     def test_every_supported_row_is_reached(self) -> None:
         table = self.partita("doctor", "--table")
-        supported = re.findall(r"^\| `?(.+?)`? \| (?:complete|partial|ignored)\b", table, re.M)
-        self.assertIn("openat", supported)
-        command = [PARTITA, "doctor", "--json", "--", CALLS]
-        report = json.loads(subprocess.run(command, stdout=subprocess.PIPE).stdout)
-        self.assertEqual(sorted(set(supported) - set(report["rows"])), [])
+        complete = re.findall(r"^Complete: .*?\.$", table, re.MULTILINE | re.DOTALL)
+        others = re.findall(r"^\| (`.*?`) \| (?:partial|ignored)\b", table, re.MULTILINE)
+        supported = set(re.findall(r"`(.*?)`", " ".join(complete + others)))
+        self.assertLess({"read", "clone", "mlock", "/dev/null"}, supported)
+        report = json.loads(self.partita("doctor", "--json", "--for=1h", "--", CALLS))
+        self.assertEqual(sorted(supported - set(report["rows"])), [])
+        self.assertEqual(report["gaps"], [])
 
 
 if __name__ == "__main__":

@@ -196,5 +196,11 @@ TEST(clocks, the_state_of_the_clock_can_be_read) {
     OK(SYS(clock_adjtime, CLOCK_REALTIME, &state));
 }
 
+TEST(clocks, the_cycle_counter_advances) {
+    const auto before = __builtin_ia32_rdtsc();
+    nap();
+    CHECK(__builtin_ia32_rdtsc() > before);
+}
+
 }  // namespace
 }  // namespace conformance

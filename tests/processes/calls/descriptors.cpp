@@ -174,5 +174,30 @@ TEST(descriptors, an_asynchronous_descriptor_signals_its_owner) {
     take_signal(SIGIO);
 }
 
+TEST(descriptors, a_transfer_ends_where_its_buffer_becomes_invalid) {
+    auto* pages = static_cast<char*>(
+        mmap(nullptr, 2 * page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+    OK(mprotect(pages + page, page, PROT_NONE));
+    const int file = create("a", pattern(2 * page));
+    EQ(pread(file, pages, 2 * page, 0), page);
+    EQ(write(file, pages, 2 * page), page);
+    const auto ends = make_pipe();
+    put(ends.writer, "abc");
+    FAILS(read(ends.reader, pages + page, 3), EFAULT);
+    EQ(take(ends.reader), "abc");
+}
+
+TEST(descriptors, a_chosen_signal_names_the_descriptor) {
+    const auto ends = make_pipe();
+    block_signal(SIGRTMIN);
+    OK(fcntl(ends.reader, F_SETOWN, getpid()));
+    OK(fcntl(ends.reader, F_SETSIG, SIGRTMIN));
+    OK(fcntl(ends.reader, F_SETFL, O_ASYNC));
+    put(ends.writer, "x");
+    const siginfo_t info = take_signal(SIGRTMIN);
+    EQ(info.si_code, POLL_IN);
+    EQ(info.si_fd, ends.reader);
+}
+
 }  // namespace
 }  // namespace conformance

@@ -137,5 +137,26 @@ TEST(epoll, epoll_pwait_unblocks_signals_while_it_waits) {
     CHECK(is_blocked(SIGUSR1));
 }
 
+TEST(epoll, a_child_shares_the_instance) {
+    const int counter = eventfd(0, 0);
+    const int poller = OK(epoll_create1(0));
+    EQ(run_child([&] { OK(control(poller, EPOLL_CTL_ADD, counter, EPOLLIN | EPOLLET)); }), 0);
+    for (int round = 0; round < 2; ++round) {
+        OK(eventfd_write(counter, 1));
+        EQ(next_event(poller).events, EPOLLIN);
+    }
+}
+
+TEST(epoll, an_edge_reports_new_space_in_a_pipe) {
+    const auto ends = make_pipe(O_NONBLOCK);
+    const int poller = watching(ends.writer, EPOLLOUT | EPOLLET);
+    fill(ends.writer);
+    EQ(next_event(poller).events, 0);
+    take_all(ends.reader);
+    EQ(next_event(poller).events, EPOLLOUT);
+    close(ends.reader);
+    EQ(next_event(poller).events, EPOLLOUT | EPOLLERR);
+}
+
 }  // namespace
 }  // namespace conformance

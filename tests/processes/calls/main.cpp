@@ -74,6 +74,7 @@ bool run_test(const std::string& name) {
     alarm(0);
     kill(-child, SIGKILL);  // also the processes that the test has left
     const int code = finish(child);
+    while (waitpid(-child, nullptr, __WALL) > 0) continue;
     remove_tree(directory);
     const bool has_failed = code != 0 && code != skipped_code;
     const char* label = has_failed ? " FAILED " : code == 0 ? "      OK" : "SKIPPED ";
@@ -92,6 +93,7 @@ int main(int count, char** arguments) {
     delete tests.listeners().Release(tests.listeners().default_result_printer());
     tests.listeners().Append(new conformance::failure_printer);
     conformance::catch_signal(SIGALRM);
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
     int total = 0;
     int failures = 0;
     for (int subject = 0; subject < tests.total_test_suite_count(); ++subject) {

@@ -224,5 +224,46 @@ TEST(memory, membarrier_works_after_registration) {
     FAILS(SYS(membarrier, 3, 0, 0), EINVAL);
 }
 
+TEST(memory, generated_code_runs) {
+    char* start = map(page);
+    std::memcpy(start, "\xb8\x27\0\0\0\x0f\x05\xc3", 8);  // the system call getpid, and a return
+    OK(mprotect(start, page, PROT_READ | PROT_EXEC));
+    EQ(reinterpret_cast<int (*)()>(start)(), getpid());
+}
+
+TEST(memory, hints_and_low_addresses_are_respected) {
+    auto* const hint = reinterpret_cast<char*>(0xc0'0000'0000);
+    CHECK(mmap(hint, page, read_write, anonymous, -1, 0) == hint);
+    CHECK(reinterpret_cast<std::uintptr_t>(map(page, anonymous | MAP_32BIT)) < 1UL << 31);
+    EQ(map(page, anonymous | MAP_POPULATE | MAP_STACK)[0], 0);
+}
+
+TEST(memory, the_limits_bound_new_mappings) {
+    for (const int resource : {RLIMIT_AS, RLIMIT_DATA}) {
+        EQ(run_child([&] {
+               const rlimit limit{1 << 30, 1 << 30};
+               OK(setrlimit(resource, &limit));
+               FAILS(try_map(nullptr, 1 << 30, read_write, anonymous), ENOMEM);
+               map(page);
+           }),
+           0);
+    }
+}
+
+TEST(memory, a_private_mapping_sees_the_file_until_it_is_written) {
+    const int file = create("a", "abc");
+    const char* view = map(page, MAP_PRIVATE, file);
+    EQ(pwrite(file, "x", 1, 0), 1);
+    EQ(view, "xbc");
+}
+
+TEST(memory, a_mapping_is_a_buffer_for_its_own_file) {
+    const int file = create("a", "abc");
+    char* view = map(page, MAP_SHARED, file);
+    EQ(write(file, view, 3), 3);
+    EQ(pread(file, view, 1, 5), 1);
+    EQ(contents("a"), "cbcabc");
+}
+
 }  // namespace
 }  // namespace conformance

@@ -95,5 +95,21 @@ TEST(polling, ppoll_and_pselect_unblock_signals_while_they_wait) {
     CHECK(is_blocked(SIGUSR1));
 }
 
+TEST(polling, a_loop_of_empty_polls_sees_a_later_change) {
+    const auto ends = make_pipe(O_NONBLOCK);
+    const int counter = OK(eventfd(0, EFD_NONBLOCK));
+    const auto writer = later([&] { put(ends.writer, "x"); });
+    while (take(ends.reader) == "EAGAIN") EQ(take(counter), "EAGAIN");
+}
+
+// If the simulator paused this as a loop that polls, it would reach the time limit of a test.
+TEST(polling, sweeps_over_many_idle_descriptors_finish) {
+    std::vector<int> counters(900);
+    for (int& counter : counters) counter = OK(eventfd(0, EFD_NONBLOCK));
+    for (int sweep = 0; sweep < 10; ++sweep) {
+        for (const int counter : counters) EQ(take(counter, 8), "EAGAIN");
+    }
+}
+
 }  // namespace
 }  // namespace conformance

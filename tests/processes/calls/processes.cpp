@@ -258,5 +258,68 @@ TEST(processes, clone_shares_descriptors_until_unshare) {
     FAILS(close(11), EBADF);
 }
 
+TEST(processes, exec_keeps_pending_signals_and_the_alarm) {
+    block_signal(SIGUSR1);
+    EQ(run_child([] {
+           raise(SIGUSR1);
+           execl("/bin/grep", "grep", "-q", "^SigPnd:.0*200$", "/proc/self/status", nullptr);
+       }),
+       0);
+    EQ(run_child([] {
+           ualarm(100'000, 0);
+           execl("/bin/sleep", "sleep", "1000", nullptr);
+       }),
+       -SIGALRM);
+}
+
+TEST(processes, a_file_that_is_open_for_writing_cannot_run) {
+    create_program("script", "#!/bin/sh\n");
+    const int writer = OK(open("script", O_WRONLY));
+    EQ(run_child([] {
+           FAILS(execute("./script"), ETXTBSY);
+           _exit(3);
+       }),
+       3);
+    close(writer);
+}
+
+TEST(processes, any_thread_can_reap_a_child) {
+    pid_t child = 0;
+    background([&] {
+        child = spawn([] {
+            nap();
+            _exit(4);
+        });
+    }).join();
+    EQ(finish(child), 4);
+}
+
+TEST(processes, the_signal_for_the_end_of_the_parent_follows_its_thread) {
+    pid_t child = 0;
+    background([&] {
+        const auto ends = make_pipe();
+        child = spawn([&] {
+            OK(prctl(PR_SET_PDEATHSIG, SIGKILL));
+            put(ends.writer, "x");
+            pause();
+        });
+        take(ends.reader);
+    }).join();
+    EQ(finish(child), -SIGKILL);
+}
+
+TEST(processes, a_fatal_signal_ends_a_parent_that_waits_for_vfork) {
+    const auto ends = make_pipe();
+    const pid_t parent = spawn([&] {
+        if (vfork() != 0) return;
+        SYS(write, ends.writer, "x", 1);
+        SYS(pause);
+        _exit(0);
+    });
+    take(ends.reader);
+    OK(kill(parent, SIGTERM));
+    EQ(finish(parent), -SIGTERM);
+}
+
 }  // namespace
 }  // namespace conformance

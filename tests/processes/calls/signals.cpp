@@ -1,5 +1,6 @@
 #include <ucontext.h>
 #include <cfenv>
+#include <csetjmp>
 
 #include "support.hpp"
 
@@ -274,6 +275,101 @@ TEST(signals, a_user_cannot_signal_the_processes_of_root) {
            FAILS(kill(getppid(), 0), EPERM);
        }),
        0);
+}
+
+TEST(signals, a_finished_wait_does_not_attract_signals) {
+    block_signal(SIGUSR1);
+    const sigset_t set = signal_set({SIGUSR1});
+    FAILS(sigtimedwait(&set, nullptr, &short_time), EAGAIN);
+    catch_signal(SIGUSR1);
+    const background thread([] {
+        const sigset_t empty = signal_set({});
+        FAILS(sigsuspend(&empty), EINTR);
+    });
+    nap();
+    OK(kill(getpid(), SIGUSR1));
+}
+
+TEST(signals, a_stack_overflow_reaches_a_handler_on_another_stack) {
+    EQ(run_child([] {
+           static char memory[64 * page];
+           const stack_t stack{memory, 0, sizeof memory};
+           OK(sigaltstack(&stack, nullptr));
+           set_handler(
+               SIGSEGV, [](int, siginfo_t*, void*) { _exit(5); }, SA_ONSTACK);
+           for (int pages = 0; pages < 1 << 20; ++pages)
+               *static_cast<volatile char*>(alloca(page)) = 1;
+       }),
+       5);
+}
+
+TEST(signals, division_by_zero_and_breakpoints_raise_signals) {
+    for (const int signal : {SIGFPE, SIGTRAP})
+        set_handler(signal, [](int, siginfo_t* info, void*) { _exit(info->si_signo); });
+    EQ(run_child([] { asm volatile("div %%ecx" : : "c"(0) : "rax", "rdx"); }), SIGFPE);
+    EQ(run_child([] { asm volatile("int3"); }), SIGTRAP);
+}
+
+TEST(signals, a_handler_can_jump_out_of_a_blocked_call) {
+    static sigjmp_buf target;
+    set_handler(SIGUSR1, [](int, siginfo_t*, void*) { siglongjmp(target, 1); });
+    const auto ends = make_pipe();
+    if (sigsetjmp(target, 1) == 0) {
+        spawn([] {
+            nap();
+            kill(getppid(), SIGUSR1);
+        });
+        char byte = 0;
+        OK(read(ends.reader, &byte, 1));
+    }
+    CHECK(!is_blocked(SIGUSR1));
+    put(ends.writer, "x");
+    EQ(take(ends.reader), "x");
+}
+
+TEST(signals, the_last_delivered_handler_runs_first) {
+    static std::string order;
+    const sigset_t set = signal_set({SIGHUP, SIGTERM});
+    OK(sigprocmask(SIG_BLOCK, &set, nullptr));
+    for (const int signal : {SIGTERM, SIGHUP}) {
+        set_handler(signal,
+                    [](int number, siginfo_t*, void*) { order += std::to_string(number) + " "; });
+        OK(kill(getpid(), signal));
+    }
+    OK(sigprocmask(SIG_UNBLOCK, &set, nullptr));
+    EQ(order, "15 1 ");
+}
+
+TEST(signals, an_orphaned_group_with_a_stopped_member_is_hung_up) {
+    const auto ends = make_pipe();
+    EQ(run_child([] {
+           OK(setsid());
+           const pid_t member = spawn([] {
+               OK(setpgid(0, 0));
+               raise(SIGSTOP);
+               pause();
+           });
+           CHECK(WIFSTOPPED(next_change(member)));
+       }),
+       0);
+    close(ends.writer);
+    EQ(take(ends.reader), "");
+}
+
+TEST(signals, a_stop_includes_all_threads) {
+    const auto ends = make_pipe(O_NONBLOCK);
+    const pid_t child = spawn([&] {
+        const background writer([&] {
+            for (;; usleep(1000)) put(ends.writer, "x");
+        });
+        raise(SIGSTOP);
+    });
+    CHECK(WIFSTOPPED(next_change(child)));
+    take_all(ends.reader);
+    nap();
+    EQ(ready(ends.reader), 0);
+    OK(kill(child, SIGCONT));
+    await(ends.reader);
 }
 
 }  // namespace

@@ -128,6 +128,21 @@ TEST(socket_options, tcp_options_read_back) {
     EQ(option_bytes(end, SOL_TCP, TCP_CONGESTION).c_str(), "reno");
 }
 
+TEST(socket_options, a_tcp_receiver_can_ask_for_the_remaining_bytes) {
+    const int listener = listening_socket();
+    const int client = client_of(listener);
+    const int server = OK(accept(listener, nullptr, nullptr));
+    expect_stored(server, IPPROTO_TCP, {{TCP_INQ, 0, 1}});
+    const auto remaining_after = [&](std::size_t bytes) {
+        return receive_message(server, {.data = bytes}).control_value<int>(SOL_TCP, TCP_CM_INQ);
+    };
+    put(client, "abcde");
+    EQ(remaining_after(2), 3);
+    EQ(remaining_after(3), 0);
+    OK(shutdown(client, SHUT_WR));
+    EQ(remaining_after(1), 1);
+}
+
 TEST(socket_options, netlink_options_are_accepted) {
     const int route = OK(socket(AF_NETLINK, SOCK_RAW, NETLINK_ROUTE));
     for (const int name : {NETLINK_ADD_MEMBERSHIP, NETLINK_DROP_MEMBERSHIP, NETLINK_NO_ENOBUFS,

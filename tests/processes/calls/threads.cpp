@@ -2,6 +2,8 @@
 #include <linux/futex.h>
 #include <semaphore.h>
 
+#include <list>
+
 #include "support.hpp"
 
 namespace conformance {
@@ -229,6 +231,48 @@ TEST(threads, a_blocked_thread_can_be_cancelled) {
     void* result = nullptr;
     EQ(pthread_join(thread, &result), 0);
     CHECK(result == PTHREAD_CANCELED);
+}
+
+TEST(threads, a_wait_without_a_timeout_is_restarted) {
+    int word = 0;
+    block_signal(SIGALRM);
+    auto waker = later([&] {
+        word = 1;
+        futex(&word, FUTEX_WAKE, 1);
+    });
+    unblock_signal(SIGALRM);
+    interrupt_repeatedly(SA_RESTART);
+    CHECK(futex(&word, FUTEX_WAIT, 0) == 0 || errno == EAGAIN);
+    const timespec long_time{1000, 0};
+    waker.join();
+    FAILS(futex(&word, FUTEX_WAIT, 1, &long_time), EINTR);
+}
+
+TEST(threads, closing_a_descriptor_does_not_end_a_read_on_it) {
+    const auto ends = make_pipe();
+    const std::string state = "/proc/self/task/" + std::to_string(gettid()) + "/stat";
+    const auto closer = later([&] {
+        eventually([&] { return contains(contents(state), ") S "); });
+        close(ends.reader);
+        put(ends.writer, "x");
+    });
+    EQ(take(ends.reader), "x");
+}
+
+TEST(threads, a_change_of_user_applies_to_all_threads) {
+    NEEDS_ROOT();
+    const background other([] { eventually([] { return geteuid() == 12; }); });
+    OK(setuid(12));
+}
+
+TEST(threads, many_threads_meet_at_a_barrier) {
+    constexpr int count = 200;
+    pthread_barrier_t barrier;
+    pthread_barrier_init(&barrier, nullptr, count + 1);
+    std::list<background> threads;
+    for (int index = 0; index < count; ++index)
+        threads.emplace_back([&] { pthread_barrier_wait(&barrier); });
+    pthread_barrier_wait(&barrier);
 }
 
 }  // namespace

@@ -111,5 +111,15 @@ TEST(transfers, tee_copies_a_pipe_without_consuming_it) {
     FAILS(tee(source.reader, create("a"), 1, 0), EINVAL);
 }
 
+TEST(transfers, a_blocking_sendfile_sends_everything) {
+    const std::string text = pattern(1'000'000);
+    const int file = create("a", text);
+    const auto ends = unix_pair();
+    const background reader([&] { EQ(take_all(ends.other), text); });
+    off_t offset = 0;
+    EQ(sendfile(ends.one, file, &offset, text.size()), text.size());
+    close(ends.one);
+}
+
 }  // namespace
 }  // namespace conformance
