@@ -31,8 +31,6 @@ PARTITA_MESSAGE(program_timeout)
 PARTITA_MESSAGE(machine_request)
 PARTITA_MESSAGE(grace_timeout, job)
 
-namespace {
-
 /// The machine's monotonic clock. It counts from the boot, and drifts with a clock fault.
 class uptime_clock {
    public:
@@ -56,6 +54,8 @@ class uptime_clock {
     duration base_;
     std::int64_t rate_ = machine_port::right_rate;
 };
+
+namespace {
 
 /// Removes the next text and the null byte after it.
 std::string take_text(std::string_view& data) {
