@@ -94,6 +94,7 @@ constexpr option_rule option_rules[] = {
     flag_option(SOL_TCP, TCP_FASTOPEN_CONNECT),
     flag_option(SOL_TCP, TCP_NODELAY),
     flag_option(SOL_TCP, TCP_CORK),
+    number_option(SOL_TCP, TCP_INQ, 0, {0, 1}),
     flag_option(SOL_TCP, TCP_QUICKACK, 1),
     flag_option(SOL_TCP, TCP_THIN_LINEAR_TIMEOUTS),
 

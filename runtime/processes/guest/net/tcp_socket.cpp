@@ -114,7 +114,17 @@ long tcp_socket::receive_message(io_buffer& buffer, socket_message& message) {
     if (has(message.flags, MSG_ERRQUEUE)) return -EAGAIN;
     if (phase_ == phase::listening) return -ENOTCONN;
     if (has(message.flags, MSG_OOB)) return receive_urgent(buffer, message);
+    const long count = TRY(receive_stream(buffer, message));
+    if (options_.is_on({SOL_TCP, TCP_INQ})) {
+        // The end of the stream counts as one byte, so that the program reads again and sees it.
+        const int remaining = std::max(as<int>(received_.size()), has_received_finish_ ? 1 : 0);
+        message.controls.clear();  // MSG_WAITALL receives several times
+        message.add_control(SOL_TCP, TCP_CM_INQ, remaining);
+    }
+    return count;
+}
 
+long tcp_socket::receive_stream(io_buffer& buffer, const socket_message& message) {
     const bool peeks = has(message.flags, MSG_PEEK);
     const bool is_continued = buffer.position() > 0;
     const std::size_t hidden = hidden_bytes();

@@ -83,6 +83,7 @@ class tcp_socket final : public ip_socket {
     void on_space();
 
     long transmit(io_buffer&, std::size_t limit);
+    long receive_stream(io_buffer&, const socket_message&);
     long receive_urgent(io_buffer&, socket_message&);
     void consume(std::size_t count);
     /// Requests on_space() if the socket is not writable.
