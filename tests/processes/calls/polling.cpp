@@ -111,5 +111,17 @@ TEST(polling, sweeps_over_many_idle_descriptors_finish) {
     }
 }
 
+TEST(polling, a_ready_descriptor_takes_precedence_over_an_unblocked_signal) {
+    catch_signal(SIGUSR1);
+    block_signal(SIGUSR1);
+    raise(SIGUSR1);
+    const sigset_t empty = signal_set({});
+    pollfd entry{make_pipe().writer, POLLOUT, 0};
+    EQ(ppoll(&entry, 1, nullptr, &empty), 1);
+    EQ(caught(SIGUSR1), 0);
+    FAILS(ppoll(nullptr, 0, &no_time, &empty), EINTR);
+    EQ(caught(SIGUSR1), 1);
+}
+
 }  // namespace
 }  // namespace conformance

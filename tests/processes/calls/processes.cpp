@@ -321,5 +321,12 @@ TEST(processes, a_fatal_signal_ends_a_parent_that_waits_for_vfork) {
     EQ(finish(parent), -SIGTERM);
 }
 
+TEST(processes, an_invalid_exit_signal_is_not_sent) {
+    const long child = SYS(clone, CSIGNAL, nullptr, nullptr, nullptr, 0);
+    if (child < 0) return EQ(errno, EINVAL);  // newer versions refuse it
+    if (child == 0) _exit(0);
+    EQ(waitpid(-1, nullptr, __WALL), child);
+}
+
 }  // namespace
 }  // namespace conformance

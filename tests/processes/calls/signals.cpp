@@ -372,5 +372,26 @@ TEST(signals, a_stop_includes_all_threads) {
     await(ends.reader);
 }
 
+TEST(signals, a_stop_interrupts_epoll_wait_and_a_partial_write) {
+    const auto ends = make_pipe();
+    const int set = OK(epoll_create1(0));
+    const std::string text = pattern(1 << 20);
+    const pid_t child = spawn([&] {
+        const long count = write(ends.writer, text.data(), text.size());
+        CHECK(count > 0 && count < std::ssize(text));
+        epoll_event event{};
+        FAILS(epoll_wait(set, &event, 1, -1), EINTR);
+    });
+    await(ends.reader);
+    // A stop may come before the child blocks, so it is repeated.
+    for (;; nap()) {
+        OK(kill(child, SIGSTOP));
+        int change = 0;
+        OK(waitpid(child, &change, WUNTRACED));
+        if (!WIFSTOPPED(change)) return EQ(change, 0);
+        OK(kill(child, SIGCONT));
+    }
+}
+
 }  // namespace
 }  // namespace conformance

@@ -32,6 +32,12 @@ long apply_call_mask(user<signal_set> mask, std::size_t size) {
     return 0;
 }
 
+/// Whether poll or select returns `blocked` if nothing is ready. A pending signal interrupts them
+/// even after the deadline.
+bool blocks_until(long deadline) {
+    return wait_until(deadline, 0) == blocked || next_signal(this_thread()) != 0;
+}
+
 /// Returns null unless the number is open. The call does not hold the description.
 description* polled(int number) {
     const descriptor_table::entry* const slot = this_process().descriptors->find(number);
@@ -56,7 +62,7 @@ long poll_until(user<pollfd> list, unsigned size, long deadline) {
         if (each.revents != 0) ++count;
     }
     TRY(copy_to_user(list.address, entries.data(), size * sizeof(pollfd)));
-    if (count != 0 || wait_until(deadline, 0) != blocked) return count;
+    if (count != 0 || !blocks_until(deadline)) return count;
     for (const pollfd& each : entries) {
         if (each.fd >= 0) watch(polled(each.fd)->waiters, wanted(each));
     }
@@ -113,7 +119,7 @@ long select_until(int size, const descriptor_sets& sets, long deadline) {
             return ++count;
         }));
     }
-    const bool waits = count == 0 && wait_until(deadline, 0) == blocked;
+    const bool waits = count == 0 && blocks_until(deadline);
     for (std::size_t kind = 0; kind < sets.size(); ++kind) {
         if (!waits) {
             TRY(copy_to_user(sets[kind].address, ready[kind].data(),
@@ -182,7 +188,7 @@ long wait_for_events(int number, user<epoll_event> events, int capacity, int tim
     epoll_set& set = *TRY(description_of<epoll_set>(number, -EINVAL));
     if (const long count = set.collect(events, capacity); count != 0) return count;
     watch(set.waiters);
-    return wait_until(deadline_in_ms(timeout), 0);
+    return wait_until(deadline_in_ms(timeout), 0, interruption::always_fails);
 }
 
 }  // namespace

@@ -33,7 +33,8 @@ process& copy_process(process& parent, unsigned long flags) {
     child.credentials = parent.credentials;
     child.limits = parent.limits;
     child.actions = parent.actions;
-    child.exit_signal = as<int>(flags & CSIGNAL);
+    // Linux 5.10 accepts a number that is no signal, and then sends nothing.
+    child.exit_signal = (flags & CSIGNAL) <= signal_max ? as<int>(flags & CSIGNAL) : 0;
     child.is_dumpable = parent.is_dumpable;
     child.oom_score_adjustment = parent.oom_score_adjustment;
     child.settings = parent.settings;
@@ -87,7 +88,7 @@ long check_clone_flags(unsigned long flags) {
 /// the meantime, because the child uses the parent's stack.
 long wait_for_vfork() {
     thread& self = this_thread();
-    const int id = as<int>(self.call.progress);
+    const int id = *static_cast<int*>(self.call.scratch.get());
     process* const child = find_process(id);
     if (child == nullptr || child->status || child->has_executed) return id;
     if (!self.mask_after_call) self.mask_after_call = self.mask;
@@ -117,7 +118,7 @@ long clone_task(unsigned long flags, long stack, user<int> id_in_parent, user<in
     wake(child);
     count_activity();
     if (!has(flags, CLONE_VFORK) || has(flags, CLONE_THREAD)) return child.id;
-    self.call.progress = child.id;
+    self.call.scratch = std::make_shared<int>(child.id);
     return wait_for_vfork();
 }
 

@@ -64,7 +64,7 @@ long wait_for_signal(user<signal_set> signals, user<siginfo_t> details, user<tim
         return signal->si_signo;
     }
     self.awaited = wanted;
-    return wait_until(deadline_after(time), -EAGAIN);
+    return wait_until(deadline_after(time), -EAGAIN, interruption::always_fails);
 }
 
 long check_sending(const process& target, int signal) {

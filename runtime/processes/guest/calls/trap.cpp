@@ -45,12 +45,15 @@ void finish_call(thread& self, long number, long outcome) {
         call.digest = 0;
     }
     // Not `call = {}`, which would free the memory of the list after every call.
-    call.is_active = call.is_retry = call.is_date = false;
+    call.is_active = call.is_retry = call.is_date = call.is_ended_by_stop = false;
     call.deadline = never;
     self.awaited = 0;
     call.progress = 0;
     call.scratch.reset();
     call.descriptors.clear();
+    // The mask of ppoll and its relatives applies to a handler only if that interrupts the call.
+    if (self.mask_after_call && outcome != -EINTR)
+        set_mask(*std::exchange(self.mask_after_call, {}));
 }
 
 /// Ends a blocked call so that a handler can run.
@@ -70,6 +73,8 @@ void attempt_call(thread& self) {
     const std::array<long, 6> arguments{registers[REG_RDI], registers[REG_RSI], registers[REG_RDX],
                                         registers[REG_R10], registers[REG_R8],  registers[REG_R9]};
     clear_wait(self);
+    if (self.call.is_ended_by_stop)
+        return finish_call(self, number, self.call.progress > 0 ? self.call.progress : -EINTR);
     const long outcome = dispatch(number, arguments.data());
     // The result of rt_sigreturn is any value of the interrupted code.
     if (outcome != blocked || number == SYS_rt_sigreturn) {
@@ -80,7 +85,7 @@ void attempt_call(thread& self) {
     if (signal == 0) return suspend(self);
     clear_wait(self);
     if (has_handler(*self.owner, signal)) return interrupt_call(self, number, signal);
-    // If the signal only stops the process, the call goes on afterwards.
+    // If the signal only stops the process, stop_process() decides whether the call continues.
     self.call.is_retry = true;
     deliver_signal(self, *take_signal(self, signal_bit(signal)));
 }

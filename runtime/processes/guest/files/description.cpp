@@ -67,7 +67,7 @@ long or_wait(description& target, long outcome, unsigned event, bool nonblocking
     const long timeout = event == POLLIN ? target.receive_timeout : target.send_timeout;
     watch(target.waiters, event | POLLERR | POLLHUP | POLLRDHUP);
     return wait_until(deadline_after(timeout), -EAGAIN,
-                      timeout == never ? interruption::restarts : interruption::fails);
+                      timeout == never ? interruption::restarts : interruption::always_fails);
 }
 
 long traced(const io_buffer& buffer, long outcome) {

@@ -140,7 +140,8 @@ long operate_semaphores(int id, user<sembuf> list, unsigned count, user<timespec
         return outcome;
     call.scratch = std::make_shared<blocked_operation>(set, obstacle);
     watch(set->waiters);
-    return wait_until(has(obstacle.sem_flg, IPC_NOWAIT) ? 0 : deadline_after(time), -EAGAIN);
+    return wait_until(has(obstacle.sem_flg, IPC_NOWAIT) ? 0 : deadline_after(time), -EAGAIN,
+                      interruption::always_fails);
 }
 
 long control_semaphores(int id, int index, int command, long argument) {

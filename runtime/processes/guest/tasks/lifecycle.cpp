@@ -185,13 +185,21 @@ bool is_orphaned(int group) {
 void stop_process(process& target, int signal) {
     // Each thread parks itself when it would next run.
     target.is_stopped = true;
+    for (thread* const each : target.threads) {
+        call_state& call = each->call;
+        call.is_ended_by_stop =
+            call.is_retry && (call.progress > 0 || call.on_signal == interruption::always_fails);
+    }
     target.unreported = W_STOPCODE(signal);
     notify_parent(target, W_STOPCODE(signal));
 }
 
 void continue_process(process& target) {
     if (!std::exchange(target.is_stopped, false)) return;
-    for (thread* const each : target.threads) unpark(*each);
+    for (thread* const each : target.threads) {
+        unpark(*each);
+        if (each->call.is_ended_by_stop) wake(*each);
+    }
     target.unreported = continued_status;
     notify_parent(target, continued_status);
 }

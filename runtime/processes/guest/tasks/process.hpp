@@ -71,12 +71,13 @@ struct carrier {
 /// The state of a system call across its attempts.
 struct call_state {
     bool is_active = false;
-    bool is_retry = false;  ///< it has blocked before
+    bool is_retry = false;          ///< it has blocked before
+    bool is_ended_by_stop = false;  ///< it gets no further attempt when the process continues
     interruption on_signal = interruption::fails;
     long deadline = never;
     bool is_date = false;  ///< `deadline` is a wall time
     /// What earlier attempts have done, such as bytes written; 0 at first. If it is positive, a
-    /// signal ends the call with this result instead of -EINTR.
+    /// handler or a stop ends the call with this result instead of -EINTR.
     long progress = 0;
     /// For any other state. It is destroyed when the call ends.
     std::shared_ptr<void> scratch;

@@ -10,8 +10,9 @@ namespace partita::guest {
 
 /// What happens to a blocked call when a signal handler runs.
 enum class interruption {
-    fails,     ///< it returns -EINTR
-    restarts,  ///< the same, but with SA_RESTART the program repeats it
+    fails,         ///< it returns -EINTR
+    restarts,      ///< the same, but with SA_RESTART the program repeats it
+    always_fails,  ///< it returns -EINTR, even after a stop without a handler; see signal(7)
 };
 
 /// Wakes the current thread, if its call blocks, when the queue reports one of these events.
