@@ -121,5 +121,16 @@ TEST(transfers, a_blocking_sendfile_sends_everything) {
     close(ends.one);
 }
 
+TEST(transfers, splice_reports_a_reset_after_the_data_before_it) {
+    const auto sockets = tcp_pair();
+    const auto ends = make_pipe();
+    put(sockets.one, "abc");
+    await(sockets.other);
+    abort_connection(sockets.one);
+    await(sockets.other, POLLRDHUP);
+    EQ(splice(sockets.other, nullptr, ends.writer, nullptr, page, 0), 3);
+    FAILS(splice(sockets.other, nullptr, ends.writer, nullptr, page, 0), ECONNRESET);
+}
+
 }  // namespace
 }  // namespace conformance
