@@ -147,5 +147,16 @@ TEST(locks, a_signal_interrupts_a_waiter) {
 
 TEST(locks, a_file_has_no_lease_at_first) { EQ(fcntl(create("a"), F_GETLEASE), F_UNLCK); }
 
+TEST(locks, a_wait_for_a_lock_fails_if_its_descriptor_was_closed) {
+    const int holder = create("a");
+    const int file = OK(open("a", O_RDWR));
+    OK(lock(holder, F_OFD_SETLK, F_WRLCK));
+    const auto closer = later([&] {
+        close(file);
+        OK(lock(holder, F_OFD_SETLK, F_UNLCK));
+    });
+    FAILS(lock(file, F_SETLKW, F_WRLCK), EBADF);
+}
+
 }  // namespace
 }  // namespace conformance

@@ -119,6 +119,9 @@ long control_flags(int number, int command, long argument) {
     description& target = *TRY(description_of(number, true));
     TRY(enter_row(row_family::fcntl, command, -EINVAL));
     if (command == F_SETFL) target.io_descriptor = number;
+    // Nothing would release a lock whose descriptor another thread has closed during the wait.
+    const descriptor_table::entry* const slot = own_table().find(number);
+    if (command == F_SETLKW && (slot == nullptr || slot->target.get() != &target)) return -EBADF;
     switch (command) {
         case F_DUPFD:
         case F_DUPFD_CLOEXEC:
