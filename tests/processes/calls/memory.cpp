@@ -265,5 +265,15 @@ TEST(memory, a_mapping_is_a_buffer_for_its_own_file) {
     EQ(contents("a"), "cbcabc");
 }
 
+TEST(memory, pages_that_regain_their_protection_can_be_remapped_together) {
+    constexpr int access = PROT_READ | PROT_WRITE;
+    auto* const start =
+        static_cast<char*>(mmap(nullptr, 3 * page, access, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+    start[0] = 'x';
+    OK(mprotect(start + page, page, PROT_NONE));
+    OK(mprotect(start, 3 * page, access));
+    CHECK(mremap(start, 3 * page, 4 * page, MREMAP_MAYMOVE) != MAP_FAILED);
+}
+
 }  // namespace
 }  // namespace conformance

@@ -87,6 +87,13 @@ void address_space::merge_at(long address) {
     ranges_.erase(upper);
 }
 
+/// Applies merge_at() to both ends of the range, and to each boundary between them.
+void address_space::merge_within(long address, long bytes) {
+    for (auto it = ranges_.lower_bound(address);
+         it != ranges_.end() && it->first <= address + bytes;)
+        merge_at((it++)->first);
+}
+
 void address_space::forget(long address, long bytes) {
     split_at(address);
     split_at(address + bytes);
@@ -185,8 +192,7 @@ long address_space::protect(long address, long bytes, int protection) {
         if (has(protection, PROT_WRITE) && range.is_shared() && range.source->file)
             range.source->file->allow_stores();
     }
-    merge_at(address + bytes);
-    merge_at(address);
+    merge_within(address, bytes);
     return 0;
 }
 
@@ -221,6 +227,7 @@ long address_space::set_fork_advice(long address, long bytes, mapping::fork_advi
         if (advice == mapping::fork_advice::wipe && it->second.is_shared()) return -EINVAL;
         it->second.on_fork = advice;
     }
+    merge_within(address, bytes);
     return 0;
 }
 

@@ -92,6 +92,7 @@ class address_space {
     void forget(long address, long bytes);
     void remember(long address, const mapping&);
     void merge_at(long address);
+    void merge_within(long address, long bytes);
 
     std::map<long, mapping> ranges_;  // by their first address
     long total_bytes_ = 0;
