@@ -29,7 +29,8 @@ class job_stream final : public description {
     long write(io_buffer& buffer) override {
         constexpr std::size_t burst_bytes_max = 64 << 20;
         const std::string bytes = TRY(buffer.take(protocol::data_bytes_max));
-        if (std::exchange(burst_start_, now() / millisecond) != burst_start_) burst_bytes_ = 0;
+        const long time_ms = now() / millisecond;
+        if (std::exchange(burst_start_, time_ms) != time_ms) burst_bytes_ = 0;
         burst_bytes_ += bytes.size();
         if (burst_bytes_ > burst_bytes_max)
             reach_limit("output limit: a program printed 64 MiB without waiting");
