@@ -32,8 +32,6 @@ protocol::inode_attributes attributes_of(const struct stat& status) {
         attributes.user = status.st_uid;
         attributes.group = status.st_gid;
     }
-    // Changes go to the node's disk, so a program can also run in a read-only checkout.
-    if (machine().user != 0) attributes.mode |= S_IWUSR;
     attributes.device = as<unsigned>(status.st_rdev);
     // Python and others compare the time of a source with the one recorded in its cache.
     if (S_ISREG(status.st_mode)) {
