@@ -51,7 +51,7 @@ std::pair<std::size_t, std::size_t> narrow(const auto& replay_at, std::size_t co
     return {fails, holds};
 }
 
-int bisect(const bisect_arguments& args) {
+int bisect(const session& invocation, const bisect_arguments& args) {
     const std::vector<std::string>& programs = args.programs;
     if (programs.size() < 2)
         throw failure("--programs: expected at least two, the oldest build first");
@@ -59,7 +59,7 @@ int bisect(const bisect_arguments& args) {
     const std::vector inputs{find_schedule(args.target, args.corpus)};
     bisect_report report;
     const auto replay_at = [&](std::size_t index) {
-        const replayed result = replay_in(programs[index], inputs).front();
+        const replayed result = replay_in(invocation, programs[index], inputs).front();
         std::string text = programs[index] + "  " + replay_summary(result) + "\n";
         for (const std::string& edit : result.outcome.edits) text += "    " + edit + "\n";
         if (!args.json) print(text);

@@ -121,6 +121,17 @@ void make_directory(const fs::path& directory) {
     }
 }
 
+/// Returns the counterexample as the directory `to` must store it; see moved_to().
+counterexample moved(const session& invocation, const counterexample& finding,
+                     const fs::path& source_file, const fs::path& to) {
+    const auto entry = moved_to(invocation, as_stored(finding, finding.id, source_file), to);
+    return entry ? *entry->finding : finding;
+}
+
+fs::path corpus_directory(const corpus_arguments& args) {
+    return fs::path(args.corpus_file).parent_path();
+}
+
 // ---- actions -----------------------------------------------------------------------------------
 
 int list_corpus(const corpus_arguments& args) {
@@ -138,14 +149,15 @@ int show_entry(const corpus_arguments& args) {
     return finish(args, found, to_text(found));
 }
 
-int export_entries(const corpus_arguments& args) {
+int export_entries(const session& invocation, const corpus_arguments& args) {
     if (args.all != args.id.empty()) throw failure("corpus export: expected an ID or --all");
     const corpus store = open_corpus(args, corpus::access::read);
     const auto entries =
         args.all ? readable_entries(store) : std::vector{value_or_throw(store.find(args.id))};
     make_directory(args.out);
     std::vector<std::string> written;
-    for (const counterexample& each : entries) {
+    for (const counterexample& entry : entries) {
+        const counterexample each = moved(invocation, entry, args.corpus_file, args.out);
         const fs::path file = fs::path(args.out) / file_name_of(each);
         write_file(file, to_text(each));
         written.push_back(file.string());
@@ -198,10 +210,12 @@ int remove_entries(const corpus_arguments& args) {
 }
 
 /// Imports nothing if any file is invalid.
-int import_files(const corpus_arguments& args) {
+int import_files(const session& invocation, const corpus_arguments& args) {
     std::vector<counterexample> read;
-    for (const std::string& file : args.files)
-        read.push_back(value_or_throw(parse_counterexample(read_text_file(file).text, file)));
+    for (const std::string& file : args.files) {
+        const auto entry = value_or_throw(parse_counterexample(read_text_file(file).text, file));
+        read.push_back(moved(invocation, entry, file, corpus_directory(args)));
+    }
     corpus store = open_corpus(args, corpus::access::write);
     std::vector<std::string> added;
     for (const counterexample& each : read) {
@@ -211,9 +225,22 @@ int import_files(const corpus_arguments& args) {
                   grouped(added.size()) + " of " + grouped(read.size()) + " were new\n");
 }
 
-int merge_corpus(const corpus_arguments& args) {
+int merge_corpus(const session& invocation, const corpus_arguments& args) {
     corpus store = open_corpus(args, corpus::access::write);
-    const std::size_t added = value_or_throw(store.merge(args.file));
+    const corpus source = value_or_throw(corpus::open(args.file, corpus::access::read));
+    // The merge copies all entries as they are. Those that need another path are then replaced.
+    std::vector<std::string> misplaced;
+    std::vector<counterexample> replacements;
+    for (const counterexample& each : value_or_throw(source.list())) {
+        counterexample entry = moved(invocation, each, args.file, corpus_directory(args));
+        if (entry.id == each.id) continue;
+        if (!store.find(each.id)) misplaced.push_back(each.id);
+        replacements.push_back(std::move(entry));
+    }
+    std::size_t added = value_or_throw(store.merge(args.file)) - misplaced.size();
+    for (const std::string& id : misplaced) value_or_throw(store.remove(id));
+    for (const counterexample& each : replacements)
+        added += value_or_throw(store.add(each)) ? 1 : 0;
     return finish(args, keyed<std::size_t>{{"added", added}},
                   counted(added, "new counterexample") + "\n");
 }

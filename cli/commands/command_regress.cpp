@@ -141,7 +141,8 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
 
 /// Replaces each entry with one per program, and replays them. Removes and returns those of the
 /// programs that did not finish before an interruption.
-std::vector<regression> replay_all_in(const std::vector<std::string>& programs,
+std::vector<regression> replay_all_in(const session& invocation,
+                                      const std::vector<std::string>& programs,
                                       std::vector<regression>& all) {
     std::vector<regression> entries = std::exchange(all, {});
     std::vector<stored_schedule> inputs;
@@ -151,7 +152,7 @@ std::vector<regression> replay_all_in(const std::vector<std::string>& programs,
     for (const std::string& program : programs) {
         for (regression& each : entries) each.program = program;
         try {
-            std::vector<replayed> replays = replay_in(program, inputs);
+            std::vector<replayed> replays = replay_in(invocation, program, inputs);
             for (std::size_t index = 0; index < entries.size(); ++index)
                 all.emplace_back(entries[index]).replay = std::move(replays[index]);
         } catch (const interrupted&) {
@@ -226,8 +227,9 @@ int regress(const session& invocation, const regress_arguments& args) {
             all.push_back({read_schedule(file)});
     }
     const interruptions signal_guard;
-    const std::vector<regression> skipped =
-        uses_programs ? replay_all_in(args.programs, all) : replay_all(invocation, all, args);
+    const std::vector<regression> skipped = uses_programs
+                                                ? replay_all_in(invocation, args.programs, all)
+                                                : replay_all(invocation, all, args);
     if (args.junit) write_file(*args.junit, junit_of(invocation, all, skipped, corpus_file));
     if (args.json) {
         std::vector<regression_report> reports;

@@ -44,7 +44,7 @@ std::string output_of(const std::string& command) {
 
 }  // namespace
 
-std::vector<replayed> replay_in(const std::string& program,
+std::vector<replayed> replay_in(const session& invocation, const std::string& program,
                                 const std::vector<stored_schedule>& inputs) {
     if (interruptions::came() != 0) throw interrupted{};
     const temporary_directory scratch;
@@ -52,9 +52,11 @@ std::vector<replayed> replay_in(const std::string& program,
     for (std::size_t index = 0; index < inputs.size(); ++index) {
         const std::string number = std::to_string(index);
         const std::string name = std::string(20 - number.size(), '0') + number + ".schedule";
-        const auto& found = inputs[index].finding;
+        // Every build finds a path that is relative to the working directory.
+        const stored_schedule input =
+            moved_to(invocation, inputs[index], {}).value_or(inputs[index]);
         files.push_back(scratch.path() / name);
-        write_file(files.back(), found ? to_text(*found) : inputs[index].text);
+        write_file(files.back(), input.finding ? to_text(*input.finding) : input.text);
     }
     const std::string errors = scratch.path() / "errors";
     const std::string output = output_of(

@@ -5,6 +5,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/application_files.hpp>
+#include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/quote.hpp>
@@ -55,10 +56,7 @@ counterexample for_corpus(const application& app, const counterexample& finding,
     schedule moved = finding.schedule;
     std::string& path = moved.application.parameters[app.file_parameter];
     path = path_from(std::filesystem::path(corpus_file).parent_path(), path);
-    counterexample entry = make_counterexample(std::move(moved), finding.verdict, finding.violation,
-                                               finding.trace_hash, finding.provenance);
-    entry.inputs = finding.inputs;
-    return entry;
+    return with_schedule(finding, std::move(moved));
 }
 
 std::string format_model_need(const application& app, const schedule& input,

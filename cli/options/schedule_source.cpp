@@ -209,6 +209,28 @@ static bool lacks_steps(const application& application, const stored_schedule& r
     return !read.finding && read.schedule.steps.empty() && !application.workload.empty();
 }
 
+counterexample with_schedule(const counterexample& finding, schedule input) {
+    counterexample entry = make_counterexample(std::move(input), finding.verdict, finding.violation,
+                                               finding.trace_hash, finding.provenance);
+    entry.status = finding.status;
+    entry.inputs = finding.inputs;
+    return entry;
+}
+
+std::optional<stored_schedule> moved_to(const session& invocation, stored_schedule read,
+                                        const fs::path& directory) {
+    stored_schedule copy = read;
+    copy.directory = directory;
+    if (!resolve(invocation, read) || !read.app->file) return std::nullopt;
+    if (resolve(invocation, copy) && copy.app == read.app) return std::nullopt;
+    std::string& path = read.schedule.application.parameters[read.app->file_parameter];
+    path = path_from(directory, path);
+    read.directory = directory;
+    if (read.finding) read.finding = with_schedule(*read.finding, read.schedule);
+    read.text = to_text(effective_schedule(*read.app, read));
+    return read;
+}
+
 schedule effective_schedule(const application& application, const stored_schedule& read) {
     schedule result = read.schedule;
     if (lacks_steps(application, read))

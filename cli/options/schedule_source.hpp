@@ -51,6 +51,15 @@ struct stored_schedule {
 [[nodiscard]] const application& application_of(const session&, stored_schedule&,
                                                 const std::optional<std::string>& file = {});
 
+/// Returns the counterexample with an equivalent schedule, and with the id of that.
+[[nodiscard]] counterexample with_schedule(const counterexample&, schedule);
+
+/// Returns the schedule as a file or corpus in `directory` must store it, so that it still names
+/// the same file of its application. A counterexample then has another id. Returns nothing if the
+/// schedule needs no change, or if its application cannot be loaded.
+[[nodiscard]] std::optional<stored_schedule> moved_to(const session&, stored_schedule,
+                                                      const std::filesystem::path& directory);
+
 /// Returns the schedule to run. A hand-written one without steps gets the default workload; only
 /// then does `note_on_steps` return a notice.
 [[nodiscard]] schedule effective_schedule(const application&, const stored_schedule&);
