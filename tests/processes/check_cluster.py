@@ -9,7 +9,7 @@ import unittest
 from contextlib import closing
 from typing import Any
 
-from case import HERE, IMPORTS, Case
+from case import HERE, IMPORTS, PARTITA, Case
 
 # Answers each connection with the content of the file `data`, after a slow start.
 SERVER = IMPORTS + """time.sleep(2)
@@ -212,6 +212,12 @@ class Phases(ClusterCase):
         times = self.account(file, "sleep 1", "crash db at write data #1")
         self.assertAlmostEqual(times["db starts"][1] - times["crash db"][0], 9.5, delta=0.51)
 
+    def test_a_held_message_is_released_after_the_last_step(self) -> None:
+        file = self.cluster("node a: python3 server.py", "client: sleep 30",
+                            "node b: sh -c 'sleep 3; python3 fetch.py a; cat'")
+        times = self.account(file, "hold a -> b tcp_data #1 until b at timer program_timeout #99")
+        self.assertAlmostEqual(times["b prints b'none'"][0], 5, delta=0.1)
+
     def test_no_fault_begins_once_the_final_clients_have_started(self) -> None:
         file = self.cluster("node db: sh -c 'sleep 5; echo a > data; cat'", "final: sleep 30")
         report = self.report("run", file, "--with=sleep 1", "--with=crash db at write data #1")
@@ -270,6 +276,22 @@ class Storing(ClusterCase):
         os.chdir("system")
         words = "replay", entry["counterexamples"][0], "--corpus=../store/a.db"
         self.assertEqual(self.report(*words, code=1)["replay"], "exact")
+
+    def test_an_entry_finds_its_cluster_file_wherever_it_is_copied(self) -> None:
+        os.makedirs("deep/store")
+        corpus = "--corpus=deep/store/a.db"
+        schedule = write("system/near", "app processes cluster=a.cluster")
+        entry = self.stored(schedule, corpus)
+        exported = self.report("corpus", "export", entry, corpus, "--out=out")["files"][0]
+        self.partita("replay", exported, code=1)
+        self.partita("corpus", "import", exported, "--corpus=imported.db")
+        for added in 1, 0:
+            merge = "corpus", "merge", "deep/store/a.db", "--corpus=merged.db"
+            self.assertEqual(self.report(*merge), {"added": added})
+        programs = "--programs", PARTITA
+        for words in (["--corpus=imported.db"], ["--corpus=merged.db"], [corpus, *programs],
+                      [schedule, *programs]):
+            self.assertIn(": 1 reproduce", self.text("regress", *words, code=1))
 
     def test_a_replay_says_when_the_cluster_file_has_changed_or_is_missing(self) -> None:
         file = pathlib.Path("system/a.cluster")

@@ -194,7 +194,10 @@ std::optional<std::string> setup_problem(const name_map& hosts, const trace& log
 }
 
 void finish_cluster(live_trial& trial, const cluster_layout& cluster) {
-    if (trial.is_disturbed()) trial.take("fault resolve_all");
+    if (trial.is_disturbed()) {
+        end_faults(trial);
+        trial.control()->allow_deviations(true);
+    }
     wait_for_clients(trial, cluster.nodes_with(host_role::client));
     const std::vector<node_id> finals = cluster.nodes_with(host_role::final_client);
     if (finals.empty() && std::ranges::none_of(cluster.hosts, has_probes)) return;
