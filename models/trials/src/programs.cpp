@@ -6,6 +6,20 @@
 #include <partita/faults/weaken.hpp>
 
 namespace partita {
+namespace {
+
+/// Whether a kill never happened although the crash that it replaces did. The trial then says
+/// nothing about kills.
+bool misses_kill(const schedule& variant, const trial_report& report,
+                 const trial_report& original) {
+    for (std::size_t index = 0; index < std::min(report.met.size(), original.met.size()); ++index) {
+        if (variant.deviations[index].action == "kill" && original.met[index] && !report.met[index])
+            return true;
+    }
+    return false;
+}
+
+}  // namespace
 
 std::vector<fault_kind> all_fault_kinds(const application& application) {
     std::vector<fault_kind> kinds = all_fault_kinds();
@@ -38,7 +52,7 @@ power_loss_role power_loss_in(const schedule& failing, runner& trials) {
     power_loss_role role = power_loss_role::needed;
     for (const schedule& each : variants) {
         const trial_report report = trials.run_one({&each, {}, wanted::verdict});
-        if (report.verdict == verdict::holds) continue;
+        if (report.verdict == verdict::holds && !misses_kill(each, report, original)) continue;
         if (report.violation && same_failure(*report.violation, *original.violation))
             return power_loss_role::kill_suffices;
         role = power_loss_role::unknown;
