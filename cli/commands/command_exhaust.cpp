@@ -319,7 +319,7 @@ std::string text_of(const application& app, const search_result& result,
                     const certificate_frame& frame, const findings& store) {
     std::string text = headline(result.found);
     if (const auto& first = result.found.first_inconclusive; first && !app.bounds_are_findings)
-        text += wrapped("the first inconclusive trial: " + first->kind + ": " + first->explanation);
+        text += format_first_inconclusive(first);
     if (!result.minimal.empty())
         text += "minimal counterexamples:\n" + store.format(result.minimal.size()) +
                 format_power_loss(result.power_loss, "the first ");

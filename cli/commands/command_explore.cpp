@@ -150,9 +150,7 @@ std::string format_result(const explore_report& report) {
             text += format_history(app, run_isolated(app, finding->schedule, isolation));
         text += format_model_need(app, finding->schedule, finding->shrunk.report, isolation);
     } else if (const auto& first = report.first_inconclusive.value_or_null) {
-        const auto& reason = first->reason.value_or_null;
-        text += wrapped("the first inconclusive trial: " +
-                        (reason ? reason->kind + ": " + reason->explanation : "no reason given"));
+        text += format_first_inconclusive(first->reason.value_or_null);
         text += "replay: " + first->command;
     }
     return text;

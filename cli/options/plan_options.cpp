@@ -130,7 +130,7 @@ fault_plan plan_of(const plan_options& options, const subject& target,
     if (options.kinds) {
         allow_kinds(plan, *options.kinds, app, "--kinds");
     } else if (!declared.kinds.empty()) {
-        allow_kinds(plan, declared.kinds, app, "faults:");
+        allow_kinds(plan, declared.kinds, app, (app.file ? app.file->path + ": " : "") + "faults:");
     } else {
         for (const fault_kind kind : usual) (void)plan.allow(kind);
     }

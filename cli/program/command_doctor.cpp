@@ -281,7 +281,7 @@ void print_report(const doctor_report& report) {
 
 int examine(const session& invocation, const doctor_arguments& args) {
     if (args.table) {
-        if (!args.command.empty() || args.json)
+        if (!args.command.empty() || !args.set.empty() || !args.input.empty() || args.json)
             throw failure("--table: expected no other argument");
         print(table_as_markdown());
         return exit_code::holds;

@@ -166,6 +166,14 @@ std::string indented(const schedule& input) {
     return text;
 }
 
+std::string format_first_inconclusive(const std::optional<violation>& reason) {
+    const std::string label = "the first inconclusive trial: ";
+    if (!reason) return label + "no reason given\n";
+    // The explanation of a bound begins with its kind.
+    if (reason->explanation.starts_with(reason->kind)) return wrapped(label + reason->explanation);
+    return wrapped(label + reason->kind + ": " + reason->explanation);
+}
+
 std::string indented(const application& app, const schedule& input) {
     return indented(with_host_names(app.host_names, input));
 }

@@ -22,6 +22,8 @@ namespace partita::cli {
 [[nodiscard]] std::string format_history(const application&, const outcome&);
 /// Formats the verdict and violation, one field per line.
 [[nodiscard]] std::string format_verdict(verdict, const std::optional<violation>&);
+/// Formats the reason of a search's first inconclusive trial.
+[[nodiscard]] std::string format_first_inconclusive(const std::optional<violation>& reason);
 /// Whether a drop with this `reason` means that no actor accepts the message, which is reported. A
 /// message to the address of a stopped actor is normal: a late reply.
 [[nodiscard]] bool is_refusal(const message_type&, const actor_id& destination,
