@@ -40,7 +40,7 @@ def time_out(*_: object) -> None:
 def read() -> Iterable[int]:
     with connect(next(nodes)) as connection:
         channel = connection.channel()
-        for body in iter(lambda: channel.basic_get("set")[2], None):
+        while body := channel.basic_get("set")[2]:
             numbers.add(int(body))
     return numbers
 
