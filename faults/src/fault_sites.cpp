@@ -24,6 +24,15 @@ bool finishes_batch(const disk_operation& operation) {
     return operation.file.empty() && operation.verb == disk_verb::sync;
 }
 
+/// Keeps a message at the site of a pause until its node resumes, which is due after `stall_time`.
+/// The pause of a program may end early. Its packet therefore waits only for an instant, and then
+/// with the other events of the paused node.
+disposition hold_for_pause(duration stall_time, direction way, bool is_packet) {
+    if (stall_time == duration{0}) return {};
+    const bool waits_in_node = is_packet && way == direction::receive;
+    return disposition::hold(waits_in_node ? duration{1} : stall_time, "paused");
+}
+
 }  // namespace
 
 void asked_sites::add(site_place place) {
@@ -197,8 +206,7 @@ disposition fault_sites::at_outside_message(node_id here, direction way, const e
             environment_.arrivals->happened(label_of(message), {});
         happened(label_of(message));
     }
-    const duration stall_time = nodes_.stalled_for(here);
-    return stall_time > duration{0} ? disposition::hold(stall_time, "paused") : disposition{};
+    return hold_for_pause(nodes_.stalled_for(here), way, environment_.has_programs);
 }
 
 disposition fault_sites::at_message(node_id here, direction way, const envelope& message) {
@@ -223,7 +231,13 @@ disposition fault_sites::at_message(node_id here, direction way, const envelope&
     if (arrives && !sum.dropped && follows_events()) happened(label_of(message));
     if (!sum.dropped && nodes_.any_stalled()) {
         const duration stall_time = nodes_.stalled_for(here);
-        if (stall_time > duration{0}) combine(sum, disposition::hold(stall_time, "paused"));
+        if (stall_time > duration{0})
+            combine(sum, hold_for_pause(stall_time, way, environment_.has_programs));
+    }
+    if (environment_.has_programs && !sum.dropped && sum.delay > duration{0}) {
+        // A delayed packet blocks its link, so the fault lasts until it arrives.
+        injector_.last_fault_ =
+            std::max(injector_.last_fault_, later(environment_.now(), sum.delay));
     }
     return sum;
 }

@@ -53,7 +53,7 @@ duration nemesis::before_command(std::uint64_t number) {
 }
 
 void nemesis::note(std::string_view text) {
-    last_fault_ = environment_.now();
+    last_fault_ = std::max(last_fault_, environment_.now());
     environment_.events->record({event_kind::fault,
                                  environment_.now(),
                                  environment_.control->nodes().front(),
@@ -82,7 +82,7 @@ bool nemesis::when_quiet() {
 
 bool nemesis::restart_oldest() {
     if (!nodes_.any_returns_when_quiet()) return false;
-    last_fault_ = environment_.now();
+    last_fault_ = std::max(last_fault_, environment_.now());
     nodes_.restart_oldest();
     return true;
 }

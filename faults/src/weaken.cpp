@@ -97,11 +97,12 @@ deviation kill_for(const deviation& crash) {
     return {"kill", crash.site, crash.arguments};
 }
 
-/// A crash prevents the send at its site, but after a kill the machine still sends the packet. The
-/// kill that prevents it is at the previous site of the node. Returns `kill` if there is none.
+/// A crash prevents the send or disk operation at its site, but a kill lets it complete. The kill
+/// that prevents it is at the previous site of the node. Returns `kill` if there is none.
 deviation one_site_earlier(deviation kill, const label_list& sites) {
     const std::string& target = kill.site.text();
-    if (target.find(" at send ") == std::string::npos) return kill;
+    if (target.find(" at send ") == std::string::npos && !is_site_of(site_place::disk, target))
+        return kill;
     const std::string prefix = target.substr(0, target.find(' ') + 1);
     std::string_view previous;
     for (const std::string_view label : sites) {

@@ -9,7 +9,7 @@ namespace {
 constexpr std::uint64_t file_bytes_max = std::uint64_t{1} << 30;
 
 disk_result<void> submit_to(simulated_volume& volume, const volume_request::any& request) {
-    const disk_result<inode_number> result = volume.submit(request, {});
+    const disk_result<inode_number> result = volume.submit(request);
     if (!result) return tl::unexpected(result.error());
     return {};
 }
@@ -58,7 +58,7 @@ disk_result<std::unique_ptr<disk_file>> simulated_files::open(std::string_view n
         if (const auto it = others.find(name); it != others.end()) {
             inode = it->second;
         } else if (create) {
-            inode = volume_.submit(volume_request::create{.entry = flat_entry(name)}, {});
+            inode = volume_.submit(volume_request::create{.entry = flat_entry(name)});
         } else {
             return tl::unexpected(disk_error::not_found);
         }

@@ -67,10 +67,25 @@ class Input(ClusterCase):
                      "env", "env A", "env b: A=1", "env 1=2", "user: no-such-user", "user a:",
                      "param", "param A", "param seed=1", "param A=1 A=2", "children: maybe",
                      "faults:", "faults: kil", "faults: kill=x", "faults: kill:x",
-                     "faults: kill, at most", "faults: kill, at least 1", "faults a: kill"):
+                     "faults: kill, at most", "faults: kill, at least 1", "faults a: kill",
+                     "faults: reset:1s", "faults: delay:quiet", "faults: all:1s"):
             with self.subTest(line=line):
                 text = self.partita("run", self.cluster("node a: cat", line), code=2)
                 self.assertRegex(text, r"^partita: .*a.cluster:3: .*\n\Z")
+
+    def test_a_schedule_without_its_cluster_file_gets_a_hint(self) -> None:
+        self.assertIn("cluster=FILE", self.text("run", self.cluster("sleep 1"), code=2))
+
+    def test_a_wrong_number_of_nodes_is_refused(self) -> None:
+        text = self.text("run", self.cluster("node: cat"), "--set=nodes=2", code=2)
+        self.assertIn("has 1 node, not 2", text)
+
+    def test_a_type_of_packet_is_valid_even_if_none_is_sent(self) -> None:
+        file = self.cluster("node: cat", "node: cat")
+        report = self.report("run", file, "--with=omit n1 -> n2 tcp_data #1")
+        self.assertEqual(report["not_met"], ["omit n1 -> n2 tcp_data #1"])
+        self.assertRegex(self.text("run", file, "--with=omit n1 -> n2 tcp_dat #1", code=2),
+                         "unknown message type 'tcp_dat'.*tcp_data")
 
     def test_other_encodings_and_line_ends_are_read(self) -> None:
         pathlib.Path("a.cluster").write_text("# x\r\nApp Processes\r\nNode A: cat\r\n", "utf-16")
@@ -189,6 +204,16 @@ class Phases(ClusterCase):
                 self.assertRegex(report["violation"]["explanation"],
                                  f"^`sh -c 'echo out.*{reason}.*: err; .*: out$")
 
+    def test_the_last_output_of_a_probe_is_quoted_once(self) -> None:
+        file = self.cluster("node db: cat", "ready db: sh -c 'echo out; false'")
+        explanation = self.report("run", file, code=4)["violation"]["explanation"]
+        self.assertEqual(explanation.count("ends with: out"), 1)
+
+    def test_the_kind_of_a_bound_does_not_quote_a_probe(self) -> None:
+        file = self.cluster("node db: cat", "ready db: mkdir once")
+        violation = self.report("run", file, "--with=fault kill db", code=4)["violation"]
+        self.assertEqual(violation["kind"], "a server was not ready after the faults had ended")
+
     def test_a_search_ends_at_once_if_the_set_up_fails(self) -> None:
         file = self.cluster("node db: false", "ready db: true")
         report = self.report("explore", file, code=4)
@@ -221,6 +246,29 @@ class Phases(ClusterCase):
     def test_no_fault_begins_once_the_final_clients_have_started(self) -> None:
         file = self.cluster("node db: sh -c 'sleep 5; echo a > data; cat'", "final: sleep 30")
         report = self.report("run", file, "--with=sleep 1", "--with=crash db at write data #1")
+        self.assertEqual(report["not_met"], ["crash n1 at write data #1"])
+
+    def test_no_packet_is_delayed_once_the_final_clients_have_started(self) -> None:
+        file = self.cluster("node a: python3 server.py", "final: true",
+                            "node b: sh -c 'sleep 3; python3 fetch.py a; cat'")
+        for line, start in [("delay a -> b tcp_data #1 by 1h", 3603),
+                            ("pause a at send a -> b tcp_data #1 for 1m", 63),
+                            ("pause b at receive a -> b tcp_data #1 for 1h", 6)]:
+            with self.subTest(line=line):
+                times = self.account(file, line)
+                self.assertLessEqual(times["b prints b'none'"][0], times["final : ok"][0])
+                self.assertAlmostEqual(times["final : ok"][0], start, delta=0.1)
+
+    def test_a_written_final_step_ends_the_faults_first(self) -> None:
+        file = self.cluster(*self.READY, "final last: python3 fetch.py db")
+        times = self.account(file, "fault crash db", "final", "sleep 1")
+        self.assertLess(times["last prints b'none'"][0], times["sleep 1 : ok"][0])
+        self.assertEqual(len(times["final : ok"]), 1)
+
+    def test_a_written_final_step_stops_the_deviations(self) -> None:
+        file = self.cluster("node db: sh -c 'sleep 5; echo a > data; cat'", "final: sleep 30")
+        report = self.report("run", file, "--with=final", "--with=sleep 9",
+                             "--with=crash db at write data #1")
         self.assertEqual(report["not_met"], ["crash n1 at write data #1"])
 
     def test_final_clients_wait_for_a_server_that_is_stopping(self) -> None:
@@ -259,6 +307,15 @@ class Names(ClusterCase):
         for line in "fault kill web", "crash web at write db #1":
             self.assertIn("db, cache-1", self.partita("run", "a.cluster", f"--with={line}", code=2))
 
+    def test_a_fault_of_a_client_is_refused_with_the_servers(self) -> None:
+        file = self.cluster("node db: cat", "client w: true")
+        for line in "fault kill %s", "kill %s at timer program_timeout #1":
+            for host, reason in ("w", "w is a client"), ("x", "unknown node"), ("cx", "unknown"):
+                text = self.text("run", file, "--with=" + line % host, code=2)
+                self.assertRegex(text, f"'{line % host}': {reason}.*: expected (one of )?db$")
+        text = self.text("run", file, "--with=fault link_delay db 3x", code=2)
+        self.assertTrue(text.endswith("found '3x'"), text)
+
 
 class Storing(ClusterCase):
     def setUp(self) -> None:
@@ -292,6 +349,14 @@ class Storing(ClusterCase):
         for words in (["--corpus=imported.db"], ["--corpus=merged.db"], [corpus, *programs],
                       [schedule, *programs]):
             self.assertIn(": 1 reproduce", self.text("regress", *words, code=1))
+
+    def test_an_export_does_not_depend_on_the_working_directory(self) -> None:
+        write("other/a.cluster", "app processes", "node: cat")
+        os.chdir("system")
+        entry = self.stored(write("a", "app processes cluster=a.cluster"))
+        self.partita("corpus", "export", entry, "--out=../out")
+        os.chdir("../other")
+        self.assertIn(": 1 reproduce", self.text("regress", "--from=../out", code=1))
 
     def test_a_replay_says_when_the_cluster_file_has_changed_or_is_missing(self) -> None:
         file = pathlib.Path("system/a.cluster")
@@ -359,6 +424,12 @@ class Verdicts(ClusterCase):
     def test_an_exit_after_a_fault_is_shown_and_is_no_violation(self) -> None:
         times = self.account(self.cluster("node db: cat"), "fault kill db")
         self.assertIn("db was killed by SIGKILL", times)
+
+    def test_a_server_that_crashes_while_it_stops_violates_exits(self) -> None:
+        for action, code in ("kill -SEGV $$", 1), ("kill -ABRT $$", 1), ("exit 139", 0):
+            write("stop.sh", f"trap '{action}' TERM; sleep 999 & wait")
+            words = "run", self.cluster("node db: sh stop.sh"), "--property=exits"
+            self.partita(*words, "--with=sleep 1", "--with=fault stop db", code=code)
 
     def test_limits_are_printed_on_request(self) -> None:
         file = self.cluster("node: cat")

@@ -66,6 +66,12 @@ class Effects(Case):
                  "fault crash n1", "fault restart n1", "sleep 1")
         self.assertEqual(self.printed(file, *steps), ["b'new'", "b''"])
 
+    def test_the_disk_operation_at_a_kill_is_the_last_effect(self) -> None:
+        file = self.servers("if os.path.exists('a'): print(open('a').read())\nelse:\n"
+                            "    file = os.open('a', os.O_CREAT | os.O_WRONLY)\n"
+                            "    os.write(file, b'1'), print('late'), os.write(file, b'2')")
+        self.assertEqual(self.printed(file, "sleep 3", "kill n1 at write a #1 for 1s"), ["1"])
+
     def test_a_stopped_program_has_its_grace_period(self) -> None:
         file = self.servers(GRACEFUL)
         for stop, lines in ("fault stop n1", ["term", "bye"]), ("fault stop n1 1s", ["term"]):

@@ -175,7 +175,7 @@ class Faults(Case):
         client = CONNECT + "link.send(bytes(1 << 16)), link.send(b'late')"
         printed = self.printed(self.servers(server, client), "sleep 2",
                                "kill n2 at send n2 -> n1 tcp_data #1")
-        self.assertEqual([0 < int(it) <= 1 << 16 for it in printed], [True])
+        self.assertEqual(printed, [str(1 << 16)])
 
 
 class Datagrams(Case):

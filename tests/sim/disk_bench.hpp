@@ -17,7 +17,7 @@ class disk_bench final : private clock_port {
     simulated_files& files() { return storage_->files(); }
     simulated_volume& volume() { return files().volume(); }
     inode_number submit(const volume_request::any& request) {
-        return volume().submit(request, {}).value();
+        return volume().submit(request).value();
     }
     std::string content_of(inode_number file) {
         const sparse_content& content = volume().state_of(file).content;

@@ -158,17 +158,11 @@ TEST_F(ext4_disk, an_overwrite_can_be_torn_and_needs_no_commit) {
 TEST_F(ext4_disk, later_syncs_skip_the_data_of_a_failed_one) {
     const inode_number file = create("a", "x");
     disk.watcher = [](node_id, disk_operation& it) { it.error = disk_error::failed; };
-    EXPECT_FALSE(disk.volume().submit(request::sync{file}, {}));
+    EXPECT_FALSE(disk.volume().submit(request::sync{file}));
     disk.watcher = nullptr;
     sync(file);
     EXPECT_EQ(disk.content_of(file), "x");
     EXPECT_EQ(after_crash(), (listing{{"a", ""}}));
-}
-
-TEST_F(ext4_disk, a_cancelled_request_has_no_effect) {
-    const inode_number file = create("a", "x");
-    EXPECT_FALSE(disk.volume().submit(request::sync{file}, [] { return true; }));
-    EXPECT_EQ(after_crash(), listing{});
 }
 
 TEST_F(ext4_disk, a_late_writeback_does_not_undo_a_newer_time) {

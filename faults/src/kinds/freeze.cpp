@@ -20,7 +20,7 @@ constexpr std::array freeze_windows{window_form{
 
 constexpr std::array freeze_sites{site_form{
     .verb = "freeze",
-    .place = site_place::node,
+    .place = site_place::node_end,
     .keyword = "for",
     .argument = fault_word::time,
     .required = true,

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <string>
 
 #include <partita/runtime/ids.hpp>
 #include <partita/runtime/message.hpp>
+#include <partita/runtime/packet_types.hpp>
 
 /// The messages that carry the traffic of programs. Stored schedules refer to their names.
 namespace partita::detail::wire {
@@ -44,8 +46,9 @@ struct fields {
 PARTITA_PACKET_FIELDS(fields)
 
 // One message type per kind of packet, so that site labels name the kind.
-#define PARTITA_PACKET_TYPE(name) \
-    struct name : fields {};      \
+#define PARTITA_PACKET_TYPE(name)                                                  \
+    struct name : fields {};                                                       \
+    static_assert(std::ranges::count(packet_types, std::string_view(#name)) == 1); \
     PARTITA_PACKET_FIELDS(name)
 PARTITA_PACKET_TYPE(tcp_connect)
 PARTITA_PACKET_TYPE(tcp_accept)

@@ -149,8 +149,8 @@ volume_request::any disk_request_of(const protocol::record& record) {
 }  // namespace
 
 program_disk::program_disk(volume_port& volume, clock_port& real_clock, disk_model model,
-                           const std::string& home, std::function<bool()> is_interrupted)
-    : volume_(volume), is_interrupted_(std::move(is_interrupted)) {
+                           const std::string& home, std::function<bool()> is_killed)
+    : volume_(volume), is_killed_(std::move(is_killed)) {
     volume_.mount(model == disk_model::ext4 ? volume_rules::ext4 : volume_rules::posix, real_clock,
                   home);
 }
@@ -177,21 +177,17 @@ void program_disk::apply(const protocol::record& record, const record_sink& sink
         submit(*notification);
         return;
     }
+    const std::int64_t result = is_killed_() ? -EINTR : submit(disk_request_of(record));
     std::string reply;
-    protocol::append_record(reply, protocol::reply{submit(disk_request_of(record))});
+    protocol::append_record(reply, protocol::reply{result});
     sink(reply);
 }
 
 void program_disk::sync_all() { submit(volume_request::sync_all{.is_site = false}); }
 
 std::int64_t program_disk::submit(const volume_request::any& request) {
-    bool was_interrupted = false;
-    const disk_result<inode_number> result = volume_.submit(request, [&] {
-        was_interrupted = is_interrupted_ && is_interrupted_();
-        return was_interrupted;
-    });
+    const disk_result<inode_number> result = volume_.submit(request);
     if (result) return static_cast<std::int64_t>(*result);
-    if (was_interrupted) return -EINTR;
     return result.error() == disk_error::full ? -ENOSPC : -EIO;
 }
 

@@ -17,11 +17,11 @@ using record_sink = std::function<void(std::string_view encoded_records)>;
 /// Translates between the guest kernel's disk records and the node's volume.
 class program_disk {
    public:
-    /// `home` is the absolute working directory. `is_interrupted` is called after the site of each
-    /// operation. If it returns true, the program is being killed: the operation is not done, and
-    /// the reply is -EINTR. The clock must exist until the node crashes.
+    /// `home` is the absolute working directory. While `is_killed` returns true, the program has
+    /// not yet received its SIGKILL: its operations are not done, and the reply is -EINTR.
+    /// The clock must exist until the node crashes.
     program_disk(volume_port&, clock_port& real_clock, disk_model, const std::string& home,
-                 std::function<bool()> is_interrupted);
+                 std::function<bool()> is_killed);
 
     /// Whether nothing was ever stored.
     [[nodiscard]] bool is_blank() const { return volume_.is_blank(); }
@@ -38,7 +38,7 @@ class program_disk {
     void load(inode_number file, const record_sink&);
 
     volume_port& volume_;
-    std::function<bool()> is_interrupted_;
+    std::function<bool()> is_killed_;
 };
 
 }  // namespace partita::detail

@@ -40,6 +40,13 @@ std::uint64_t send_buffer::whole_pieces(position from, std::uint64_t bytes_max, 
     return bytes;
 }
 
+position send_buffer::end_of_write(position at) const {
+    if (at <= start_) return at;
+    auto it = std::ranges::lower_bound(pieces_, at, {}, &piece::end);
+    while (it != pieces_.end() && it->is_cut) ++it;
+    return it == pieces_.end() ? at : it->end;
+}
+
 std::string send_buffer::copy(position from, std::uint64_t bytes) const {
     assert(start_ <= from && from + bytes <= end());
     return bytes_.substr(discarded_ + (from - start_), bytes);

@@ -72,7 +72,7 @@ void connection::write(std::string_view bytes, time_point now) {
 }
 
 void connection::discard_new_writes() {
-    const position kept_end = std::max(old_writes_end_, sent_end_);
+    const position kept_end = outgoing_.end_of_write(std::max(old_writes_end_, sent_end_));
     if (kept_end < outgoing_.end()) outgoing_.discard_from(kept_end);
 }
 

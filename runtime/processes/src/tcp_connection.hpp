@@ -74,7 +74,7 @@ class connection {
 
     /// Has no effect after finish().
     void write(std::string_view bytes, time_point now);
-    /// Takes back what was written since next_packet() last returned nothing, unless it was sent.
+    /// Takes back the writes since next_packet() last returned nothing, unless a part was sent.
     void discard_new_writes();
     void finish();
     /// The socket is closed: implies finish(), and new data is answered with a reset.

@@ -131,14 +131,12 @@ const directory_entries& simulated_volume::labelled_inodes() const {
 // ---- sites -------------------------------------------------------------------------------------
 
 simulated_volume::outcome simulated_volume::passed_site::result() const {
-    if (is_cancelled) return tl::unexpected(disk_error::failed);
     if (operation.error) return tl::unexpected(*operation.error);
     return 0;
 }
 
 simulated_volume::passed_site simulated_volume::pass_site(disk_verb verb, std::uint32_t label,
-                                                          byte_range range,
-                                                          const cancellation& is_cancelled) {
+                                                          byte_range range) {
     site_label& name = labels_[label];
     passed_site site{.operation = {.verb = verb,
                                    .file = name.text,
@@ -147,7 +145,6 @@ simulated_volume::passed_site simulated_volume::pass_site(disk_verb verb, std::u
                                    .bytes = range.end - range.begin},
                      .label = label};
     if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, site.operation);
-    site.is_cancelled = is_cancelled && is_cancelled();
     age();
     return site;
 }
@@ -182,9 +179,8 @@ change_header simulated_volume::next_change(const passed_site& site, std::int64_
     return header;
 }
 
-disk_result<inode_number> simulated_volume::submit(const volume_request::any& request,
-                                                   const std::function<bool()>& is_cancelled) {
-    return std::visit([&](const auto& it) { return this->perform(it, is_cancelled); }, request);
+disk_result<inode_number> simulated_volume::submit(const volume_request::any& request) {
+    return std::visit([&](const auto& it) { return this->perform(it); }, request);
 }
 
 // ---- names -------------------------------------------------------------------------------------
@@ -215,12 +211,11 @@ void simulated_volume::change_name(name_change change) {
     durable_.record(std::move(change));
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::create& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::create& request) {
     const auto& [entry, description, is_unnamed] = request;
     std::string text = label_text(entry, description.is_directory);
     if (is_unnamed) text += unnamed_label;
-    const passed_site site = pass_site(disk_verb::create, label_index(text), {}, is_cancelled);
+    const passed_site site = pass_site(disk_verb::create, label_index(text), {});
     if (!site.result()) return site.result();
     const inode_number existing = is_unnamed ? 0 : find(entry.directory, entry.name);
     if (existing != 0) return existing;
@@ -234,36 +229,33 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::create
     return inode;
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::link& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::link& request) {
     const std::uint32_t label = label_index(label_text(request.entry, false));
-    const passed_site site = pass_site(disk_verb::create, label, {}, is_cancelled);
+    const passed_site site = pass_site(disk_verb::create, label, {});
     if (!site.takes_effect()) return site.result();
     change_name(
         {.header = next_change(site, request.time), .to = request.entry, .inode = request.inode});
     return 0;
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::remove& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::remove& request) {
     const entry_name& entry = request.entry;
     const inode_number inode = find(entry.directory, entry.name);
     if (inode == 0) return tl::unexpected(disk_error::not_found);
     const std::uint32_t label = label_index(label_text(entry, is_directory(inode)));
-    const passed_site site = pass_site(disk_verb::remove, label, {}, is_cancelled);
+    const passed_site site = pass_site(disk_verb::remove, label, {});
     if (!site.takes_effect()) return site.result();
     if (find(entry.directory, entry.name) != inode) return tl::unexpected(disk_error::not_found);
     change_name({.header = next_change(site, request.time), .from = entry, .inode = inode});
     return 0;
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::rename& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::rename& request) {
     const auto& [from, to, time, exchanges] = request;
     const inode_number inode = find(from.directory, from.name);
     if (inode == 0) return tl::unexpected(disk_error::not_found);
     const std::uint32_t label = label_index(label_text(from, is_directory(inode)));
-    const passed_site site = pass_site(disk_verb::rename, label, {}, is_cancelled);
+    const passed_site site = pass_site(disk_verb::rename, label, {});
     if (!site.takes_effect()) return site.result();
     if (find(from.directory, from.name) != inode) return tl::unexpected(disk_error::not_found);
     const inode_number other = find(to.directory, to.name);
@@ -278,12 +270,10 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::rename
 
 // ---- content -----------------------------------------------------------------------------------
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::write& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::write& request) {
     std::string_view bytes = request.bytes;
-    const passed_site site =
-        pass_site(disk_verb::write, label_of_file(request.file, request.label),
-                  {request.offset, request.offset + bytes.size()}, is_cancelled);
+    const passed_site site = pass_site(disk_verb::write, label_of_file(request.file, request.label),
+                                       {request.offset, request.offset + bytes.size()});
     if (!site.takes_effect()) return site.result();
     std::string rotten;
     if (site.operation.flipped && !bytes.empty()) {
@@ -307,11 +297,10 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::write&
     return 0;
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::resize& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::resize& request) {
     const byte_range needed{request.allocates ? 0 : request.size, request.size};
-    const passed_site site = pass_site(
-        disk_verb::resize, label_of_file(request.file, request.label), needed, is_cancelled);
+    const passed_site site =
+        pass_site(disk_verb::resize, label_of_file(request.file, request.label), needed);
     if (!site.takes_effect()) return site.result();
     inode_state& file = inodes_.at(request.file).state;
     const bool shrinks = !request.allocates && request.size < file.content.size();
@@ -330,10 +319,9 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::resize
 }
 
 /// Its site is a write of no bytes, which cannot be torn.
-simulated_volume::outcome simulated_volume::perform(const volume_request::punch& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::punch& request) {
     const passed_site site = pass_site(disk_verb::write, label_of_file(request.file, {}),
-                                       {request.offset, request.offset}, is_cancelled);
+                                       {request.offset, request.offset});
     if (!site.takes_effect()) return site.result();
     const byte_range range{request.offset, request.offset + request.bytes};
     const change_header header = next_change(site, request.time);
@@ -351,14 +339,12 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::punch&
 
 // ---- syncs -------------------------------------------------------------------------------------
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::sync& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::sync& request) {
     const std::uint32_t label = request.inode == 0 || is_directory(request.inode)
                                     ? label_index(directory_label)
                                     : label_of_file(request.inode, request.label);
     const change_number last = last_change_;  // changes made during this sync stay unsynced
-    const passed_site site = pass_site(disk_verb::sync, label, {}, is_cancelled);
-    if (site.is_cancelled) return site.result();
+    const passed_site site = pass_site(disk_verb::sync, label, {});
     if (site.operation.lost) return 0;
     if (site.operation.error) {
         durable_.fail_sync(request.inode, last, keeper());
@@ -368,13 +354,11 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::sync& 
     return site.result();
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::sync_all& request,
-                                                    const cancellation& is_cancelled) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::sync_all& request) {
     const change_number last = last_change_;
-    const passed_site site =
-        request.is_site ? pass_site(disk_verb::sync, label_index(directory_label), {}, is_cancelled)
-                        : passed_site{};
-    if (site.is_cancelled) return site.result();
+    const passed_site site = request.is_site
+                                 ? pass_site(disk_verb::sync, label_index(directory_label), {})
+                                 : passed_site{};
     if (site.operation.lost) return 0;
     if (site.operation.error) {
         durable_.fail_sync_all(last, keeper());
@@ -386,8 +370,7 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::sync_a
 
 // ---- requests without a site -------------------------------------------------------------------
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::adopt& request,
-                                                    const cancellation&) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::adopt& request) {
     const entry_name& entry = request.entry;
     inode_state state{.description = request.description};
     state.content.resize(request.size);
@@ -401,8 +384,7 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::adopt&
     return inode;
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::fill& request,
-                                                    const cancellation&) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::fill& request) {
     const byte_range range{request.offset, request.offset + request.bytes.size()};
     sparse_content& content = inodes_.at(request.file).state.content;
     content.write(request.offset, request.bytes);
@@ -416,26 +398,22 @@ void simulated_volume::change_attributes(attribute_change change) {
     durable_.record(std::move(change));
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::set_attributes& request,
-                                                    const cancellation&) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::set_attributes& request) {
     change_attributes({next_change(), request.inode, request.attributes});
     return 0;
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::set_extended& request,
-                                                    const cancellation&) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::set_extended& request) {
     change_attributes({next_change(), request.inode, std::string(request.extended)});
     return 0;
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::close& request,
-                                                    const cancellation&) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::close& request) {
     durable_.record_close(next_change(), request.file);
     return 0;
 }
 
-simulated_volume::outcome simulated_volume::perform(const volume_request::release& request,
-                                                    const cancellation&) {
+simulated_volume::outcome simulated_volume::perform(const volume_request::release& request) {
     if (inodes_.erase(request.inode) != 0) durable_.release(request.inode);
     return 0;
 }

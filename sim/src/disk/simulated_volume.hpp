@@ -27,8 +27,7 @@ class simulated_volume final : public volume_port {
     [[nodiscard]] bool is_blank() const override { return last_inode_ == flat_directory; }
     [[nodiscard]] volume_listing list() const override;
     void read(inode_number file, const content_reader&) const override;
-    disk_result<inode_number> submit(const volume_request::any&,
-                                     const std::function<bool()>& is_cancelled) override;
+    disk_result<inode_number> submit(const volume_request::any&) override;
 
     /// An inode that does not exist is empty.
     [[nodiscard]] const inode_state& state_of(inode_number) const;
@@ -44,7 +43,6 @@ class simulated_volume final : public volume_port {
 
    private:
     using outcome = disk_result<inode_number>;
-    using cancellation = std::function<bool()>;
     struct visible_inode {
         inode_state state;
         entry_name place{};       ///< of a directory: its entry
@@ -58,34 +56,30 @@ class simulated_volume final : public volume_port {
     struct passed_site {
         disk_operation operation;
         std::uint32_t label = 0;
-        bool is_cancelled = false;
 
-        [[nodiscard]] bool takes_effect() const {
-            return !is_cancelled && !operation.error && !operation.lost;
-        }
+        [[nodiscard]] bool takes_effect() const { return !operation.error && !operation.lost; }
         /// The result of a request that has no inode to return.
         [[nodiscard]] outcome result() const;
     };
 
-    outcome perform(const volume_request::create&, const cancellation&);
-    outcome perform(const volume_request::link&, const cancellation&);
-    outcome perform(const volume_request::remove&, const cancellation&);
-    outcome perform(const volume_request::rename&, const cancellation&);
-    outcome perform(const volume_request::write&, const cancellation&);
-    outcome perform(const volume_request::resize&, const cancellation&);
-    outcome perform(const volume_request::punch&, const cancellation&);
-    outcome perform(const volume_request::sync&, const cancellation&);
-    outcome perform(const volume_request::sync_all&, const cancellation&);
-    outcome perform(const volume_request::adopt&, const cancellation&);
-    outcome perform(const volume_request::fill&, const cancellation&);
-    outcome perform(const volume_request::set_attributes&, const cancellation&);
-    outcome perform(const volume_request::set_extended&, const cancellation&);
-    outcome perform(const volume_request::close&, const cancellation&);
-    outcome perform(const volume_request::release&, const cancellation&);
+    outcome perform(const volume_request::create&);
+    outcome perform(const volume_request::link&);
+    outcome perform(const volume_request::remove&);
+    outcome perform(const volume_request::rename&);
+    outcome perform(const volume_request::write&);
+    outcome perform(const volume_request::resize&);
+    outcome perform(const volume_request::punch&);
+    outcome perform(const volume_request::sync&);
+    outcome perform(const volume_request::sync_all&);
+    outcome perform(const volume_request::adopt&);
+    outcome perform(const volume_request::fill&);
+    outcome perform(const volume_request::set_attributes&);
+    outcome perform(const volume_request::set_extended&);
+    outcome perform(const volume_request::close&);
+    outcome perform(const volume_request::release&);
 
     /// Other actors may use the disk, and the node may crash, before this returns.
-    [[nodiscard]] passed_site pass_site(disk_verb, std::uint32_t label, byte_range,
-                                        const cancellation&);
+    [[nodiscard]] passed_site pass_site(disk_verb, std::uint32_t label, byte_range);
     [[nodiscard]] durable_disk::keeper keeper() const;
     void age();
     [[nodiscard]] change_header next_change();

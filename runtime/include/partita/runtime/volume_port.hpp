@@ -170,10 +170,8 @@ class volume_port {
     [[nodiscard]] virtual volume_listing list() const = 0;
     /// Passes the content of a file in ascending order, without its holes.
     virtual void read(inode_number file, const content_reader&) const = 0;
-    /// Returns the inode for `create` and `adopt`, otherwise 0. If `is_cancelled` is set and
-    /// returns true after the site, the request fails without an effect.
-    virtual disk_result<inode_number> submit(const volume_request::any&,
-                                             const std::function<bool()>& is_cancelled) = 0;
+    /// Returns the inode for `create` and `adopt`, otherwise 0.
+    virtual disk_result<inode_number> submit(const volume_request::any&) = 0;
 };
 
 }  // namespace partita
