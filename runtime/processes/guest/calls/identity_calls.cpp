@@ -58,7 +58,10 @@ long set_one_id(unsigned id) {
 template <identity_member Member>
 long set_file_id(unsigned id) {
     identity& ids = own_credentials().*Member;
-    return id != unchanged && may_take(ids, id) ? std::exchange(ids.files, id) : ids.files;
+    if (id == unchanged || id == ids.files || !may_take(ids, id)) return ids.files;
+    // Ids belong to the process here. The C library applies the other calls to all threads anyway.
+    if (this_process().threads.size() > 1) missing("an id for one thread of several", 0);
+    return std::exchange(ids.files, id);
 }
 
 template <identity_member Member>

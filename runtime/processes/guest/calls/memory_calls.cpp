@@ -117,8 +117,11 @@ long advise_memory(long address, std::size_t size, int advice) {
     using fork_advice = mapping::fork_advice;
     const long bytes = TRY(mapped_length(address, size));
     switch (advice) {
-        case MADV_DONTNEED:
         case MADV_FREE:
+            // Only the check is wanted: when the real kernel would discard the pages is not known.
+            TRY(real(SYS_madvise, address, bytes, MADV_FREE));
+            [[fallthrough]];
+        case MADV_DONTNEED:
             return real(SYS_madvise, address, bytes, MADV_DONTNEED);
         case MADV_REMOVE:
             return real(SYS_madvise, address, bytes, MADV_REMOVE);

@@ -4,6 +4,7 @@
 
 #include "../files/descriptor_table.hpp"
 #include "../files/event_files.hpp"
+#include "../tasks/gaps.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/signals.hpp"
 #include "dispatch.hpp"
@@ -47,6 +48,7 @@ long change_signal_stack(user<stack_t> stack, user<stack_t> old_stack) {
         const int mode = next.ss_flags & ~disarms;
         if (mode != 0 && mode != SS_DISABLE && mode != SS_ONSTACK) return -EINVAL;
         if (mode != SS_DISABLE && next.ss_size < stack_bytes_min) return -ENOMEM;
+        if (has(next.ss_flags, disarms)) return missing("SS_AUTODISARM", -EINVAL);
         next.ss_flags = 0;
         self.signal_stack = mode == SS_DISABLE ? stack_t{nullptr, SS_DISABLE, 0} : next;
     }

@@ -154,9 +154,13 @@ long address_space::map(const map_request& request) {
     const long address = TRY(choose_address(request));
     const bool is_data = has(request.protection, PROT_WRITE) && !has(request.flags, MAP_SHARED);
     if (is_data && exceeds_data_limit(address, request.bytes)) return -ENOMEM;
+    // Linux refuses what exceeds memory and swap. A fixed bound replaces that of the real machine.
+    constexpr long reserved_bytes_max = 64L << 30;
+    if (is_data && !has(request.flags, MAP_NORESERVE) && request.bytes > reserved_bytes_max)
+        return -ENOMEM;
     // Other flags would make the result depend on the real machine, or only cost time.
     const int flags = (has(request.flags, MAP_SHARED) ? MAP_SHARED : MAP_PRIVATE) | MAP_FIXED |
-                      (request.flags & MAP_NORESERVE) | (request.real_file < 0 ? MAP_ANONYMOUS : 0);
+                      MAP_NORESERVE | (request.real_file < 0 ? MAP_ANONYMOUS : 0);
     TRY(real(SYS_mmap, address, request.bytes, request.protection, flags, request.real_file,
              request.real_file < 0 ? 0 : request.offset));
     remember(address, {.end = address + request.bytes,

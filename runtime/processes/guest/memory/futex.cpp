@@ -63,7 +63,8 @@ long wake_waiters(const futex_key& key, int count, unsigned bits = FUTEX_BITSET_
         it = futexes->erase(it);
         each.is_woken = true;
         wake(each.sleeper);
-        ++total;
+        // On Linux a stopped thread has left the queue, so it must not use up a wake-up.
+        if (!each.sleeper.owner->is_stopped) ++total;
     }
     return total;
 }

@@ -14,19 +14,19 @@ constexpr int semaphores_per_set_max = 32000;
 constexpr unsigned semaphore_operations_max = 500;
 constexpr int semaphore_value_max = 32767;
 
+struct semaphore_call;
+
 struct semaphore_set {
     ipc_perm& permissions() { return status.sem_perm; }
-    void changed() {
-        waiters.wake();
-        count_activity();
-    }
+    /// Completes the blocked calls that can now proceed, oldest first, as Linux does at the change.
+    void changed();
 
     semid_ds status{};
     std::vector<int> values;
     std::vector<int> last_users;
     /// By process and index: what is added when the process exits.
     std::map<std::pair<int, std::size_t>, int> adjustments;
-    std::list<sembuf> blocked_operations;
+    std::list<semaphore_call*> blocked_calls;
     wait_queue waiters;
 };
 constinit shared_state<ipc_table<semaphore_set>> semaphore_sets;
@@ -50,40 +50,76 @@ struct undo_at_exit {
     int id;
 };
 
-/// Counts a blocked call for GETNCNT and GETZCNT.
-struct blocked_operation {
-    blocked_operation(const std::shared_ptr<semaphore_set>& target, const sembuf& operation)
-        : set(target),
-          entry(set->blocked_operations.insert(set->blocked_operations.end(), operation)) {}
-    blocked_operation(const blocked_operation&) = delete;
-    blocked_operation& operator=(const blocked_operation&) = delete;
-    ~blocked_operation() { set->blocked_operations.erase(entry); }
+/// One call of semop, which stays in its set's list while it is blocked.
+struct semaphore_call {
+    semaphore_call(std::shared_ptr<semaphore_set> target, std::vector<sembuf> list)
+        : set(std::move(target)), operations(std::move(list)) {}
+    semaphore_call(const semaphore_call&) = delete;
+    semaphore_call& operator=(const semaphore_call&) = delete;
+    ~semaphore_call() { set->blocked_calls.remove(this); }
+    /// Applies all operations or none, and sets `outcome` and `obstacle`.
+    void attempt();
+
     std::shared_ptr<semaphore_set> set;
-    std::list<sembuf>::iterator entry;
+    std::vector<sembuf> operations;
+    process& caller = this_process();
+    long outcome = -EAGAIN;
+    sembuf obstacle{};  ///< the operation that must wait
 };
 
-/// Applies all operations or none. If one must wait, returns -EAGAIN and stores it in `obstacle`.
-long try_operations(semaphore_set& set, const std::vector<sembuf>& operations, sembuf& obstacle) {
-    std::map<std::size_t, int> changed;
+void semaphore_call::attempt() {
+    std::map<std::size_t, int> values;
     for (const sembuf& each : operations) {
-        if (each.sem_num >= set.values.size()) return -EFBIG;
-        int& value = changed.try_emplace(each.sem_num, set.values[each.sem_num]).first->second;
+        int& value = values.try_emplace(each.sem_num, set->values[each.sem_num]).first->second;
         obstacle = each;
-        if (each.sem_op == 0 ? value != 0 : value + each.sem_op < 0) return -EAGAIN;
+        if (each.sem_op == 0 ? value != 0 : value + each.sem_op < 0) return;
         value += each.sem_op;
-        if (value > semaphore_value_max) return -ERANGE;
+        if (value <= semaphore_value_max) continue;
+        outcome = -ERANGE;
+        return;
     }
-    process& self = this_process();
     for (const sembuf& each : operations) {
-        set.values[each.sem_num] = changed[each.sem_num];
-        set.last_users[each.sem_num] = self.id;
+        set->values[each.sem_num] = values[each.sem_num];
+        set->last_users[each.sem_num] = caller.id;
         if (!has(each.sem_flg, SEM_UNDO)) continue;
-        set.adjustments[{self.id, each.sem_num}] -= each.sem_op;
-        if (!self.semaphore_undo) self.semaphore_undo = std::make_shared<undo_at_exit>(self.id);
+        set->adjustments[{caller.id, each.sem_num}] -= each.sem_op;
+        if (!caller.semaphore_undo)
+            caller.semaphore_undo = std::make_shared<undo_at_exit>(caller.id);
     }
-    set.status.sem_otime = wall_time() / second;
-    set.changed();
-    return 0;
+    set->status.sem_otime = wall_time() / second;
+    outcome = 0;
+}
+
+void semaphore_set::changed() {
+    for (auto it = blocked_calls.begin(); it != blocked_calls.end();) {
+        (*it)->attempt();
+        if ((*it)->outcome == -EAGAIN) {
+            ++it;
+            continue;
+        }
+        blocked_calls.erase(it);
+        it = blocked_calls.begin();  // it may have enabled an older call
+    }
+    waiters.wake();
+    count_activity();
+}
+
+result<std::shared_ptr<semaphore_call>> begin_operations(int id, user<sembuf> list,
+                                                         unsigned count) {
+    if (count == 0) return -EINVAL;
+    if (count > semaphore_operations_max) return -E2BIG;
+    std::vector<sembuf> operations(count);
+    TRY(copy_from_user(operations.data(), list.address, count * sizeof(sembuf)));
+    const auto set = TRY(semaphore_sets->find(id));
+    for (const sembuf& each : operations) {
+        if (each.sem_num >= set->values.size()) return -EFBIG;
+        TRY(check_ipc_access(set->permissions(), each.sem_op != 0 ? S_IWUSR : S_IRUSR));
+    }
+    const auto call = std::make_shared<semaphore_call>(set, std::move(operations));
+    call->attempt();
+    if (call->outcome == 0) set->changed();
+    if (call->outcome == -EAGAIN) set->blocked_calls.push_back(call.get());
+    return call;
 }
 
 long set_value(semaphore_set& set, std::size_t index, int value) {
@@ -102,8 +138,8 @@ long control_one_semaphore(semaphore_set& set, std::size_t index, int command, i
     if (command == GETVAL) return set.values[index];
     if (command == GETPID) return set.last_users[index];
     if (command != GETNCNT && command != GETZCNT) return -EINVAL;
-    return std::ranges::count_if(set.blocked_operations, [&](const sembuf& it) {
-        return it.sem_num == index && (it.sem_op == 0) == (command == GETZCNT);
+    return std::ranges::count_if(set.blocked_calls, [&](const semaphore_call* it) {
+        return it->obstacle.sem_num == index && (it->obstacle.sem_op == 0) == (command == GETZCNT);
     });
 }
 
@@ -124,23 +160,14 @@ long open_semaphores(key_t key, int count, int flags) {
 }
 
 long operate_semaphores(int id, user<sembuf> list, unsigned count, user<timespec> timeout) {
-    if (count == 0) return -EINVAL;
-    if (count > semaphore_operations_max) return -E2BIG;
-    std::vector<sembuf> operations(count);
-    TRY(copy_from_user(operations.data(), list.address, count * sizeof(sembuf)));
     const long time = timeout.is_null() ? never : TRY(nanoseconds(TRY(timeout.read())));
-    call_state& call = this_thread().call;
-    if (call.is_retry && !semaphore_sets->objects.contains(id)) return -EIDRM;
-    const auto set = TRY(semaphore_sets->find(id));
-    const bool alters =
-        std::ranges::any_of(operations, [](const sembuf& it) { return it.sem_op != 0; });
-    TRY(check_ipc_access(set->permissions(), alters ? S_IWUSR : S_IRUSR));
-    sembuf obstacle{};
-    if (const long outcome = try_operations(*set, operations, obstacle); outcome != -EAGAIN)
-        return outcome;
-    call.scratch = std::make_shared<blocked_operation>(set, obstacle);
-    watch(set->waiters);
-    return wait_until(has(obstacle.sem_flg, IPC_NOWAIT) ? 0 : deadline_after(time), -EAGAIN,
+    std::shared_ptr<void>& scratch = this_thread().call.scratch;
+    if (!scratch) scratch = TRY(begin_operations(id, list, count));
+    const auto& call = *static_cast<const semaphore_call*>(scratch.get());
+    if (call.outcome != -EAGAIN) return call.outcome;
+    if (!semaphore_sets->objects.contains(id)) return -EIDRM;
+    watch(call.set->waiters);
+    return wait_until(has(call.obstacle.sem_flg, IPC_NOWAIT) ? 0 : deadline_after(time), -EAGAIN,
                       interruption::always_fails);
 }
 
