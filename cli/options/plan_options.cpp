@@ -1,7 +1,6 @@
 #include <cli/options/plan_options.hpp>
 
 #include <algorithm>
-#include <sstream>
 
 #include <cli/report/failure.hpp>
 #include <partita/faults/fault_row.hpp>
@@ -9,102 +8,17 @@
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/kind_list.hpp>
 #include <partita/trials/programs.hpp>
 
 namespace partita::cli {
 namespace {
 
-/// One part of --kinds: `delay=2:500ms+3s`.
-struct kind_part {
-    std::string name;
-    std::string most;   ///< without `=`; empty if absent
-    std::string sizes;  ///< without `:`
-};
-
-std::vector<kind_part> parts_of(const std::string& list) {
-    std::vector<kind_part> all;
-    std::istringstream parts(list);
-    for (std::string each; std::getline(parts, each, ',');) {
-        const std::size_t colon = std::min(each.find(':'), each.size());
-        const std::size_t bound = std::min(each.find('='), colon);
-        kind_part& part = all.emplace_back();
-        part.name = each.substr(0, bound);
-        if (bound != colon) part.most = each.substr(bound + 1, colon - bound - 1);
-        if (colon != each.size()) part.sizes = each.substr(colon + 1);
-        // Make `omission=` and `delay:` fail to parse.
-        if (bound != colon && part.most.empty()) part.most = "?";
-        if (colon != each.size() && part.sizes.empty()) part.sizes = "?";
-    }
-    return all;
-}
-
-std::optional<duration> size_in(const std::string& word) {
-    if (word == "permanent" || word == "good") return duration{0};  // `good` is the older word
-    if (word == "quiet") return until_quiet;
-    if (word == "once") return at_once;
-    const auto read = parse_duration(word);
-    return read && *read > duration{0} ? std::optional(*read) : std::nullopt;
-}
-
-/// Parses `500ms+3s`. The error states what was expected.
-result<std::vector<duration>> sizes_in(const std::string& list, fault_kind kind) {
-    if (row_of(kind).sizes.empty())
-        return fail(error_code::bad_input, "expected no sizes: faults of that kind have none");
-    const bool is_crash = kind == fault_kind::crash;
-    const bool may_be_permanent = is_crash || kind == fault_kind::partition ||
-                                  kind == fault_kind::kill || kind == fault_kind::stop;
-    std::vector<duration> sizes;
-    std::istringstream words(list);
-    for (std::string word; std::getline(words, word, '+');) {
-        const auto size = size_in(word);
-        const bool needs_crash = size && (*size == until_quiet || *size == at_once);
-        if (!size || (needs_crash && !is_crash) || (*size == duration{0} && !may_be_permanent)) {
-            return fail(error_code::bad_input,
-                        "expected sizes such as 500ms+3s after ':'" +
-                            std::string(may_be_permanent ? ", or permanent" : "") +
-                            (is_crash ? ", once (restart immediately), or quiet "
-                                        "(restart when no event is pending)"
-                                      : "") +
-                            "; a bound comes first: delay=1:3s");
-        }
-        sizes.push_back(*size);
-    }
-    return sizes;
-}
-
-/// Allows the kinds of a list such as `omission=2,delay:500ms` or `all,crash=1`. `origin` names the
-/// list in errors.
-void allow_kinds(fault_plan& plan, const std::string& list, const application& app,
-                 std::string_view origin) {
-    const auto refuse = [&](const std::string& reason) {
-        throw failure(std::string(origin) + " " + list + ": " + reason);
-    };
-    if (list.empty() || list.back() == ',') refuse("expected a kind of fault after each comma");
-    for (const kind_part& each : parts_of(list)) {
-        const auto most = each.most.empty() ? std::optional(fault_plan::unbounded)
-                                            : parse_number<std::uint32_t>(each.most, 0, 1'000'000);
-        if (!most) refuse("expected a number from 0 to 1000000 after '='");
-        if ((each.name == "all" || each.name == "usual") && each.sizes.empty()) {
-            for (const fault_kind one :
-                 each.name == "all" ? all_fault_kinds(app) : usual_fault_kinds(app))
-                (void)plan.allow(one, *most);
-            continue;
-        }
-        const auto kind = parse_fault_kind(each.name);
-        if (!kind) {
-            std::vector<std::string> choices{"all", "usual"};
-            for (const fault_kind one : all_fault_kinds(app)) choices.emplace_back(to_text(one));
-            refuse("unknown fault '" + each.name + "': expected one or more of " + joined(choices) +
-                   ", separated by commas, each with an optional bound: omission=2");
-        }
-        if (const auto status = check_fault_kind(app, *kind); !status)
-            refuse(status.error().message);
-        (void)plan.allow(*kind, *most);
-        if (each.sizes.empty()) continue;
-        auto sizes = sizes_in(each.sizes, *kind);
-        if (!sizes) refuse(sizes.error().message);
-        (void)plan.sized(*kind, std::move(*sizes));
-    }
+/// Calls allow_kinds(). Throws failure, in which `origin` names the list.
+void allow_or_refuse(fault_plan& plan, const std::string& list, const application& app,
+                     const std::string& origin) {
+    if (const auto status = allow_kinds(plan, list, app); !status)
+        throw failure(origin + " " + list + ": " + status.error().message);
 }
 
 void limit(fault_plan& plan, fault_kind kind, const std::optional<std::uint64_t>& most) {
@@ -116,7 +30,7 @@ void exclude(fault_plan& plan, fault_kind kind, const plan_options& options,
              const std::string& reason) {
     if (!plan.allows(kind)) return;
     const std::string name(to_text(kind));
-    if (std::ranges::count(parts_of(options.kinds.value_or("")), name, &kind_part::name) != 0)
+    if (names_kind(options.kinds.value_or(""), kind))
         throw failure("--kinds " + name + ": " + reason);
     (void)plan.allow(kind, 0);
 }
@@ -128,9 +42,9 @@ fault_plan plan_of(const plan_options& options, const subject& target,
         app.usual_faults ? app.usual_faults(target.config()) : declared_faults{};
     fault_plan plan;
     if (options.kinds) {
-        allow_kinds(plan, *options.kinds, app, "--kinds");
+        allow_or_refuse(plan, *options.kinds, app, "--kinds");
     } else if (!declared.kinds.empty()) {
-        allow_kinds(plan, declared.kinds, app, (app.file ? app.file->path + ": " : "") + "faults:");
+        allow_or_refuse(plan, declared.kinds, app, "faults:");
     } else {
         for (const fault_kind kind : usual) (void)plan.allow(kind);
     }

@@ -222,8 +222,13 @@ std::optional<stored_schedule> moved_to(const session& invocation, stored_schedu
     stored_schedule copy = read;
     copy.directory = directory;
     if (!resolve(invocation, read) || !read.app->file) return std::nullopt;
-    if (resolve(invocation, copy) && copy.app == read.app) return std::nullopt;
-    std::string& path = read.schedule.application.parameters[read.app->file_parameter];
+    // The copy must find the file from its own directory: the working directory will change.
+    const std::string& key = read.app->file_parameter;
+    const std::string near = path_within(directory, copy.schedule.application.parameters[key]);
+    if (resolve(invocation, copy) && copy.app == read.app &&
+        copy.schedule.application.parameters[key] == near)
+        return std::nullopt;
+    std::string& path = read.schedule.application.parameters[key];
     path = path_from(directory, path);
     read.directory = directory;
     if (read.finding) read.finding = with_schedule(*read.finding, read.schedule);

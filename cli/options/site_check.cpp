@@ -7,6 +7,7 @@
 #include <set>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/runtime/packet_types.hpp>
 #include <partita/schedules/codec.hpp>
 
 #include <partita/text/list.hpp>
@@ -51,6 +52,10 @@ std::vector<std::string> nodes_in(const std::string& label) {
 std::set<std::string> types_sent(const application& application, const schedule& input,
                                  runner& trials) {
     std::set<std::string> types;
+    if (application.runs_programs) {
+        for (const std::string_view each : packet_types) types.emplace(each);
+        return types;
+    }
     schedule probe = input;
     probe.deviations.clear();
     const auto sites_of = [&] { return trials.run_one({&probe, {}, wanted::sites}).sites; };
@@ -79,6 +84,7 @@ result<void> check_nodes(const application& application, const schedule& input) 
     if (application.outside_nodes) {  // `crash n1 after c1 -> n1 write #1`
         for (const node_id node : application.outside_nodes(*config)) names.push_back(node.name());
     }
+    const auto client_count = static_cast<std::ptrdiff_t>(names.size());
     for (const node_id node : nodes_of(*config)) names.push_back(node.name());
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
@@ -87,14 +93,17 @@ result<void> check_nodes(const application& application, const schedule& input) 
             const auto host_of = [&](const std::string& it) {
                 return host_name(application.host_names, node_id(it));
             };
+            const bool needs_server = each.site.text().starts_with(node + " at ") &&
+                                      each.action != "split" && each.action != "join";
+            if (needs_server) names.erase(names.begin(), names.begin() + client_count);
+            const std::string line = to_text(with_host_names(application.host_names, each));
             const std::string expected = application.host_names.empty()
                                              ? "n1 to " + names.back()
                                              : "one of " + joined_names(names, host_of);
             return fail_in(
                 schedule_part::deviations, index,
                 {error_code::unknown_name,
-                 "'" + to_text(each) + "': unknown node '" + node + "': expected " + expected,
-                 node});
+                 "'" + line + "': unknown node '" + node + "': expected " + expected, node});
         }
     }
     return {};
@@ -117,9 +126,10 @@ result<void> check_message_types(const application& application, const schedule&
         }
         const std::string type = type_in(label);
         if (types->contains(type)) continue;
-        return fail(error_code::unknown_name,
-                    "'" + to_text(input.deviations[index]) + "': unknown message type '" + type +
-                        "': expected one of " + joined({types->begin(), types->end()}));
+        const deviation line = with_host_names(application.host_names, input.deviations[index]);
+        return fail(error_code::unknown_name, "'" + to_text(line) + "': unknown message type '" +
+                                                  type + "': expected one of " +
+                                                  joined({types->begin(), types->end()}));
     }
     return {};
 }

@@ -13,6 +13,9 @@ namespace partita {
 namespace detail {
 namespace {
 
+/// The command with which the epilogue of a cluster of programs starts its final clients.
+constexpr std::string_view final_command_name = "final";
+
 /// Unwinds a script whose trial has its verdict.
 struct trial_decided {};
 
@@ -67,9 +70,12 @@ void driver::guard(const std::function<void()>& body) {
     } catch (const assertion_failed& failure) {
         set_verdict(verdict::violated, {"assertions", failure.kind, failure.what()});
     } catch (const bound_reached& bound) {
-        // A wait also fails because the trial has ended, which is the better explanation.
-        if (ended()) return;
-        const std::string_view kind = bound.which.substr(0, bound.which.find(": "));
+        std::string_view kind = bound.which;
+        if (schedule_.application->runs_programs) {
+            // A wait also fails because the trial has ended, which is the better explanation.
+            if (ended()) return;
+            kind = kind.substr(0, kind.find(": "));  // the rest quotes a program
+        }
         set_verdict(verdict::inconclusive, {"bounds", std::string(kind), std::string(bound.which)});
     } catch (const std::exception& error) {
         set_verdict(verdict::violated, {"no failures", "exception", error.what()});
@@ -84,6 +90,25 @@ void driver::set_up() {
     if (trial_control* const simulation = control()) simulation->allow_deviations(true);
 }
 
+void driver::run_epilogue() {
+    const application& app = *schedule_.application;
+    if (app.epilogue && !std::exchange(has_run_epilogue_, true))
+        app.epilogue(*this, schedule_.settings);
+}
+
+/// Final clients must meet no fault, so a step that starts them runs the whole epilogue early.
+bool driver::take_written(const prepared_step& each) {
+    const auto* const request = std::get_if<prepared_command>(&each);
+    if (request == nullptr || !schedule_.application->runs_programs ||
+        request->command.name != final_command_name)
+        return execute(each);
+    is_within_step_ = true;
+    run_epilogue();
+    is_within_step_ = false;
+    const bool has_started = std::ranges::count(output.history, step_, &operation::step) != 0;
+    return has_started || execute(each);
+}
+
 void driver::run() {
     guard([this] {
         set_up();
@@ -91,11 +116,11 @@ void driver::run() {
             if (ended() || !finish_background(false)) return;
             if (marks_steps) output.step_starts.push_back(venue_.trace().size());
             output.steps_taken = step_ + 1;
-            if (!execute(schedule_.steps[step_])) return;
+            if (!take_written(schedule_.steps[step_])) return;
         }
         const application& app = *schedule_.application;
         if (app.script) app.script(*this);
-        if (app.epilogue) app.epilogue(*this, schedule_.settings);
+        run_epilogue();
         if (!finish_background(true)) return;
         venue_.settle();
         if (!ended()) (void)check(app.properties, false);
@@ -114,7 +139,7 @@ response driver::take(std::string_view line) {
     const prepared_step& next =
         scripted_steps_.emplace_back(parse_step(schedule_, std::string(line)));
     unwind_unless(execute(next));
-    const std::size_t step = step_++;
+    const std::size_t step = is_within_step_ ? step_ : step_++;
     const auto* request = std::get_if<prepared_command>(&next);
     if (request == nullptr || request->command.background) return response::ok();
     const partita::history& operations = output.history;

@@ -54,12 +54,14 @@ class driver final : private live_trial {
 
     // Functions that return bool return false once the trial has a verdict, except ended().
     [[nodiscard]] bool execute(const prepared_step&);
+    [[nodiscard]] bool take_written(const prepared_step&);
     [[nodiscard]] bool run_command(const prepared_command&);
     [[nodiscard]] bool finish_background(bool all);
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
     [[nodiscard]] bool check(std::span<const property>, bool all);
     void count_occurrences();
     void set_up();
+    void run_epilogue();
     [[nodiscard]] evidence collect_evidence();
     void set_verdict(partita::verdict, partita::violation);
     [[nodiscard]] bool ended();
@@ -72,6 +74,8 @@ class driver final : private live_trial {
     std::vector<node_id> crashed_;
     std::vector<node_id> down_;
     bool disturbed_ = false;
+    bool has_run_epilogue_ = false;
+    bool is_within_step_ = false;  // the steps of take() count as the current step of the schedule
     std::vector<open_command> background_;
 };
 

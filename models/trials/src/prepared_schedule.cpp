@@ -32,6 +32,36 @@ tl::unexpected<error> unknown_node(const prepared_schedule& base, const std::str
                 name);
 }
 
+/// The error for a fault of a cluster of programs that names something other than a server.
+error not_a_server(const prepared_schedule& base, const std::string& word) {
+    const application& app = *base.application;
+    const auto name_of = [&](node_id id) { return host_name(app.host_names, id); };
+    const bool is_client = app.outside_nodes && std::ranges::count(app.outside_nodes(base.settings),
+                                                                   word, &node_id::name) != 0;
+    const std::string name = is_client ? name_of(node_id(word)) : word;
+    const std::string problem = is_client ? name + " is a client, and faults apply to servers"
+                                          : "unknown node '" + name + "'";
+    return {error_code::unknown_name,
+            problem + ": expected " + (base.nodes.size() == 1 ? "" : "one of ") +
+                joined_names(base.nodes, name_of),
+            name};
+}
+
+/// Whether the error says that its word is not a node.
+bool is_about_node(const error& cause) {
+    return !cause.word.empty() &&
+           (cause.message.starts_with("unknown node") ||
+            cause.message.find("expected a node such as") != std::string::npos);
+}
+
+/// Replaces the numbers of nodes by host names where the error quotes the deviation.
+error quoting_hosts(const name_map& hosts, const deviation& line, error cause) {
+    const std::string text = to_text(line);
+    if (const std::size_t offset = cause.message.find(text); offset != std::string::npos)
+        cause.message.replace(offset, text.size(), to_text(with_host_names(hosts, line)));
+    return cause;
+}
+
 tl::unexpected<error> undeclared(const application& app, const std::string& noun,
                                  const std::string& name, const std::string& hint = {}) {
     return fail(error_code::unknown_name,
@@ -109,11 +139,13 @@ std::string node_of_site(const site_label& site) {
 }
 
 /// Checks that a deviation applies to the application, and the rewrite or custom fault it names.
-result<void> resolve_action(const application& app, const site_label& site, site_action& action) {
+result<void> resolve_action(const prepared_schedule& base, const site_label& site,
+                            site_action& action) {
+    const application& app = *base.application;
     if (auto status = check_fault_kind(app, action.kind); !status) return status;
     if (app.runs_programs && action.form->at_node() && node_of_site(site).starts_with('c') &&
         action.form->place != site_place::received_packet)
-        return fail(error_code::bad_input, "expected a node: a client has only split and join");
+        return tl::unexpected(not_a_server(base, node_of_site(site)));
     if (action.form->verb == "rewrite" &&
         std::ranges::count(app.rewrites, action.arguments.text, &message_rewrite::name) == 0)
         return undeclared(app, "rewrite", action.arguments.text);
@@ -172,14 +204,16 @@ result<prepared_schedule> prepare(const application& application, const schedule
     for (const deviation& each : input.deviations) {
         auto entry = parse_action(each);
         const std::size_t index = output.decisions.size();
-        if (!entry) return fail_in(schedule_part::deviations, index, entry.error());
-        if (const auto status = resolve_action(application, each.site, *entry); !status)
+        const auto refuse = [&](const error& cause) {
             return fail_in(schedule_part::deviations, index,
-                           with_context("deviation '" + to_text(each) + "'", status.error()));
+                           quoting_hosts(application.host_names, each, cause));
+        };
+        if (!entry) return refuse(entry.error());
+        if (const auto status = resolve_action(output, each.site, *entry); !status)
+            return refuse(with_context("deviation '" + to_text(each) + "'", status.error()));
         if (entry->kind == fault_kind::crash && !crash_sites.insert(each.site.text()).second) {
-            return fail_in(schedule_part::deviations, index,
-                           {error_code::bad_input, "deviation '" + to_text(each) +
-                                                       "': the node already crashes at this site"});
+            return refuse({error_code::bad_input, "deviation '" + to_text(each) +
+                                                      "': the node already crashes at this site"});
         }
         if (entry->form->at_node() && row_of(entry->kind).makes_faulty)
             output.faulty.emplace_back(node_of_site(each.site));
@@ -200,14 +234,17 @@ result<prepared_step> prepare(const prepared_schedule& base, const step& each) {
     if (const auto* request = std::get_if<command>(&each))
         return prepare_command(base, *request).map_error(name_step);
     auto fault = parse_fault(*base.application, std::get<fault_step>(each));
-    const auto list_hosts = [&](error cause) {
-        const name_map& hosts = base.application->host_names;
-        const auto name_of = [&](node_id id) { return host_name(hosts, id); };
-        if (!hosts.empty()) cause.message += "; the nodes are " + joined_names(base.nodes, name_of);
-        return cause;
-    };
-    if (!fault) return tl::unexpected(list_hosts(fault.error()));
-    return prepare_fault(base, std::move(*fault)).map_error(name_step).map_error(list_hosts);
+    const bool is_parsed = fault.has_value();
+    auto prepared = std::move(fault).and_then(
+        [&](read_fault it) { return prepare_fault(base, std::move(it)); });
+    if (prepared) return prepared;
+    if (base.application->runs_programs && is_about_node(prepared.error())) {
+        const schedule named =
+            with_host_names(base.application->host_names, schedule{{}, {each}, {}});
+        return tl::unexpected(with_context("'" + to_text(named.steps.front()) + "'",
+                                           not_a_server(base, prepared.error().word)));
+    }
+    return tl::unexpected(is_parsed ? name_step(prepared.error()) : prepared.error());
 }
 
 }  // namespace detail

@@ -361,6 +361,13 @@ class trial_run final : private venue, private trial_control {
                 }));
     }
 
+    /// In the future while a packet of a program is delayed. Only an epilogue that has stopped the
+    /// deviations waits for that.
+    [[nodiscard]] time_point end_of_faults() const {
+        const time_point last = nemesis_.last_fault();
+        return gate_.is_open && last > world_.now() ? time_point{} : last;
+    }
+
     // ---- trial_control ----
 
     bool run_until(const std::function<bool()>& condition, duration bound) override {
@@ -510,7 +517,7 @@ class trial_run final : private venue, private trial_control {
         };
         for (;;) {
             // A node that restarts late has as much time as the others had.
-            const time_point start = std::max(world_.now(), nemesis_.last_fault());
+            const time_point start = std::max(world_.now(), end_of_faults());
             const time_point half = deadline(later(start, bounds.settle_max / 2));
             only_repeats_ = world_.run_until(only_repeats, half);
             if (only_repeats_ || world_.end()) return;
@@ -524,7 +531,7 @@ class trial_run final : private venue, private trial_control {
             }
             only_repeats_ =
                 world_.run_until(only_repeats, deadline(later(start, bounds.settle_max)));
-            if (only_repeats_ || world_.end() || nemesis_.last_fault() <= start) return;
+            if (only_repeats_ || world_.end() || end_of_faults() <= start) return;
         }
     }
 

@@ -1,6 +1,7 @@
 #include "cluster_actor.hpp"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <utility>
 
@@ -21,6 +22,15 @@ struct job_timeout {};
 PARTITA_MESSAGE(job_timeout)
 struct probe_timeout {};
 PARTITA_MESSAGE(probe_timeout)
+
+/// Whether the program has died of a signal that no fault sends. An exit code can equal the status
+/// of a signal, so only the description tells them apart.
+bool is_program_error(const program_end& end) {
+    constexpr std::array signals{"SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT"};
+    return std::ranges::any_of(signals, [&](const char* it) {
+        return end.description.starts_with(std::string("was killed by ") + it);
+    });
+}
 
 /// Runs the set-up commands, then the program, then the probes. At most one job runs at a time.
 class cluster_actor final : public process_actor {
@@ -138,8 +148,10 @@ class cluster_actor final : public process_actor {
             text += " did not end within " + bound + " and";
         }
         text += " " + end.description;
-        if (!last_output_.empty())
-            text += "; standard output ends with: " + joined(last_output_, " | ");
+        // The description has standard output only if standard error is empty.
+        const std::string label = "; standard output ends with: ";
+        if (!last_output_.empty() && end.description.find(label) == std::string::npos)
+            text += label + joined(last_output_, " | ");
         self.note(job_failure{text});
     }
 
@@ -170,6 +182,8 @@ class cluster_actor final : public process_actor {
 
     void on_killed(context& self, const program_end& end) override {
         self.note(program_killed{end.description});
+        if (is_program_error(end))
+            self.note(program_exit{true, host().address.name + " " + end.description});
     }
 
     void on_restart(context& self) override { self.note(program_start{host().address.name}); }

@@ -4,12 +4,11 @@
 #include <array>
 #include <filesystem>
 
-#include <partita/faults/kind.hpp>
-#include <partita/text/duration.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/kind_list.hpp>
 
 namespace partita::detail {
 namespace {
@@ -71,31 +70,6 @@ std::string substituted(std::string_view word, const std::map<std::string, std::
 
 // ---- faults ------------------------------------------------------------------------------------
 
-constexpr std::uint32_t fault_bound_max = 1'000'000;
-
-/// Checks `KIND[=MAX][:SIZE+SIZE]`. The search checks that the sizes suit the kind.
-result<void> check_fault_kind(const std::string& word) {
-    const std::size_t colon = std::min(word.find(':'), word.size());
-    const std::size_t sign = std::min(word.find('='), colon);
-    const std::string name = word.substr(0, sign);
-    if (name != "all" && name != "usual" && !parse_fault_kind(name)) {
-        word_list names{"all", "usual"};
-        for (const fault_kind each : all_fault_kinds()) names.emplace_back(to_text(each));
-        return fail_unknown("unknown fault " + shown(name), names);
-    }
-    if (sign != colon &&
-        !parse_number<std::uint32_t>(word.substr(sign + 1, colon - sign - 1), 0, fault_bound_max))
-        return bad_input("found " + shown(word) + ", expected a number after '='");
-    for (std::size_t start = colon + 1; start <= word.size();) {
-        const std::size_t end = std::min(word.find('+', start), word.size());
-        const std::string size = word.substr(start, end - start);
-        if (size != "permanent" && size != "quiet" && size != "once" && !parse_duration(size))
-            return bad_input("found " + shown(word) + ", expected sizes such as 1s+5s after ':'");
-        start = end + 1;
-    }
-    return {};
-}
-
 /// Parses `KIND ... [, at most N [at once]]`. Commas count as blanks.
 result<declared_faults> faults_in(const word_list& line) {
     std::string text = joined(line, " ");
@@ -104,9 +78,12 @@ result<declared_faults> faults_in(const word_list& line) {
     if (words.empty()) return bad_input("expected faults, such as `kill crash, at most 1`");
     const auto limit = std::ranges::find(words, "at");
     const word_list kinds(words.begin(), limit);
+    application programs;
+    programs.runs_programs = true;
     for (const std::string& each : kinds) {
-        if (const auto status = check_fault_kind(each); !status)
-            return tl::unexpected(status.error());
+        fault_plan plan;
+        if (const auto status = allow_kinds(plan, each, programs); !status)
+            return bad_input(shown(each) + ": " + status.error().message);
     }
     declared_faults faults{joined(kinds, ","), std::nullopt};
     if (limit == words.end()) return faults;
@@ -135,9 +112,13 @@ class layout_builder {
         constexpr std::array other_keys{"setup", "ready",  "env",   "user",
                                         "check", "faults", "param", "children"};
         if (std::ranges::count(other_keys, line.key) != 0) return {};
-        return bad_input("found " + shown(line.key.empty() ? shell_line(line.words) : line.key) +
-                         ", expected `node NAME: COMMAND`, `client: COMMAND`, `final: COMMAND`, " +
-                         "or a line with one of " + joined(other_keys));
+        // Without `cluster=`, a schedule has the first line of a cluster file.
+        const bool may_be_schedule = line.key.empty() && layout_.hosts.empty();
+        return bad_input(
+            "found " + shown(line.key.empty() ? shell_line(line.words) : line.key) +
+            ", expected `node NAME: COMMAND`, `client: COMMAND`, `final: COMMAND`, " +
+            "or a line with one of " + joined(other_keys) +
+            (may_be_schedule ? "; a schedule begins with `app processes cluster=FILE`" : ""));
     }
 
     /// Its address and number come last, so that those of the programs do not depend on it.

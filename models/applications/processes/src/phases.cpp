@@ -204,6 +204,7 @@ void finish_cluster(live_trial& trial, const cluster_layout& cluster) {
     trial.control()->allow_deviations(false);
     if (trial.is_disturbed()) {
         end_faults(trial);
+        trial.settle();  // waits for delayed packets
         wait_for_servers(trial, cluster);
     }
     if (finals.empty()) return;

@@ -6,6 +6,7 @@
 
 #include <partita/applications/program_nodes.hpp>
 #include <partita/partita.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
@@ -30,7 +31,7 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
     const std::size_t count = cluster->nodes_with(host_role::server).size();
     if (count == parameters.number("nodes")) return {};
     return fail(error_code::bad_input, parameters.value("cluster") + " has " +
-                                           std::to_string(count) + " nodes, not " +
+                                           counted(count, "node") + ", not " +
                                            parameters.value("nodes"));
 }
 
@@ -65,7 +66,7 @@ response pass_time(fiber_context& self, const command& request) {
 
 command_definition final_command(const std::vector<node_id>& finals) {
     return {.usage = "final",
-            .about = "starts the final clients; every trial ends with it",
+            .about = "ends the faults and runs the final clients; every trial ends with it",
             .run =
                 [finals](fiber_context& self, const command&) {
                     for (const node_id each : finals)

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+
+#include <partita/faults/plan.hpp>
+#include <partita/trials/application.hpp>
+
+/// Lists of kinds of fault, as in `--kinds`: `omission=2,delay:500ms` or `all,crash=1`.
+namespace partita {
+
+/// Allows the kinds of the list, with their bounds and sizes. An error states what was expected.
+[[nodiscard]] result<void> allow_kinds(fault_plan&, const std::string& list, const application&);
+
+/// Whether the list names the kind, other than through `all` or `usual`.
+[[nodiscard]] bool names_kind(const std::string& list, fault_kind);
+
+}  // namespace partita
