@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The service behind the proxies. Each number is an empty file, which is synced before the reply."""
+"""The service behind the proxies. Each number is an empty file, synced before the reply."""
 import json
 import os
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer

@@ -40,11 +40,11 @@ std::uint64_t send_buffer::whole_pieces(position from, std::uint64_t bytes_max, 
     return bytes;
 }
 
-position send_buffer::end_of_write(position at) const {
-    if (at <= start_) return at;
-    auto it = std::ranges::lower_bound(pieces_, at, {}, &piece::end);
+position send_buffer::end_of_write(position limit) const {
+    if (limit <= start_) return limit;
+    auto it = std::ranges::lower_bound(pieces_, limit, {}, &piece::end);
     while (it != pieces_.end() && it->is_cut) ++it;
-    return it == pieces_.end() ? at : it->end;
+    return it == pieces_.end() ? limit : it->end;
 }
 
 std::string send_buffer::copy(position from, std::uint64_t bytes) const {

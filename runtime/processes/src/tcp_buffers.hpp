@@ -36,8 +36,8 @@ class send_buffer {
     /// far as they fit in `bytes_max`. Requires: start() <= from < end().
     [[nodiscard]] std::uint64_t whole_pieces(position from, std::uint64_t bytes_max,
                                              bool joins) const;
-    /// Returns the end of the write that `at` is inside of, or `at` itself between two writes.
-    [[nodiscard]] position end_of_write(position at) const;
+    /// Returns the end of the write that contains `limit`, or `limit` itself between two writes.
+    [[nodiscard]] position end_of_write(position limit) const;
     [[nodiscard]] std::string copy(position from, std::uint64_t bytes) const;
 
    private:
