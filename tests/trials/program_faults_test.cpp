@@ -151,7 +151,7 @@ TEST_F(program_faults, the_packets_of_clients_are_sites_and_are_still_delivered)
 TEST_F(program_faults, a_client_has_only_split_and_join) {
     const std::string site = " c1 at receive n1 -> c1 tcp_data #1";
     EXPECT_EQ(calls_in("ask\njoin" + site), "c1 join 0 at 2");
-    EXPECT_NE(calls_in("ask\nkill" + site).find("expected a node"), std::string::npos);
+    EXPECT_NE(calls_in("ask\nkill" + site).find("c1 is a client"), std::string::npos);
 }
 
 TEST_F(program_faults, a_step_resets_one_connection) {
