@@ -7,8 +7,13 @@ from workload import main, retry
 
 database = MongoClient("db", journal=True, serverSelectionTimeoutMS=1000, socketTimeoutMS=1000).test
 
+
+def ping() -> None:
+    database.command("ping")
+
+
 if sys.argv[1] == "ping":
-    retry(lambda: database.command("ping"))
+    retry(ping)
 else:
     main(lambda number: database.numbers.insert_one({"_id": number}),
-         lambda: database.numbers.distinct("_id"))
+         lambda: map(int, database.numbers.distinct("_id")))
