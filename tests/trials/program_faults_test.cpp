@@ -170,7 +170,8 @@ TEST_F(program_faults, only_they_are_offered_at_the_packets_of_clients) {
     };
     EXPECT_EQ(trials_with(fault_kind::pause), 0U);
     EXPECT_EQ(trials_with(fault_kind::omission), 0U);
-    EXPECT_EQ(trials_with(fault_kind::freeze), 2U);
+    EXPECT_EQ(trials_with(fault_kind::freeze), 6U)
+        << "two packets, and four sites while n1 is idle";
     EXPECT_EQ(trials_with(fault_kind::reset), 2U);
     EXPECT_EQ(trials_with(fault_kind::segmentation), 6U) << "three at n1, three at the client";
 }

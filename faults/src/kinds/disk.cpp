@@ -50,7 +50,7 @@ constexpr std::array disk_sites{
               .required = true,
               .own = nullptr,
               .about = "the operation takes this much longer; it blocks a fiber actor, or the "
-                       "whole node if a handler calls it",
+                       "whole node if a handler or a program calls it",
               .offered = offered_by_size<fault_kind::disk>,
               .fits = fits_every_message,
               .act =

@@ -144,7 +144,7 @@ long argument(char kind) {
 int main(int count, char** words) {
     utsname system{};
     uname(&system);
-    if (count != 2 || std::strcmp(system.version, "Partita") != 0) return 2;
+    if (count != 2 || std::strstr(system.version, "Partita") == nullptr) return 2;
     generator.seed(std::strtoull(words[1], nullptr, 10));
     memory = static_cast<char*>(
         mmap(nullptr, 2 * buffer_bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
