@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <filesystem>
 
 #include <partita/text/encoding.hpp>
@@ -158,6 +159,7 @@ class layout_builder {
                                                        : find(line.host);
         if (line.key == "ready" && (host == nullptr || host->role != host_role::server))
             return bad_input("expected `ready NODE: COMMAND` with the name of a server");
+        assert(host != nullptr);  // add_host_setting() has refused unknown hosts
         if (is_job) (line.key == "setup" ? host->setup : host->probes).push_back(line.words);
         layout_.has_setup = layout_.has_setup || is_job;
         layout_.requirements.emplace_back(line.number, host->program).second.command = line.words;

@@ -2,6 +2,8 @@
 
 #include <linux/membarrier.h>
 
+#include <algorithm>
+
 #include "../files/descriptor_table.hpp"
 #include "../host/link.hpp"
 #include "../memory/address_space.hpp"

@@ -6,6 +6,8 @@
 #include <sched.h>
 #include <sys/prctl.h>
 
+#include <algorithm>
+
 #include "../files/descriptor_table.hpp"
 #include "../files/event_files.hpp"
 #include "../memory/address_space.hpp"

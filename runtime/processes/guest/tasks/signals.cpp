@@ -211,6 +211,7 @@ std::optional<siginfo_t> take_signal(thread& self, signal_set signals) {
     pending_signals& pending = has(self.pending.set, signals) ? self.pending : self.owner->pending;
     if (!has(pending.set, signals)) return std::nullopt;
     const int signal = lowest_signal(pending.set & signals);
+    GUEST_ASSERT(signal <= signal_max);
     const auto is_match = [&](const siginfo_t& it) { return it.si_signo == signal; };
     const auto first = std::ranges::find_if(pending.queue, is_match);
     const siginfo_t details = *first;
