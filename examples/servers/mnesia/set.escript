@@ -27,6 +27,7 @@ add(Number) ->
         Row = {set, Number, true},
         {atomic, ok} = call(db@erl1, sync_transaction, [fun mnesia:write/1, [Row]]),
         [ok = call(Node, sync_log, []) || Node <- call(db@erl1, table_info, [set, where_to_write])],
+        io:format(standard_error, "add ~w: acknowledged~n", [Number]),
         record(ok, Number, add, Number)
     catch
         error:_ -> record(info, Number, add, Number)
