@@ -51,8 +51,8 @@ void check_streams(std::uint64_t seed) {
     ends.delays = [&] {
         std::vector<duration> copies;
         if (random.chance(loss_percent, 100)) return copies;
-        copies.push_back(1ms * random.between(1, 20));
-        if (random.chance(1, 10)) copies.push_back(1ms * random.between(1, 3000));
+        copies.emplace_back(1ms * random.between(1, 20));
+        if (random.chance(1, 10)) copies.emplace_back(1ms * random.between(1, 3000));
         return copies;
     };
     random_program client(ends.client, random);
