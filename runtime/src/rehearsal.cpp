@@ -18,6 +18,7 @@ namespace detail {
 struct reaction {
     rehearsal::state after = 0;  // 0: it had effects outside the sandbox
     std::uint64_t effects = 0;
+    bool causes_own_event = false;  // a timer, or a message to its own node
 };
 
 }  // namespace detail
@@ -63,11 +64,12 @@ class rehearsal::sandbox final : private clock_port,
         return copy.get();
     }
 
-    bool commutes(state before, const envelope& message, std::span<const envelope* const> others) {
-        std::uint64_t key = mix_bits(before ^ digest_of_content(message));
-        for (const envelope* const each : others) key += mix_bits(digest_of_content(*each));
+    bool commutes(state before, const envelope& message, const competition& rivals) {
+        std::uint64_t key =
+            mix_bits(before ^ digest_of_content(message)) + (rivals.has_followers ? 1 : 0);
+        for (const envelope* const each : rivals.others) key += mix_bits(digest_of_content(*each));
         const auto slot = commuting_.insert(mix_bits(key));
-        if (slot.fresh) slot.value = commutes_anywhere(before, message, others);
+        if (slot.fresh) slot.value = commutes_anywhere(before, message, rivals);
         return slot.value;
     }
 
@@ -103,8 +105,8 @@ class rehearsal::sandbox final : private clock_port,
     }
 
     /// Checks every state reachable by delivering a subset of `others` in any order.
-    bool commutes_anywhere(state before, const envelope& message,
-                           std::span<const envelope* const> others) {
+    bool commutes_anywhere(state before, const envelope& message, const competition& rivals) {
+        const std::span others = rivals.others;
         constexpr std::size_t others_max = 16;
         constexpr std::size_t positions_max = 4'096;
         struct position {
@@ -119,7 +121,8 @@ class rehearsal::sandbox final : private clock_port,
             const position origin = frontier[index];
             for (std::size_t bit = 0; bit < others.size(); ++bit) {
                 if ((origin.delivered >> bit & 1) != 0) continue;
-                if (!commute_in(origin.current, message, *others[bit])) return false;
+                if (!commute_in(origin.current, message, *others[bit], rivals.has_followers))
+                    return false;
                 const position next{reaction_to(origin.current, *others[bit]).after,
                                     origin.delivered | 1U << bit};
                 if (visited.insert(mix_bits(next.current ^ next.delivered)).fresh)
@@ -129,16 +132,21 @@ class rehearsal::sandbox final : private clock_port,
         return true;
     }
 
-    /// Without `one`, the other may only change the state: an answer to anything that it sent could
-    /// overtake `one`.
-    bool commute_in(state before, const envelope& one, const envelope& other) {
+    /// The search keeps the order in which `one` comes first, so that order must be able to continue
+    /// as the other does. Equal states and effects are not enough for this:
+    /// - An effect of the first message would happen earlier than in the other order. A timer, a
+    ///   message to self or an answer could then come before the second message, and stay there.
+    /// - The followers of `one` are released with it, before an event that it causes at its own
+    ///   node. If only they wait, that event comes first.
+    bool commute_in(state before, const envelope& one, const envelope& other, bool has_followers) {
         const reaction first = reaction_to(before, one);
         const reaction then_other = reaction_to(first.after, other);
         const reaction other_first = reaction_to(before, other);
         const reaction then_one = reaction_to(other_first.after, one);
+        if (first.effects != 0 || other_first.effects != 0) return false;
+        if (has_followers && then_one.causes_own_event) return false;
         return then_other.after != 0 && then_other.after == then_one.after &&
-               other_first.effects == 0 && first.effects + then_other.effects == then_one.effects &&
-               (first.effects == 0 || then_other.effects == 0);
+               then_other.effects == then_one.effects;
     }
 
     reaction reaction_to(state before, const envelope& message) {
@@ -155,6 +163,7 @@ class rehearsal::sandbox final : private clock_port,
             return {};
         detail::live_node& home = node_of(origin.id.node);
         effects_ = 0;
+        causes_own_event_ = false;
         is_isolated_ = true;
         handler_cell cell(origin.body->copy());
         cell.id = origin.id;
@@ -167,7 +176,7 @@ class rehearsal::sandbox final : private clock_port,
             nodes_.erase(origin.id.node);  // discard the side effects
             return {};
         }
-        return {add({origin.id, origin.name, cell.body().copy()}), effects_};
+        return {add({origin.id, origin.name, cell.body().copy()}), effects_, causes_own_event_};
     }
 
     detail::live_node& node_of(node_id id) {
@@ -197,12 +206,16 @@ class rehearsal::sandbox final : private clock_port,
     timer_id start_timer(duration delay, envelope_ptr message) override {
         const auto length = static_cast<std::uint64_t>(delay.count());
         add_effect(*message, length);
+        causes_own_event_ = true;
         return {digest_of_content(*message) + length};
     }
     void cancel_timer(timer_id timer) override { effects_ = mix_bits(effects_ + timer.value) | 1; }
     void send(envelope_ptr message, const passage_options&) override { add_effect(*message, 1); }
     std::uint64_t next_ordinal(const envelope&) override { return 0; }
-    void post(envelope_ptr message) override { add_effect(*message, 2); }
+    void post(envelope_ptr message) override {
+        add_effect(*message, 2);
+        causes_own_event_ = true;
+    }
     event_id record(const trace_event& event) override {
         if (event.kind == event_kind::note) add_effect(*event.message, 3);
         if (event.kind == event_kind::failure || event.kind == event_kind::bound ||
@@ -246,6 +259,7 @@ class rehearsal::sandbox final : private clock_port,
     digest_table<reaction> reactions_;  // to a message in a state
     digest_table<bool> commuting_;
     std::uint64_t effects_ = 0;
+    bool causes_own_event_ = false;
     mutable bool is_isolated_ = true;
 };
 
@@ -257,9 +271,8 @@ rehearsal::state rehearsal::state_of(running_node& home, actor_id actor) {
     return sandbox_->state_of(home, actor);
 }
 const envelope* rehearsal::keep(const envelope& message) { return sandbox_->keep(message); }
-bool rehearsal::commutes(state before, const envelope& message,
-                         std::span<const envelope* const> others) {
-    return sandbox_->commutes(before, message, others);
+bool rehearsal::commutes(state before, const envelope& message, const competition& rivals) {
+    return sandbox_->commutes(before, message, rivals);
 }
 
 }  // namespace partita

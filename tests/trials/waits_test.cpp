@@ -64,6 +64,34 @@ struct late_recorder {
     }
 };
 
+/// Announces the first two symbols to itself, and then notes them and the number of all symbols.
+struct quorum {
+    using accepts = messages<symbol>;
+    std::set<std::string> votes;
+    std::string chosen;
+    [[nodiscard]] auto state() const { return std::tie(votes, chosen); }
+    void on_message(context& self, const symbol& message) {
+        if (message.text == "!") return self.note(symbol{chosen + std::to_string(votes.size())});
+        votes.insert(message.text);
+        if (votes.size() != 2) return;
+        chosen = *votes.begin() + *votes.rbegin();
+        self.send(self.self(), symbol{"!"});
+    }
+};
+
+/// After `l` (at once) or `t` (5 ms later), notes whether `b` has arrived.
+struct inspector {
+    using accepts = messages<symbol>;
+    bool has_b = false;
+    [[nodiscard]] auto state() const { return std::tie(has_b); }
+    void on_message(context& self, const symbol& message) {
+        if (message.text == "l") self.send(self.self(), symbol{"?"});
+        if (message.text == "t") self.send_after(5ms, symbol{"?"});
+        if (message.text == "?") self.note(symbol{has_b ? "yes" : "no"});
+        has_b = has_b || message.text == "b";
+    }
+};
+
 application recorder_application() {
     const auto send = [](fiber_context& self, const command& order) {
         self.send(actor_id::named(node_id("n1"), "scribe"), symbol{order.arguments[0]});
@@ -81,22 +109,28 @@ schedule schedule_of(const std::string& lines) {
     return parse_schedule("app scribes nodes=3\n" + lines).value();
 }
 
-std::string symbols_of(const schedule& trial) {
+template <typename Actor>
+application application_of() {
+    application target = recorder_application();
+    target.start = [](node& here, const settings&) { here.spawn<Actor>("scribe"); };
+    return target;
+}
+
+std::string symbols_of(const schedule& trial, const application& target = recorder_application()) {
     std::string text;
-    for (const auto& each : run(recorder_application(), trial).trace.notes<symbol>())
-        text += each.value.text;
+    for (const auto& each : run(target, trial).trace.notes<symbol>()) text += each.value.text;
     return text;
 }
 
 using orders = std::set<std::string>;
 
-orders search(const std::string& lines, const fault_plan& plan) {
-    const application target = recorder_application();
+orders search(const std::string& lines, const fault_plan& plan,
+              const application& target = recorder_application()) {
     local_runner trials(target, plan);
     orders all;
     function_runner collecting([&](const trial_request& request) {
         const trial_report report = trials.run_one(request);
-        if (!report.vain) all.insert(symbols_of(trials.describe(request)));
+        if (!report.vain) all.insert(symbols_of(trials.describe(request), target));
         return report;
     });
     (void)exhaust_dynamic(collecting, schedule_of(lines));
@@ -138,13 +172,16 @@ TEST(waits, last_until_other_nodes_are_done) {
     EXPECT_EQ(exhaust_dynamic(trials, base).executions, 2U);
 }
 
-template <typename Actor>
-std::uint64_t orders_that_do_not_commute() {
-    application target = recorder_application();
-    target.start = [](node& here, const settings&) { here.spawn<Actor>("scribe"); };
+fault_plan reduced_orders() {
     fault_plan plan = any_order();
     plan.skips_commuting = true;
-    local_runner trials(target, plan);
+    return plan;
+}
+
+template <typename Actor>
+std::uint64_t orders_that_do_not_commute() {
+    const application target = application_of<Actor>();
+    local_runner trials(target, reduced_orders());
     return exhaust_dynamic(trials, schedule_of("n2 send a\nn3 send b")).executions;
 }
 TEST(receives, do_not_commute_if_their_effects_differ_in_order) {
@@ -152,6 +189,19 @@ TEST(receives, do_not_commute_if_their_effects_differ_in_order) {
 }
 TEST(receives, do_not_commute_if_a_handler_reads_the_time) {
     EXPECT_EQ(orders_that_do_not_commute<late_recorder>(), 2U);
+}
+TEST(receives, do_not_commute_if_the_first_causes_an_event_of_its_node) {
+    for (const std::string first : {"n2 send l", "n2 send t"}) {
+        EXPECT_EQ(
+            search(first + "\nwait 20ms\nn3 send b", reduced_orders(), application_of<inspector>()),
+            (orders{"no", "yes"}));
+    }
+}
+TEST(receives, do_not_commute_if_the_rest_of_a_lane_can_pass_a_message_to_self) {
+    const std::string steps = "n2 send a\nn2 send b\nwait 500us\nn3 send c";
+    const orders all = search(steps, any_order(), application_of<quorum>());
+    EXPECT_TRUE(all.contains("ac3"));
+    EXPECT_EQ(search(steps, reduced_orders(), application_of<quorum>()), all);
 }
 
 TEST(sites, follow_a_restart) {

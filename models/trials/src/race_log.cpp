@@ -172,7 +172,10 @@ bool race_log::interferes(const entry& message, std::uint32_t index) {
     if (is_consequence) return false;
     const bool is_blocked = later.enabler != none && later.enabler >= reached;
     if (later.node != message.node) return !is_blocked;
-    if (later.lane == message.lane && !may_overtake_) return false;
+    if (later.lane == message.lane && !may_overtake_) {
+        has_followers_ = true;
+        return false;
+    }
     (is_blocked ? blocked_ : rivals_).push_back(later.content);
     return !is_blocked && (message.content == nullptr || later.content == nullptr);
 }
@@ -192,6 +195,7 @@ race_log::finding race_log::examine(std::uint32_t index) {
     rivals_.clear();
     blocked_.clear();
     has_responded_ = false;
+    has_followers_ = false;
     for (std::uint32_t position = index + 1; position < entries_.size(); ++position) {
         if (entries_[position].time > deadline_) {
             if (position < first_undecided_) return finding::closed;
@@ -202,8 +206,9 @@ race_log::finding race_log::examine(std::uint32_t index) {
     }
     if (rivals_.empty()) return finding::no_race;
     rivals_.insert(rivals_.end(), blocked_.begin(), blocked_.end());
+    const rehearsal::competition rivals{.others = rivals_, .has_followers = has_followers_};
     const bool commutes = std::ranges::count(rivals_, nullptr) == 0 &&
-                          options_.copies->commutes(message.state, *message.content, rivals_);
+                          options_.copies->commutes(message.state, *message.content, rivals);
     return commutes ? finding::commutes : finding::races;
 }
 

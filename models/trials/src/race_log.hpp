@@ -103,6 +103,7 @@ class race_log final : public observer, public arrival_listener {
     std::vector<const envelope*> blocked_;  // the same, but only after a rival
     time_point deadline_;
     bool has_responded_ = false;
+    bool has_followers_ = false;  // in the lane of the message
 };
 
 }  // namespace partita::detail

@@ -30,9 +30,18 @@ class rehearsal {
     /// Returns a copy of the message, valid as long as this object.
     [[nodiscard]] const envelope* keep(const envelope&);
 
-    /// Whether `message` has the same effect at every position in every order of `others`.
-    [[nodiscard]] bool commutes(state, const envelope& message,
-                                std::span<const envelope* const> others);
+    /// The messages that can arrive while one message waits.
+    struct competition {
+        std::span<const envelope* const> others;  ///< can overtake it
+        bool has_followers = false;               ///< later messages of its lane wait with it
+    };
+    /// Whether `message` has the same effect at every position in every order of the others, and at
+    /// the same time: only the last of all these messages may send, note or start a timer.
+    [[nodiscard]] bool commutes(state, const envelope& message, const competition&);
+    [[nodiscard]] bool commutes(state before, const envelope& message,
+                                std::span<const envelope* const> others) {
+        return commutes(before, message, competition{.others = others});
+    }
 
    private:
     class sandbox;
