@@ -6,8 +6,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/utf8.hpp>
 
 namespace partita {
 namespace {
@@ -270,7 +273,22 @@ void json_reader::expect_keys(std::initializer_list<std::string_view> required,
 
 std::string json_quoted(std::string_view text) {
     using nlohmann::json;
-    return json(text).dump(-1, ' ', false, json::error_handler_t::replace);
+    std::string quoted = json(text).dump(-1, ' ', false, json::error_handler_t::replace);
+    if (std::ranges::all_of(quoted, [](char byte) { return byte >= ' ' && byte <= '~'; }))
+        return quoted;
+    // JSON is also printed to terminals. All characters that are not legible have 16 bits.
+    std::string safe;
+    for (std::string_view rest = quoted; !rest.empty();) {
+        const utf8_letter character = first_letter(rest);
+        if (is_legible(character.code)) {
+            safe += rest.substr(0, character.size);
+        } else {
+            const std::string digits = to_hex(std::uint64_t{character.code});
+            safe += "\\u" + digits.substr(digits.size() - 4);
+        }
+        rest.remove_prefix(character.size);
+    }
+    return safe;
 }
 
 json_object& json_object::raw(std::string_view key, std::string_view value) {

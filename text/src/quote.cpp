@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/utf8.hpp>
@@ -36,19 +37,13 @@ std::string with_escapes(std::string_view bytes, bool (*is_allowed)(char32_t)) {
     return text;
 }
 
+/// The quoted form is part of schedules, whose stored ids must not change, so it escapes less than
+/// legible(). Applying legible() to it does not change its meaning.
 bool is_literal_in_quotes(char32_t code) {
     return code >= 0x20 && code != 0x7f && code != '"' && code != '\\';
 }
 
-/// False for control, line separator, bidirectional and zero-width characters ("Trojan Source",
-/// Boucher and Anderson, 2021), and for the backslash.
-bool is_visible(char32_t code) {
-    const bool control = code < 0x20 || (code >= 0x7f && code <= 0x9f);
-    const bool invisible = (code >= 0x200b && code <= 0x200f) || code == 0xfeff;
-    const bool directional =
-        (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
-    return !control && !invisible && !directional && code != '\\';
-}
+bool is_legible_in_lines(char32_t code) { return is_legible(code) || code == '\n' || code == '\t'; }
 
 std::string shell_word(const std::string& word) {
     constexpr std::string_view plain =
@@ -59,7 +54,33 @@ std::string shell_word(const std::string& word) {
     return text + "'";
 }
 
+std::string legible_shell_word(const std::string& word) {
+    if (legible_lines(word) == word) return shell_word(word);
+    const auto is_literal = [](char32_t code) {
+        return is_legible(code) && code != '\\' && code != '\'';
+    };
+    return "$'" + with_escapes(word, is_literal) + "'";
+}
+
 }  // namespace
+
+bool is_legible(char32_t code) {
+    if (code < 0xa0) return code >= 0x20 && code < 0x7f;
+    const bool invisible = (code >= 0x200b && code <= 0x200f) || code == 0xfeff;
+    const bool directional =
+        code == 0x061c || (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
+    return !invisible && !directional && code != 0xfffe && code != 0xffff;
+}
+
+std::string legible(std::string_view bytes) { return with_escapes(bytes, is_legible); }
+
+std::string legible_lines(std::string_view bytes) {
+    return with_escapes(bytes, is_legible_in_lines);
+}
+
+std::string legible_command(const std::vector<std::string>& words) {
+    return joined_names(words, legible_shell_word, " ");
+}
 
 std::string in_quotes(std::string_view word) {
     return '"' + with_escapes(word, is_literal_in_quotes) + '"';
@@ -78,7 +99,8 @@ std::string shown(std::string_view word) {
 }
 
 std::string escaped(std::string_view bytes) {
-    std::string text = with_escapes(bytes, is_visible);
+    std::string text =
+        with_escapes(bytes, [](char32_t code) { return is_legible(code) && code != '\\'; });
     if (text.ends_with(' ')) text.replace(text.size() - 1, 1, hex_escape(' '));
     if (text.starts_with(' ')) text.replace(0, 1, hex_escape(' '));
     return text;
@@ -119,8 +141,14 @@ std::string hex_escape(char character) {
 }
 
 std::string without_controls(std::string_view text, std::size_t bytes_max) {
-    std::string line(text.substr(0, bytes_max));
-    std::replace_if(line.begin(), line.end(), is_control, '?');
+    std::string line;
+    while (!text.empty()) {
+        const std::size_t size = std::max<std::size_t>(first_letter(text).size, 1);
+        const std::string character = legible(text.substr(0, size));
+        if (line.size() + character.size() > bytes_max) break;
+        line += character;
+        text.remove_prefix(size);
+    }
     return line;
 }
 
