@@ -11,6 +11,8 @@
 #include <partita/checkers/check.hpp>
 #include <partita/checkers/history_codec.hpp>
 #include <partita/checkers/initial_state.hpp>
+#include <partita/checkers/jepsen_rules.hpp>
+#include <partita/checkers/operation_counts.hpp>
 
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
@@ -18,9 +20,10 @@
 #include <cli/report/terminal.hpp>
 #include <partita/text/decimal.hpp>
 #include <partita/text/duration.hpp>
-#include <partita/text/json.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {
@@ -37,6 +40,7 @@ struct check_arguments {
     bool json = false;
     bool verbose = false;
     bool line_order = false;
+    bool as_jepsen = false;
     std::optional<std::uint64_t> steps_max;
     std::string memory_max = "4GiB";
 };
@@ -64,7 +68,7 @@ class memory_limit {
     memory_limit(const memory_limit&) = delete;
     memory_limit& operator=(const memory_limit&) = delete;
 
-    static void set_report(std::string text) { last_report = std::move(text); }
+    static void set_report(const std::string& text) { last_report = legible_lines(text); }
 
    private:
     static void stop() {
@@ -170,8 +174,13 @@ struct cited_operation {
 };
 PARTITA_PARTIAL_MESSAGE(cited_operation, operation, line, response_line)
 
+struct function_report : function_count {};
+PARTITA_PARTIAL_MESSAGE(function_report, function, ok, failed, unknown)
+
 struct check_report : check_outcome, history_checker {
     const history_file& file;
+    const std::vector<function_count>& counts;
+    std::vector<function_report> functions = reports_on<function_report>(counts);
     std::vector<cited_operation> evidence =
         reports_on<cited_operation>(check_outcome::evidence, file.operations);
     std::vector<cited_operation> witness =
@@ -183,15 +192,15 @@ struct check_report : check_outcome, history_checker {
     std::vector<std::string> notes = file.notes;
 };
 PARTITA_PARTIAL_MESSAGE(check_report, model, consistency, verdict, kind, explanation, evidence,
-                        witness, operations, prefix_line, order, notes, steps)
+                        witness, operations, functions, prefix_line, order, notes, steps)
 
 std::string format_check(const history_file& file, const check_outcome& found) {
     constexpr std::size_t evidence_max = 20;
     const client_history& operations = file.operations;
     std::string text = "verdict: " + std::string(to_text(found.verdict)) + "\n";
     if (found.verdict == verdict::holds) {
-        return text + std::to_string(count_in_file(operations)) + " operations, " +
-               std::to_string(found.steps) + " steps\n";
+        return text + counted(count_in_file(operations), "operation") + ", " +
+               counted(found.steps, "step") + "\n";
     }
     text += "kind: " + found.kind + "\n" + wrapped("because: " + found.explanation);
     if (found.prefix_end != client_operation::never) {
@@ -229,8 +238,6 @@ history_file load_history(const check_arguments& arguments) {
     // An empty history holds for every model, so the file is more likely the wrong one.
     if (file.operations.empty())
         throw failure(name + ": no operation: expected events with process, type, f and value");
-    if (std::ranges::count(file.operations, response_kind::ok, &client_operation::outcome) == 0)
-        file.notes.emplace_back("no operation has the outcome ok, so the check proves nothing");
     return file;
 }
 
@@ -242,10 +249,61 @@ bool looks_keyed(const client_history& operations) {
     });
 }
 
+constexpr std::size_t retried_operations_max = 100'000;
+
+result<check_outcome> run_check(const check_arguments& arguments, const history_checker& checker,
+                                client_history& operations, const check_bounds& bounds) {
+    return arguments.initial
+               ? check_from(initial_value(*arguments.initial), checker, operations, bounds)
+               : checker.check(operations, bounds);
+}
+
+/// A history without successful operations is legal in every model, so `holds` would mislead.
+void require_success(const std::vector<function_count>& counts, check_outcome& outcome,
+                     history_file& file) {
+    if (outcome.verdict != verdict::holds) return;
+    const auto has = [&](std::size_t function_count::*number) {
+        return std::ranges::any_of(counts, [&](const auto& it) { return it.*number != 0; });
+    };
+    if (!has(&function_count::ok)) {
+        outcome.verdict = verdict::inconclusive;
+        outcome.kind = "nothing succeeded";
+        outcome.explanation = "no operation has the outcome ok, so the check proves nothing";
+        outcome.witness.clear();
+    } else if (has(&function_count::updates) && !has(&function_count::ok_updates)) {
+        file.notes.emplace_back("no update is known to have succeeded, so the check proves little");
+    }
+}
+
+/// Returns a note if Jepsen's checker would not report this violation, or might not.
+std::optional<std::string> jepsen_note(const check_arguments& arguments,
+                                       const history_checker& checker, const check_outcome& outcome,
+                                       const client_history& operations,
+                                       const check_bounds& bounds) {
+    // A second check of a long history could exceed the memory; look only at the evidence.
+    const bool is_retried = operations.size() <= retried_operations_max;
+    client_history copy;
+    if (is_retried) {
+        std::ranges::remove_copy_if(operations, std::back_inserter(copy), is_initial);
+    } else {
+        for (const std::size_t index : outcome.evidence) copy.push_back(operations[index]);
+    }
+    const jepsen_rules rules = apply_jepsen_rules(checker, copy);
+    if (rules.difference.empty()) return std::nullopt;
+    const std::string note = rules.difference + "; with --as-jepsen, ";
+    const auto retry = is_retried ? std::optional(run_check(arguments, rules.checker, copy, bounds))
+                                  : std::nullopt;
+    if (!retry || !*retry || (*retry)->verdict == verdict::inconclusive)
+        return note + "the verdict may differ";
+    if ((*retry)->verdict == verdict::holds) return note + "this history holds";
+    if ((*retry)->kind == outcome.kind && (*retry)->prefix_end == outcome.prefix_end)
+        return std::nullopt;
+    return note + "this history has another violation";
+}
+
 /// Points out options that may suit the history better.
 void add_hints(const check_arguments& arguments, const history_checker& checker,
                const check_outcome& outcome, history_file& file) {
-    constexpr std::size_t retried_operations_max = 100'000;
     const auto has_value = [](const client_operation& it) {
         return it.outcome == response_kind::ok &&
                (!it.argument.nothing() ||
@@ -255,8 +313,9 @@ void add_hints(const check_arguments& arguments, const history_checker& checker,
         std::ranges::any_of(file.operations, has_value))
         file.notes.emplace_back(
             "values are ignored: `key` names a lock, and --model fenced-lock checks fences");
-    if (!file.ignored.empty() && (outcome.verdict == verdict::violated || arguments.verbose))
-        file.notes.push_back("entries that were ignored: " + json_texts(file.ignored));
+    if (!file.ignored.empty() &&
+        (outcome.verdict == verdict::violated || arguments.verbose || file.uninvoked != 0))
+        file.notes.push_back("entries that were ignored: " + joined_names(file.ignored, in_quotes));
     if (outcome.kind == "step bound") file.notes.emplace_back("--steps-max raises the bound");
     if (outcome.kind == "memory bound")
         file.notes.emplace_back("a search may use half of --memory-max");
@@ -275,12 +334,14 @@ int check_history_file(const check_arguments& arguments) {
         print(list_of(history_checkers(), arguments.json));
         return exit_code::holds;
     }
-    const history_checker& checker = checker_for(arguments);
+    history_checker checker = checker_for(arguments);
     if (!arguments.file) throw failure("FILE: expected a history");
     history_file file;
+    std::vector<function_count> counts;
     const auto report = [&](const check_outcome& outcome) {
-        if (arguments.json) return as_json(check_report{outcome, checker, file}) + "\n";
+        if (arguments.json) return as_json(check_report{outcome, checker, file, counts}) + "\n";
         std::string text = format_check(file, outcome);
+        for (const function_count& each : counts) text += to_text(each) + "\n";
         for (const std::string& each : file.notes) text += wrapped("note: " + each);
         return text;
     };
@@ -297,16 +358,25 @@ int check_history_file(const check_arguments& arguments) {
     const memory_limit limit(bytes_max);
     file = load_history(arguments);
     client_history& operations = file.operations;
+    counts = count_operations(operations);
+    if (arguments.as_jepsen) {
+        jepsen_rules rules = apply_jepsen_rules(checker, operations);
+        checker = std::move(rules.checker);
+        if (!rules.difference.empty()) file.notes.push_back("--as-jepsen: " + rules.difference);
+    }
     begin_phase("checking " + counted(operations.size(), "operation") + " as " + checker.model);
     const check_bounds bounds{
         arguments.steps_max.value_or(check_bounds{}.steps_max + 200 * operations.size()),
         bytes_max / 2};
-    const auto outcome = arguments.initial ? check_from(initial_value(*arguments.initial), checker,
-                                                        operations, bounds)
-                                           : checker.check(operations, bounds);
+    auto outcome = run_check(arguments, checker, operations, bounds);
     if (!outcome)
         throw failure(*arguments.file + ": " + outcome.error().message +
                       (looks_keyed(operations) ? "; for values [key, value], use --keyed" : ""));
+    require_success(counts, *outcome, file);
+    if (outcome->verdict == verdict::violated && !arguments.as_jepsen) {
+        if (auto note = jepsen_note(arguments, checker, *outcome, operations, bounds))
+            file.notes.push_back(*std::move(note));
+    }
     add_hints(arguments, checker, *outcome, file);
     print(report(*outcome));
     return exit_code_of(outcome->verdict);
@@ -332,6 +402,8 @@ void add_check(declaration& parser, session& invocation) {
                    {1, UINT64_MAX}, args.steps_max);
     command.word({"--memory-max", "SIZE", "Stop at this much memory (default: 4GiB)"},
                  args.memory_max);
+    command.toggle("--as-jepsen", "Accept what Knossos and Elle accept, such as a read of nil",
+                   args.as_jepsen);
     command.toggle("--line-order", "Ignore the time and index of events", args.line_order);
     command.toggle("--verbose", "Print the detected format, encoding and order", args.verbose);
     command.toggle("--list", "Print all models and levels", args.list);

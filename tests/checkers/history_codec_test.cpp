@@ -330,7 +330,7 @@ TEST(history_codec, equal_numbers_and_equal_maps_are_equal_values) {
     for (const char* found : {"NaN", "Infinity", "-Infinity", "01", "+1", "0x10", "nil", "'a'"}) {
         EXPECT_TRUE(json_value(found).starts_with("h:2: not JSON at column ")) << found;
     }
-    EXPECT_EQ(to_text(json_argument(R"({"b":1,"a":2})")), R"([["a",2],["b",1]])");
+    EXPECT_EQ(to_text(json_argument(R"({"b":1,"a":2})")), R"({"a":2,"b":1})");
     EXPECT_EQ(edn_argument("{:a 2 :b 1}"), json_argument(R"({"b":1,"a":2})"));
 }
 

@@ -96,17 +96,6 @@ void expect_enough_evidence(const oracle::model& judge, kept_order order,
         reduced.push_back(each);
     }
     RC_LOG() << text_of(history) << found.explanation << "\n";
-    // A refused operation outside the evidence could succeed if its outcome were unknown.
-    for (std::size_t i = reduced.size(); i-- > 0;) {
-        const auto original = std::find_if(history.begin(), history.end(), [&](const auto& each) {
-            return each.invoked == reduced[i].invoked;
-        });
-        const bool refused = original->result == value(false) ||
-                             (oracle::takes(original->function) && original->result.nothing());
-        if (reduced[i].outcome == response_kind::unknown && refused) {
-            reduced.erase(reduced.begin() + static_cast<std::ptrdiff_t>(i));
-        }
-    }
     RC_ASSERT(!oracle::has_order(judge, reduced, order));
 }
 

@@ -109,6 +109,38 @@ TEST(check_command, a_check_that_reaches_the_step_bound_is_inconclusive) {
                          "--steps-max 0: expected a number from 1 to "));
 }
 
+TEST(check_command, a_history_in_which_nothing_succeeded_is_inconclusive) {
+    const auto run = check({}, "--model register",
+                           event(0, "invoke", "write", value("1")) + event(0, "fail", "write", ""));
+    EXPECT_EQ(run.code, 4);
+    EXPECT_EQ(run.out,
+              "verdict: inconclusive\nkind: nothing succeeded\n"
+              "because: no operation has the outcome ok, so the check proves nothing\n"
+              "write: 0 ok, 1 failed, 0 unknown\n");
+}
+
+TEST(check_command, names_a_difference_from_knossos_and_can_give_its_verdict) {
+    const std::string nil_read = done(0, "write", value("4")) + done(1, "read", "");
+    const auto strict = check({}, "--model cas-register", nil_read);
+    EXPECT_EQ(strict.code, 1);
+    EXPECT_TRUE(contains(unwrapped(strict.out),
+                         "Knossos accepts a read of nil in any state; with --as-jepsen, this "
+                         "history holds"))
+        << strict;
+    EXPECT_EQ(check({}, "--model cas-register --as-jepsen", nil_read).code, 0);
+    EXPECT_FALSE(contains(check({}, "--model register", stale_read).out, "Knossos"));
+}
+
+TEST(check_command, passes_no_control_sequence_of_a_file_to_the_terminal) {
+    const std::string awkward = R"("\u001b\u009b\u202e")";
+    const std::string history =
+        done(0, "write", value("1") + "," + awkward + ":1") + done(1, "read", "", awkward);
+    for (const char* options : {"--model register", "--model register --json", "--model queue"}) {
+        const auto run = check({}, options, history);
+        EXPECT_EQ((run.out + run.err).find_first_of("\x1b\x9b\xae"), std::string::npos) << run;
+    }
+}
+
 TEST(check_command, detects_the_jepsen_format) {
     const test_directory here;
     const std::string history =

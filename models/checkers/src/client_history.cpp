@@ -5,22 +5,24 @@
 #include <string_view>
 
 #include <partita/text/json.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
-#include <partita/text/utf8.hpp>
+#include <partita/text/number.hpp>
 
 namespace partita {
 namespace {
 
-/// Quotes a name only if it is empty or contains a space or a control character.
+/// Quotes a name only if it is empty or contains a space or a character that is not legible.
 std::string name_text(const std::string& name) {
-    const bool plain = !name.empty() && name.find(' ') == std::string::npos &&
-                       std::ranges::none_of(name, is_control);
+    const bool plain =
+        !name.empty() && name.find(' ') == std::string::npos && legible(name) == name;
     return plain ? name : json_quoted(name);
 }
 
-std::string key_text(const history_value& key) {
-    const std::string* name = key.text();
-    return name != nullptr ? name_text(*name) : to_text(key);
+std::string member_text(const history_value& pair) {
+    const history_values* const parts = pair.list();
+    if (parts == nullptr || parts->size() != 2) return to_text(pair);
+    return to_text(parts->front()) + ":" + to_text(parts->back());
 }
 
 }  // namespace
@@ -46,9 +48,18 @@ std::string to_text(const history_value& value) {
     if (const auto* flag = std::get_if<bool>(&value.is)) return *flag ? "true" : "false";
     if (const auto* number = value.number()) return std::to_string(*number);
     if (const auto* text = value.text()) return json_quoted(*text);
+    if (const auto* list = value.list(); list != nullptr && value.was_map)
+        return "{" + joined_names(*list, member_text, ",") + "}";
     const auto element_text = [](const history_value& it) { return to_text(it); };
     if (const auto* list = value.list()) return "[" + joined_names(*list, element_text, ",") + "]";
     return "null";
+}
+
+std::string name_of_key(const history_value& key) {
+    const std::string* const name = key.text();
+    if (name == nullptr) return "key " + to_text(key);
+    const bool is_numeric = !name->empty() && (is_digit(name->front()) || name->front() == '-');
+    return (is_numeric ? "key " : "") + name_text(*name);
 }
 
 std::string client_of(const client_operation& operation) {
@@ -61,7 +72,7 @@ std::string to_text(const client_operation& operation) {
     std::string text = operation.command;
     if (text.empty()) {
         text = client_of(operation) + " " + name_text(operation.function);
-        if (!operation.key.nothing()) text += " " + key_text(operation.key);
+        if (!operation.key.nothing()) text += " " + name_of_key(operation.key);
         if (!operation.argument.nothing()) text += " " + to_text(operation.argument);
     }
     text += " : ";

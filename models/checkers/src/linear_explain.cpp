@@ -5,8 +5,7 @@
 #include <set>
 #include <span>
 
-#include <partita/text/quote.hpp>
-
+#include "linear_window.hpp"
 #include "report.hpp"
 
 namespace partita::detail {
@@ -18,6 +17,11 @@ constexpr std::size_t alternatives_max = 4;
 /// With more, proving the alternatives would use the steps that finding short evidence needs.
 constexpr std::size_t claims_with_alternatives_max = 200;
 constexpr std::size_t others_quoted_max = 6;
+/// The sizes of the windows before the illegal operation in which a proof is tried first.
+constexpr std::size_t window_min = 2;
+constexpr std::size_t window_max = 512;
+/// A history up to this size is explained from its beginning.
+constexpr std::size_t claims_without_window_max = 32;
 
 /// Explains why claims have no legal order. Finds the shortest illegal prefix in real time, the
 /// illegal operation, the states that it could meet, and the operations that the proof needs.
@@ -61,10 +65,14 @@ class order_explainer {
                 " have no order; the search for the first wrong response reached its bound.";
             return outcome;
         }
-        const operation_constraints original = claims_;
-        if (illegal_ == absent) relax_others();  // also sets illegal_
-        claims_ = original;
+        if (illegal_ == absent) {
+            const operation_constraints all = claims_;
+            relax_others();  // also sets illegal_
+            claims_ = all;
+        }
         find_unreachable_state();
+        if (unreachable_state_.empty()) cut_to_window();
+        const operation_constraints original = claims_;
         if (unreachable_state_.empty() && claims_.size() <= claims_with_alternatives_max)
             find_alternatives();
         if (unreachable_state_.empty()) relax_others();
@@ -80,14 +88,26 @@ class order_explainer {
     }
 
    private:
+    linear_search search_of(const operation_constraints& claims) const {
+        search_reductions reductions = context_.options.reductions;
+        reductions.observations = reductions.observations && first_states_.empty();
+        linear_search search(context_, claims, reductions);
+        search.begin_in_any(first_states_);
+        return search;
+    }
+
     search_end decide(const operation_constraints& claims, std::uint64_t steps_max) {
-        if (steps_ >= steps_max_) return search_end::running;
-        linear_search search(context_, claims, context_.options.reductions);
+        if (steps_ >= steps_max_) {
+            ++undecided_;
+            return search_end::running;
+        }
+        linear_search search = search_of(claims);
         const std::uint64_t budget = steps_max_ - std::min(steps_max_, steps_);
         const search_end end =
             search.run(std::min(steps_max + 4 * claims.size(), budget), context_.bytes_max);
         steps_ += search.steps() + claims.size() / 2;
         if (end == search_end::found) last_order_ = search.order();
+        if (end == search_end::running || end == search_end::no_memory) ++undecided_;
         return end;
     }
 
@@ -147,6 +167,30 @@ class order_explainer {
         return *last;
     }
 
+    /// Keeps only the operations near the illegal one, if they have no order from any state that the
+    /// earlier ones can leave. Where values repeat, a proof from the beginning would have to cite
+    /// every earlier write of a value, only to show that it had ended.
+    void cut_to_window() {
+        if (context_.order != kept_order::real_time || claims_.size() <= claims_without_window_max)
+            return;
+        first_states_ = reachable_states(context_, claims_, steps_);
+        for (std::size_t size = window_min; size <= window_max && !first_states_.empty();
+             size *= 2) {
+            const std::uint64_t begin = window_begin(claims_, illegal_in(claims_), size);
+            operation_constraints window;
+            for (const operation_constraint& each : claims_) {
+                // One that spans the beginning may have taken effect before it.
+                if (each.responded >= begin)
+                    window.push_back(each.invoked < begin ? unknown(each) : each);
+            }
+            if (window.size() == claims_.size()) break;
+            if (decide(window, 200'000) != search_end::impossible) continue;
+            claims_ = std::move(window);
+            return;
+        }
+        first_states_.clear();
+    }
+
     /// Whether the claims have no order, and the illegal operation can meet no states other than
     /// the alternatives.
     bool is_proved_by(operation_constraints claims, std::uint64_t steps_max) {
@@ -185,11 +229,10 @@ class order_explainer {
         operation_constraints subset;
         for (const operation_constraint& each : claims_) {
             const bool is_relaxed = std::binary_search(indices.begin(), indices.end(), each.index);
-            if (!is_relaxed) {
-                subset.push_back(each);
-            } else if (!context_.objects[each.object]->read_only(each.number)) {
-                subset.push_back(unknown(each));
-            }
+            // A refused operation changed nothing, but without its response it could have.
+            const operation_constraint claim = is_relaxed ? unknown(each) : each;
+            if (!is_relaxed || !context_.objects[claim.object]->read_only(claim.number))
+                subset.push_back(claim);
         }
         return subset;
     }
@@ -211,6 +254,7 @@ class order_explainer {
             others_.erase(others_.begin(), others_.end() - latest);
         }
         for (std::size_t size = std::max<std::size_t>(1, others_.size() / 2);; size /= 2) {
+            const std::size_t undecided_before = undecided_;
             for (std::size_t offset = 0; offset < others_.size() && steps_ < steps_max_;) {
                 const std::size_t count = std::min(size, others_.size() - offset);
                 const auto begin = others_.begin() + static_cast<std::ptrdiff_t>(offset);
@@ -223,6 +267,7 @@ class order_explainer {
                     offset += count;
                 }
             }
+            is_minimal_ = undecided_ == undecided_before && steps_ < steps_max_;
             if (size == 1) break;
         }
         if (illegal_ == absent) {  // blame the last operation invoked
@@ -237,7 +282,7 @@ class order_explainer {
         operation_constraint& illegal = illegal_in(claims);
         illegal.number = unknown(illegal).number;  // its result must not steer the search
         illegal.blocked = true;
-        linear_search search(context_, claims, context_.options.reductions);
+        linear_search search = search_of(claims);
         search.run(std::min<std::uint64_t>(200'000, steps_max_ / 4), context_.bytes_max);
         steps_ += search.steps();
         std::vector<std::uint32_t> states = search.tried_in();
@@ -344,7 +389,11 @@ class order_explainer {
         if (others_.size() > parts.size()) {
             parts.push_back(std::to_string(others_.size() - parts.size()) + " more");
         }
-        return " That follows from " + enumerated(parts, "and") + ".";
+        return " That follows from " + enumerated(parts, "and") +
+               (first_states_.empty() ? "." : ", in any state that earlier operations can leave.") +
+               (is_minimal_ ? ""
+                            : " Fewer operations may suffice: the search for a shorter proof ran "
+                              "out of steps.");
     }
 
     search_context context_;
@@ -359,9 +408,12 @@ class order_explainer {
     std::vector<std::size_t> others_;  // other indices that the proof needs
     std::set<std::pair<history_value, std::string>> alternatives_;  // results, descriptions
     std::vector<std::uint32_t> alternative_states_;
-    std::vector<std::size_t> last_order_;  // the last that decide() found
-    std::size_t failure_ = absent;         // the operation whose failure ends the prefix
-    bool is_shortest_ = true;              // false: a bound ended the search for the prefix
+    std::vector<std::size_t> last_order_;      // the last that decide() found
+    std::size_t failure_ = absent;             // the operation whose failure ends the prefix
+    bool is_shortest_ = true;                  // false: a bound ended the search for the prefix
+    bool is_minimal_ = true;                   // false: a bound ended the search for less evidence
+    std::size_t undecided_ = 0;                // searches that a bound has ended
+    std::vector<std::uint32_t> first_states_;  // if `claims_` is a window: where it may begin
     bool states_described_ = true;
     std::string unreachable_state_;  // an unreachable state that the illegal operation needs
 };
@@ -399,10 +451,6 @@ std::string enumerated(const std::vector<std::string>& parts, const std::string&
         text += parts[index];
     }
     return text;
-}
-
-std::string name_of_key(const history_value& key) {
-    return key.text() != nullptr ? escaped(*key.text()) : to_text(key);
 }
 
 }  // namespace partita::detail

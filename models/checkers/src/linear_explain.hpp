@@ -18,7 +18,4 @@ namespace partita::detail {
 /// "1", "1 or 2", "1, 2 or 3".
 [[nodiscard]] std::string enumerated(const std::vector<std::string>&, const std::string& last);
 
-/// Formats a key, without quotes if it is a string.
-[[nodiscard]] std::string name_of_key(const history_value&);
-
 }  // namespace partita::detail

@@ -272,10 +272,14 @@ search_end linear_search::run(std::uint64_t steps, std::size_t bytes_max) {
         for (std::uint32_t watch = 0; watch < problem_.watched.size(); ++watch) {
             if (is_unreachable(watch)) return search_end::impossible;
         }
-        if (const search_end end = enter(0); end != search_end::running) return end;
+        if (const search_end end = enter_first_state(); end != search_end::running) return end;
     }
-    while (!frames_.empty()) {
+    while (!frames_.empty() || !first_states_.empty()) {
         if (steps_ >= last) return search_end::running;
+        if (frames_.empty()) {
+            if (const search_end end = enter_first_state(); end != search_end::running) return end;
+            continue;
+        }
         frame& top = frames_.back();
         if (top.next == top.end) {
             undo_to(top.taken_before);
@@ -297,6 +301,15 @@ std::vector<std::size_t> linear_search::order() const {
         indices.push_back(problem_.operations[each.operation].claim.index);
     }
     return indices;
+}
+
+/// Enters a root of the search. All roots share the memo.
+search_end linear_search::enter_first_state() {
+    if (!first_states_.empty()) {
+        if (!states_.empty()) set_state({}, first_states_.front());
+        first_states_ = first_states_.subspan(1);
+    }
+    return enter(0);
 }
 
 /// Enters a search node: applies the legal reads and, if the node is new, collects its candidates.

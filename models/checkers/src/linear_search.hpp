@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include <partita/checkers/linearizability.hpp>
@@ -125,6 +126,10 @@ class linear_search {
    public:
     linear_search(const search_context&, const operation_constraints&, const search_reductions&);
 
+    /// Lets the only object begin in any of these states. Requires: no observations, because they
+    /// assume the initial state; the search has not run; `states` outlives it.
+    void begin_in_any(std::span<const std::uint32_t> states) { first_states_ = states; }
+
     /// Continues the search for about `steps` model steps.
     search_end run(std::uint64_t steps, std::size_t bytes_max);
 
@@ -157,6 +162,7 @@ class linear_search {
     void link_lanes();
     [[nodiscard]] std::uint64_t bound(std::uint32_t lane) const;
 
+    search_end enter_first_state();
     search_end enter(std::size_t taken_before);
     void scan(std::uint32_t lane);
     void add_unknown();
@@ -180,6 +186,7 @@ class linear_search {
     std::size_t bytes_max_ = 0;
     std::size_t object_bytes_ = 0;
     bool started_ = false;
+    std::span<const std::uint32_t> first_states_;  // that are still to be tried
     std::vector<std::uint32_t> tried_in_;
 
     // The required operations not yet taken, lane by lane: rings in order of invocation and of

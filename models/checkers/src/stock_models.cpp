@@ -303,8 +303,10 @@ class lock_model : public keyed_model<lock_state> {
     }
     [[nodiscard]] std::string describe(const state& current) const {
         const std::string text = current.holder == 0 ? "free" : *holders_[current.holder].text();
-        return current.fence == INT64_MIN ? text
-                                          : text + " after fence " + std::to_string(current.fence);
+        if (current.fence == INT64_MIN) return text;
+        const std::string fence = std::to_string(current.fence);
+        return current.holder == 0 ? "free for a fence greater than " + fence
+                                   : text + " with fence " + fence;
     }
     [[nodiscard]] std::uint64_t hash(const state& current) const {
         return hash_of_state(current.fence) + current.holder;

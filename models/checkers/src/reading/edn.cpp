@@ -171,7 +171,7 @@ class edn_reader {
         for (std::size_t index = 0; index < pairs.size(); ++index)
             pairs[index] =
                 pair_value(std::move(values[2 * index]), std::move(values[2 * index + 1]));
-        return sorted_value(std::move(pairs));
+        return map_value(std::move(pairs));
     }
 
     history_value read_atom() {
@@ -234,9 +234,16 @@ std::string_view without_leading(std::string_view text, std::string_view charact
     return text.substr(std::min(text.find_first_not_of(characters), text.size()));
 }
 
-/// The line without the logger's prefix, if it is an event. A line that begins with a number is
-/// one, so that a damaged event is refused and not skipped.
-std::optional<std::string_view> log_event(std::string_view line) {
+/// A line without the logger's prefix, if it has one.
+struct log_line {
+    std::string_view text;
+    bool has_prefix = false;
+    bool is_numbered = false;  ///< it begins with a number, as the events of clients do
+    bool is_event = false;     ///< it begins with a client and a type
+};
+
+log_line split_log_line(std::string_view line) {
+    const std::size_t size = line.size();
     for (const std::string_view logger : {"jepsen.util", "jepsen.print"}) {
         const std::size_t offset = line.find(logger);
         if (offset != std::string_view::npos && offset < line.find('"') && offset < line.find("{:"))
@@ -251,8 +258,41 @@ std::optional<std::string_view> log_event(std::string_view line) {
     const std::string type = plain_name(word);
     const bool has_type = type == "invoke" || type == "ok" || type == "fail" || word == ":info";
     const bool is_named = process != "nemesis" && process.find_first_of("{[(;\"") == process.npos;
-    return is_numbered || (has_type && is_named) ? std::optional(line) : std::nullopt;
+    return {.text = line,
+            .has_prefix = line.size() != size,
+            .is_numbered = is_numbered,
+            .is_event = has_type && is_named};
 }
+
+/// Tells events from the other lines of a log. A line that begins with a number counts as an event,
+/// so that a damaged event is refused and not skipped. The exception is a line that continues
+/// another message, such as `  1 {:valid? true,` in the results that Jepsen prints at the end.
+class log_event_finder {
+   public:
+    /// Call for each line in order. Returns the event without its prefix. Throws history_error for
+    /// an invocation in an unknown layout.
+    std::optional<std::string_view> event_in(std::string_view line, std::size_t number) {
+        const log_line parts = split_log_line(line);
+        const bool is_indented = line.starts_with(' ') || line.starts_with('\t');
+        const bool continues = !parts.has_prefix && is_indented && (has_logger_ || in_message_);
+        const bool may_be_damaged = parts.has_prefix || !(continues || has_logger_);
+        const bool is_event = parts.is_numbered ? may_be_damaged || parts.is_event
+                                                : parts.is_event && !(continues && has_logger_);
+        if (!is_event && !continues && line.find(":invoke") != line.npos &&
+            line.find("nemesis") == line.npos && line.find(":type") == line.npos)
+            throw history_error{number, "expected an event such as: 3 :invoke :write 4"};
+        has_logger_ = has_logger_ ||
+                      (!parts.is_numbered && line.find("jepsen.") != line.npos &&
+                       line.find("INFO") != line.npos) ||
+                      parts.has_prefix;
+        in_message_ = !is_event && (continues || line.starts_with('{'));
+        return is_event ? std::optional(parts.text) : std::nullopt;
+    }
+
+   private:
+    bool has_logger_ = false;  // each message begins with a prefix
+    bool in_message_ = false;  // the previous line began or continued a map
+};
 
 }  // namespace
 
@@ -263,7 +303,8 @@ void read_edn_records(std::string_view text, const history_bounds& bounds,
 
 bool has_log_records(std::string_view text) {
     while (!text.empty()) {
-        if (log_event(take_until(text, "\n"))) return true;
+        const log_line line = split_log_line(take_until(text, "\n"));
+        if (line.is_numbered || line.is_event) return true;
     }
     return false;
 }
@@ -271,12 +312,9 @@ bool has_log_records(std::string_view text) {
 void read_log_records(std::string_view text, const history_bounds& bounds,
                       const record_sink& sink) {
     history_record record;
+    log_event_finder finder;
     for (record.line = 1; !text.empty(); ++record.line) {
-        const std::string_view line = take_until(text, "\n");
-        const auto event = log_event(line);
-        if (!event && line.find(":invoke") != line.npos && line.find("nemesis") == line.npos &&
-            line.find(":type") == line.npos)
-            throw history_error{record.line, "expected an event such as: 3 :invoke :write 4"};
+        const auto event = finder.event_in(take_until(text, "\n"), record.line);
         edn_reader reader(event.value_or(""), bounds, record.line);
         record.entries.clear();
         for (const char* name : {"process", "type", "f", "value"}) {

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <set>
 
-#include <partita/text/decimal.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+
+#include "record_times.hpp"
 
 namespace partita::detail {
 namespace {
@@ -13,12 +15,6 @@ namespace {
 constexpr std::size_t ignored_max = 20;  // names of entries
 const plain_names process_names{"process", "clientid", "client", "thread"};
 const plain_names function_names{"f", "op", "operation", "function"};
-const plain_names start_names{"start",  "call",       "starttime", "calltime",
-                              "invoke", "invoketime", "begin",     "startns"};
-const plain_names end_names{"end",          "return", "endtime", "returntime", "complete",
-                            "completetime", "finish", "endns",   "stop",       "ret"};
-const std::string time_expectation =
-    "time: expected a number or a date such as 2026-01-31T12:00:00.5Z";
 
 /// Returns the entry with the first of these names that the record has, or null.
 history_value* entry(history_record& record, plain_names names) {
@@ -75,14 +71,6 @@ std::string function_named(const history_value& name, std::size_t line) {
 history_value unquoted(history_value value) {
     const auto number = value.text() ? parse_number<std::int64_t>(*value.text()) : std::nullopt;
     return number ? history_value{*number} : std::move(value);
-}
-
-std::optional<long double> timestamp(const history_value& value, std::size_t line) {
-    if (value.nothing()) return std::nullopt;
-    if (value.number() != nullptr) return static_cast<long double>(*value.number());
-    const auto time = value.text() != nullptr ? parse_timestamp(*value.text()) : std::nullopt;
-    if (!time) refuse_entry(line, time_expectation, value);
-    return time;
 }
 
 /// Go's zero values: null, false, 0, an empty text or list.
@@ -172,7 +160,7 @@ class event_reader {
         : options_(options), file_(file) {}
 
     void add(history_record& record) {
-        for (auto& each : record.entries) each.first = plain_name(each.first);
+        times_.begin(record);
         history_event event;
         event.line = record.line;
         event.record = ++records_;
@@ -180,11 +168,11 @@ class event_reader {
         const history_value type_name = take_entry(record, {"type"});
         const auto type = type_named(word_of(type_name));
         const history_value function = take_entry(record, function_names);
-        const bool has_work = is_model_function(word_of(function)) ||
-                              is_model_function(word_of(type_name)) ||
-                              entry(record, {"input"}) != nullptr ||
-                              (entry(record, start_names) != nullptr &&
-                               (!function.nothing() || entry(record, {"value"}) != nullptr));
+        const bool has_start = times_.find(time_role::start).has_value();
+        const bool has_work =
+            is_model_function(word_of(function)) || is_model_function(word_of(type_name)) ||
+            entry(record, {"input"}) != nullptr ||
+            (has_start && (!function.nothing() || entry(record, {"value"}) != nullptr));
         const bool is_marker = !type && !has_work &&
                                (event.process.nothing() ||
                                 is_among(word_of(type_name), {"log", "sleep", "phase", "marker"}));
@@ -194,31 +182,25 @@ class event_reader {
         event.function = function_named(function, event.line);
         event.key = take_entry(record, {"key"});
         event.type = type.value_or(event_type::invoke);
-        has_invocations_ = has_invocations_ || type == event_type::invoke;
-        const bool is_whole = !has_invocations_ && entry(record, start_names) != nullptr;
+        if (type == event_type::invoke) invokers_.insert(event.process);
+        const bool is_whole = invokers_.empty() && has_start;
         if (is_whole && !type && function.nothing()) {
             event.function = function_named(type_name, event.line);
         } else if (!type && !type_name.nothing()) {
             refuse_entry(event.line, "type: expected invoke, ok, fail or info", type_name);
         }
         if (is_whole) return add_operation(record, std::move(event));
-        if (!type)
-            throw history_error{event.line,
-                                "expected a type (invoke, ok, fail, info), or start and end"};
-        event.value = take_entry(record, {"value"});
-        if (entry(record, {"result"}) != nullptr) event.result = take_entry(record, {"result"});
-        history_value time = take_entry(record, {"time", "timestamp", "timens"});
-        const history_value index = unquoted(take_entry(record, {"index"}));
-        if (!options_.line_order) {
-            event.time = event_time(std::move(time), event.line);
-            if (index.number() != nullptr) event.index = *index.number();
+        if (!type) {
+            throw history_error{
+                event.line,
+                "expected a type (invoke, ok, fail, info), or start and end" + unread_times()};
         }
-        count_value(record, event, event.result || entry(record, {"value"}) != nullptr);
-        push(std::move(event));
+        add_event(record, std::move(event));
     }
 
     /// Call after the last record. Adds notes on what was assumed.
     std::deque<history_event> finish() {
+        if (invokers_.empty() && lost_start_) throw history_error{*lost_start_};
         for (const required_entry* each : {&ends_, &arguments_, &results_}) {
             if (!each->exists && each->error) throw history_error{*each->error};
         }
@@ -228,8 +210,7 @@ class event_reader {
                                   std::to_string(first_assumed_unknown_) +
                                   "); `status` sets the outcome");
         }
-        if (!other_time_.nothing())
-            file_.notes.push_back("times such as " + to_text(other_time_) + " are ignored");
+        for (std::string& note : times_.finish()) file_.notes.push_back(std::move(note));
         file_.ignored.assign(ignored_.begin(), ignored_.end());
         return std::move(events_);
     }
@@ -241,15 +222,43 @@ class event_reader {
         std::optional<history_error> error;  ///< thrown if no record has it
     };
 
-    /// Times in another notation are ignored as long as they ascend.
-    std::optional<long double> event_time(history_value time, std::size_t line) {
-        if (time.nothing() || time.number() != nullptr) return timestamp(time, line);
-        if (const auto date = time.text() ? parse_timestamp(*time.text()) : std::nullopt)
-            return date;
-        if (time < other_time_)
-            refuse_entry(line, time_expectation + " (or use --line-order)", time);
-        other_time_ = std::move(time);
-        return std::nullopt;
+    /// The end of an error that names the entries of the record that may have been meant.
+    [[nodiscard]] std::string unread_times() const {
+        const std::string names = times_.unread();
+        return names.empty() ? "" : "; not understood as times: " + names;
+    }
+
+    /// Adds a record that is an invocation or a response.
+    void add_event(history_record& record, history_event event) {
+        const bool is_invocation = event.type == event_type::invoke;
+        event.value = take_entry(record, {"value"});
+        if (entry(record, {"result"}) != nullptr) event.result = take_entry(record, {"result"});
+        const history_value index = unquoted(take_entry(record, {"index"}));
+        if (index.number() != nullptr && !options_.line_order) event.index = *index.number();
+        if (options_.line_order) {
+            if (const auto time = times_.find(time_role::instant))
+                record.entries[*time].second = {};
+        } else {
+            event.time = times_.take_of_event(is_invocation ? time_role::start : time_role::end);
+        }
+        if (event.type == event_type::ok && !invokers_.contains(event.process))
+            check_response_alone(record);
+        if (!event.time && !options_.line_order) times_.watch_order(is_invocation);
+        count_value(record, event, event.result || entry(record, {"value"}) != nullptr);
+        push(std::move(event));
+    }
+
+    /// An operation without an invocation may have begun at any time, which hides stale reads. That
+    /// is acceptable only if its record does not tell when it began.
+    void check_response_alone(const history_record& record) {
+        if (const auto start = times_.find(time_role::start)) {
+            throw history_error{record.line,
+                                "a response with " + shown(times_.spelling(*start)) +
+                                    " and no invocation: expected only whole operations, or only "
+                                    "invocations and responses"};
+        }
+        if (lost_start_ || !invokers_.empty() || times_.unread().empty()) return;
+        lost_start_ = {record.line, "expected an invocation, or start and end" + unread_times()};
     }
 
     /// Writers may omit null values, but if all values are missing, the file uses another name.
@@ -259,8 +268,9 @@ class event_reader {
                                  is_among(event.function, {"write", "put", "append", "enqueue",
                                                            "push", "add", "broadcast"});
         std::vector<std::string> others;
-        for (const auto& [name, value] : record.entries) {
-            if (value.nothing()) continue;
+        for (std::size_t index = 0; index < record.entries.size(); ++index) {
+            if (record.entries[index].second.nothing()) continue;
+            const std::string& name = times_.spelling(index);
             others.push_back(name);
             if (ignored_.size() < ignored_max) ignored_.insert(name);
         }
@@ -275,7 +285,7 @@ class event_reader {
     void add_operation(history_record& record, history_event invocation) {
         const event_type type = std::exchange(invocation.type, event_type::invoke);
         invocation.is_whole = true;
-        invocation.time = timestamp(take_entry(record, start_names), record.line);
+        invocation.time = times_.take(time_role::start);
         if (!invocation.time) refuse_entry(record.line, "start: expected a time", {});
         const bool has_input = entry(record, {"input"}) != nullptr;
         const bool has_value = entry(record, {"value"}) != nullptr;
@@ -305,10 +315,10 @@ class event_reader {
             response.result = history_value{false};
             if (response.function != "cas") response.type = event_type::info;
         }
-        ends_.exists = ends_.exists || entry(record, end_names) != nullptr;
+        ends_.exists = ends_.exists || times_.find(time_role::end);
         if (!ends_.exists && !ends_.error && records_ > 1)
-            ends_.error = {record.line, "no operation has an entry \"end\""};
-        response.time = timestamp(take_entry(record, end_names), record.line);
+            ends_.error = {record.line, "no operation has an entry \"end\"" + unread_times()};
+        response.time = times_.take(time_role::end);
         if (response.time < invocation.time) {  // also if there is none
             if (response.time > 0)
                 throw history_error{record.line, "the end is earlier than the start"};
@@ -343,11 +353,12 @@ class event_reader {
     std::deque<history_event> events_;
     std::set<std::string> ignored_;  // names of entries
     std::size_t records_ = 0;
-    bool has_invocations_ = false;
+    record_times times_;
+    std::set<history_value> invokers_;  // the processes that have had an invocation
     required_entry arguments_;
     required_entry results_;
     required_entry ends_;
-    history_value other_time_;  // the latest that is neither a number nor a date
+    std::optional<history_error> lost_start_;  // thrown if the file has no invocation
     std::size_t assumed_unknown_ = 0;
     std::size_t first_assumed_unknown_ = 0;  // its line
 };

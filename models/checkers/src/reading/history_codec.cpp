@@ -257,7 +257,7 @@ class history_builder {
             history_event invocation = event;
             if (is_query(event.function) && !event.result) invocation.value = {};
             invoke(invocation, owner.idle_since + 1);
-            ++uninvoked_;
+            ++file_.uninvoked;
         }
         const std::size_t index =
             event.is_whole ? open_records_.extract(event.record).mapped() : owner.open;
@@ -298,8 +298,8 @@ class history_builder {
     }
 
     void add_notes() {
-        if (uninvoked_ != 0) {
-            file_.notes.push_back(counted(uninvoked_, "response") +
+        if (file_.uninvoked != 0) {
+            file_.notes.push_back(counted(file_.uninvoked, "response") +
                                   " without an invocation: such an operation may have begun at any "
                                   "time after the previous one of its process");
         }
@@ -318,7 +318,6 @@ class history_builder {
     std::vector<std::uint64_t> positions_;
     std::uint64_t position_ = 0;
     std::int64_t next_number_ = 0;
-    std::size_t uninvoked_ = 0;
     std::size_t ties_ = 0;
 };
 

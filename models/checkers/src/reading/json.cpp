@@ -20,7 +20,7 @@ history_value value_of(json_value& json) {
         values.reserve(members->size());
         for (json_member& each : *members)
             values.push_back(pair_value({std::move(each.key)}, value_of(each.value)));
-        return sorted_value(std::move(values));
+        return map_value(std::move(values));
     }
     auto* const list = std::get_if<json_value::list>(&json.is);
     if (list == nullptr) return {};

@@ -44,6 +44,12 @@ history_value sorted_value(history_values values) {
     return {std::move(values)};
 }
 
+history_value map_value(history_values pairs) {
+    history_value map = sorted_value(std::move(pairs));
+    map.was_map = true;
+    return map;
+}
+
 std::string plain_name(std::string_view name) {
     std::string plain = lower_case(name);
     std::erase_if(plain, is_separator);

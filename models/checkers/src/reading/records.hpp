@@ -33,6 +33,8 @@ void read_log_records(std::string_view text, const history_bounds&, const record
 [[nodiscard]] history_value number_value(std::string_view digits);
 [[nodiscard]] history_value pair_value(history_value key, history_value value);
 [[nodiscard]] history_value sorted_value(history_values);
+/// Requires: each element is a pair_value.
+[[nodiscard]] history_value map_value(history_values pairs);
 
 /// `clientid` for `ClientId`, `client_id` and `client-id`.
 [[nodiscard]] std::string plain_name(std::string_view);

@@ -125,6 +125,11 @@ struct transaction_view {
 /// The part of view_transactions that is specific to registers.
 void check_register_reads(transaction_view&, step_meter&);
 
+/// Like check_isolation and check_register_isolation, but reports only what Elle reports: it
+/// accepts a register's value that was never written, and does not search the orders of writes.
+[[nodiscard]] result<check_outcome> check_as_elle(const client_history&, stored_type,
+                                                  std::string_view level, const check_bounds&);
+
 /// The dependencies of these kinds between committed transactions that hold in every version order.
 [[nodiscard]] graph_edges find_dependencies(const transaction_view&, edge_kinds, step_meter&);
 

@@ -361,13 +361,18 @@ bool fits_real_time(const transaction_view& view, level_rules rules, step_meter&
     return fits && !attempt.spent();
 }
 
+/// See check_as_elle.
+enum class strictness : std::uint8_t { full, elle };
+
 result<transaction_anomalies> anomalies_of(const client_history& history, stored_type type,
-                                           isolation_level level, step_meter& meter) {
+                                           isolation_level level, step_meter& meter,
+                                           strictness mode = strictness::full) {
     const level_rules& rules = rules_of(level);
     auto view = view_transactions(history, type, meter);
     if (!view) return tl::unexpected(view.error());
     transaction_anomalies report;
     for (const ranked_kind& ranked : ranked_kinds) {
+        if (mode == strictness::elle && ranked.kind == "value never written") continue;
         for (transaction_anomaly& each : view->anomalies) {
             if (each.kind != ranked.kind || ranked.rank > rules.rank) continue;
             report.found.push_back(std::move(each));
@@ -375,7 +380,7 @@ result<transaction_anomalies> anomalies_of(const client_history& history, stored
     }
     const auto edges = find_dependencies(*view, edges_of(rules.rank, rules.order), meter);
     find_cycles(*view, edges, rules, meter, report.found);
-    if (report.found.empty() && rules.rank >= 2 && !meter.spent() &&
+    if (mode == strictness::full && report.found.empty() && rules.rank >= 2 && !meter.spent() &&
         !fits_real_time(*view, rules, meter)) {
         if (const auto conflict = search_version_orders(*view, edges, rules.rank == 2, meter))
             report.found.push_back(anomaly_of(*view, *conflict));
@@ -387,9 +392,10 @@ result<transaction_anomalies> anomalies_of(const client_history& history, stored
 }
 
 result<check_outcome> check_transactions(const client_history& operations, stored_type type,
-                                         isolation_level level, const check_bounds& bounds) {
+                                         isolation_level level, const check_bounds& bounds,
+                                         strictness mode = strictness::full) {
     step_meter meter(bounds);
-    const auto anomalies = anomalies_of(operations, type, level, meter);
+    const auto anomalies = anomalies_of(operations, type, level, meter, mode);
     if (!anomalies) return tl::unexpected(anomalies.error());
     if (anomalies->found.empty()) {
         return anomalies->complete ? holds(meter) : bound_exceeded(meter);
@@ -403,6 +409,15 @@ result<check_outcome> check_transactions(const client_history& operations, store
 }
 
 }  // namespace
+
+result<check_outcome> check_as_elle(const client_history& operations, stored_type type,
+                                    std::string_view level, const check_bounds& bounds) {
+    const auto* const rules = std::ranges::find(levels, level, &level_rules::name);
+    if (rules == levels.end())
+        return fail(error_code::unknown_name, "no isolation level " + std::string(level));
+    return check_transactions(operations, type, rules->level, bounds, strictness::elle);
+}
+
 }  // namespace partita::detail
 
 namespace partita {

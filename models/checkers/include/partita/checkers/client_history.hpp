@@ -18,16 +18,20 @@ using history_values = std::vector<history_value>;
 /// these. history_codec.hpp describes how maps and other numbers are represented.
 struct history_value {
     std::variant<std::monostate, bool, std::int64_t, std::string, history_values> is;
+    /// The list of `[key, value]` was a map in its file. Only to_text() depends on this.
+    bool was_map = false;
 
     [[nodiscard]] bool nothing() const { return std::holds_alternative<std::monostate>(is); }
     [[nodiscard]] const std::int64_t* number() const { return std::get_if<std::int64_t>(&is); }
     [[nodiscard]] const std::string* text() const { return std::get_if<std::string>(&is); }
     [[nodiscard]] const history_values* list() const { return std::get_if<history_values>(&is); }
 
-    friend bool operator==(const history_value&, const history_value&) = default;
+    friend bool operator==(const history_value& left, const history_value& right) {
+        return left.is == right.is;
+    }
     friend std::strong_ordering operator<=>(const history_value& left, const history_value& right);
 };
-/// Formats the value as compact JSON; `nil` is `null`.
+/// Formats the value as compact JSON; `nil` is `null`. The keys of a map need not be strings.
 [[nodiscard]] std::string to_text(const history_value&);
 
 /// One operation of a process. A process is a client that waits for each response before its next
@@ -55,8 +59,11 @@ struct client_operation {
 
     friend bool operator==(const client_operation&, const client_operation&) = default;
 };
-/// Returns `process 3 write x 1 : ok`, or `n3 write x 1 : ok`.
+/// Returns `process 3 write x 1 : ok`, `process 3 write key 7 1 : ok` or `n3 write x 1 : ok`.
 [[nodiscard]] std::string to_text(const client_operation&);
+
+/// `x` for a name; otherwise `key 7`, so that a number is not taken for a process or a value.
+[[nodiscard]] std::string name_of_key(const history_value& key);
 
 /// `process 3`, or `the client of n3`.
 [[nodiscard]] std::string client_of(const client_operation&);

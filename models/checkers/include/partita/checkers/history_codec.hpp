@@ -39,6 +39,8 @@ struct history_file {
     /// Assumptions that the file made necessary and that affect the verdict, a sentence each.
     std::vector<std::string> notes;
     std::vector<std::string> ignored;  ///< names of entries that the reader does not use
+    /// Responses without an invocation, whose start is therefore unknown.
+    std::size_t uninvoked = 0;
 };
 
 /// Reads a history in UTF-8 (see decode_text); docs/histories.md describes the forms. A keyword
