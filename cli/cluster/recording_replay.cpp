@@ -19,6 +19,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/worker.hpp>
@@ -338,7 +339,7 @@ int replay_recording(const session& invocation, const std::string& text, const s
     const auto reply = call_in_worker<replay_output>(
         [&] { return replay_here(app, input, options, table); }, options.watchdog);
     if (reply) {
-        print(reply->text);
+        print_with_table(reply->text);
         return reply->code;
     }
     const violation problem = violation_of(reply.error(), options.watchdog);
@@ -364,7 +365,7 @@ std::pair<why_subject, int> recorded_subject(const session& invocation, const st
                                              const isolation_options& isolation) {
     const recording input = parse_recording(text, source);
     why_subject subject{checked_application(invocation, input, source), input.schedule, isolation};
-    subject.replay = shell_line({invocation.program, "replay", source, "--trace"});
+    subject.replay = legible_command({invocation.program, "replay", source, "--trace"});
     // If the replay does not crash a worker, it is safe to run in this process.
     const auto code = call_in_worker<int>(
         [&] { return replay_here(subject.app, input, {}, {}).code; }, isolation.watchdog);

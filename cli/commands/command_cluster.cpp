@@ -13,6 +13,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
@@ -71,7 +72,7 @@ PARTITA_PARTIAL_MESSAGE(cluster_report, application, verdict, violation, history
 std::string replay_command(const session& invocation, const subject& target, const outcome& real,
                            const cluster_arguments& args) {
     if (args.record)
-        return "replay: " + shell_line({invocation.program, "replay", *args.record}) + "\n";
+        return "replay: " + legible_command({invocation.program, "replay", *args.record}) + "\n";
     const outcome simulated =
         run_isolated(target.app, target.base, isolation_of({.watchdog = args.watchdog}));
     if (simulated.violation && real.violation && simulated.violation->kind == real.violation->kind)
@@ -89,6 +90,8 @@ void warn_of_unsupported_faults(const schedule& input) {
     }
     for (const deviation& each : input.deviations) {
         if (is_site_of(site_place::disk, each.site.text())) lines.push_back(to_text(each));
+        if (each.action == "hold" && is_site_of(site_place::local, each.site.text()))
+            complain("'" + to_text(each) + "' has no effect: a real node holds no local events");
         if (depends_on_other_node(each))
             complain("'" + to_text(each) + "': a real node cannot observe another node's events");
     }
@@ -133,8 +136,9 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     std::string table;
     if (args.trace)
         table = table_of(target.app, target.base, result.trial, table_for_output(args.no_color));
-    print(compares ? table + format_scenario(*target.story, result.trial)
-                   : format_trial(target.app, result.trial, target.base, table, result.processes));
+    print_with_table(
+        compares ? table + format_scenario(*target.story, result.trial)
+                 : format_trial(target.app, result.trial, target.base, table, result.processes));
     if (!compares && code != exit_code::holds)
         print(replay_command(invocation, target, result.trial, args));
     return code;

@@ -13,6 +13,7 @@
 #include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include "commands.hpp"
@@ -35,7 +36,7 @@ std::string name_of(int argc, char** argv) {
 void adapt_help(CLI::App& root, const std::string& program, const application& own) {
     const auto example = [&](std::vector<std::string> words) {
         words.insert(words.begin(), program);
-        return "\nExample: " + shell_line(words);
+        return "\nExample: " + legible_command(words);
     };
     root.footer(example({"explore", own.name, "--seed", "1"}));
     for (CLI::App* each : root.get_subcommands({})) {

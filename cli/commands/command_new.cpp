@@ -5,6 +5,7 @@
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
@@ -39,7 +40,7 @@ std::string prefix_option() {
         std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path();
     if (prefix == "/usr" || !std::filesystem::exists(prefix / "include/partita", ignored))
         return {};
-    return " " + shell_line({"-DCMAKE_PREFIX_PATH=" + prefix.string()});
+    return " " + legible_command({"-DCMAKE_PREFIX_PATH=" + prefix.string()});
 }
 
 int create_project(const std::string& path) {
@@ -60,7 +61,7 @@ int create_project(const std::string& path) {
         write_file(directory / file, text);
     }
     print("Created " + name + ". Build it, search it and run its tests:\n\n    " +
-          shell_line({"cd", path}) + "\n    cmake -B build" + prefix_option() +
+          legible_command({"cd", path}) + "\n    cmake -B build" + prefix_option() +
           "\n    cmake --build build\n    build/" + name + " explore " + name +
           "\n    ctest --test-dir build\n");
     return exit_code::holds;

@@ -51,8 +51,8 @@ struct replay_report : replay_fields {
     const partita::trace* trace = with_trace && answer.trial ? &answer.trial->trace : nullptr;
 };
 PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
-                        trace_hash, stored_trace_hash, same_trace, neighbours, trials, schedule,
-                        nondeterminism, not_controlled, notices, trace)
+                        trace_hash, stored_trace_hash, same_trace, neighbours, undecided, trials,
+                        schedule, nondeterminism, not_controlled, notices, trace)
 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
     const traced_replay& answer = report.answer;
@@ -85,6 +85,10 @@ traced_replay replay_here(const session& invocation, stored_schedule& input,
     outcome trial = run_here(*result.app, result.outcome.replayed, options);
     result.outcome.report = static_cast<const trial_report&>(trial);
     result.outcome.trials = 1;
+    result.outcome.trace_changed = input.finding && input.finding->trace_hash != trial.trace_hash;
+    if (result.outcome.trace_changed && trial.verdict == verdict::holds)
+        result.notices.emplace_back(
+            "only this schedule was tried; without --here its neighbours are too");
     const bool fits = std::count(trial.met.begin(), trial.met.end(), false) == 0;
     result.outcome.fit = fits ? replay_fit::exact : replay_fit::stale;
     if (!fits)
@@ -99,6 +103,7 @@ traced_replay replay_isolated(const session& invocation, const stored_schedule& 
     if (const auto& app = answer.replay.app) {
         const schedule& repaired = answer.replay.outcome.replayed;
         answer.trial = run_isolated(*app, repaired, isolation);
+        refuse_bad_input(*answer.trial);
         answer.leak = find_nondeterminism(*app, repaired, *answer.trial, isolation);
     }
     return answer;
@@ -120,9 +125,10 @@ int replay_one(const session& invocation, const replay_arguments& args) {
     }
     stored_schedule input = find_schedule(args.target, args.corpus);
     if (args.log_stderr) log_programs(invocation, input);
-    const traced_replay result = args.debug.runs_here()
-                                     ? replay_here(invocation, input, args.debug)
-                                     : replay_isolated(invocation, input, isolation);
+    traced_replay result = args.debug.runs_here() ? replay_here(invocation, input, args.debug)
+                                                  : replay_isolated(invocation, input, isolation);
+    // The logs themselves change the trace.
+    if (args.log_stderr && result.replay.reproduces()) result.replay.outcome.trace_changed = false;
     if (args.html) {
         why_subject trial =
             replayed_subject(invocation, input, result.replay, args.corpus, isolation);
@@ -130,7 +136,7 @@ int replay_one(const session& invocation, const replay_arguments& args) {
         write_page(*args.html, diagnose(std::move(trial)));
     }
     const replay_report report{{result.replay.outcome}, result, args.debug.trace};
-    print(args.json ? as_json(report) + "\n" : text_of(report, args));
+    print_with_table(args.json ? as_json(report) + "\n" : text_of(report, args));
     const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.replay);
     if (code == exit_code::holds || args.json) return code;
     if (can_be_read_again(args.target)) {

@@ -32,10 +32,11 @@ struct run_report : outcome_fields {
     std::optional<std::string> not_controlled;
     std::uint64_t events = result.counters.events;
     duration virtual_time_ns = result.counters.virtual_time;
+    std::optional<keyed<keyed<std::uint64_t>>> operations = operations_in(result.trace);
 };
-PARTITA_PARTIAL_MESSAGE(run_report, application, verdict, violation, trace_hash, history, events,
-                        virtual_time_ns, not_met, schedule, as_expected, nondeterminism,
-                        not_controlled, trace)
+PARTITA_PARTIAL_MESSAGE(run_report, application, verdict, violation, trace_hash, history,
+                        operations, events, virtual_time_ns, not_met, schedule, as_expected,
+                        nondeterminism, not_controlled, trace)
 
 /// The outcome of a trial without its trace.
 struct untraced_outcome {
@@ -121,8 +122,7 @@ int run_command(const session& invocation, const run_arguments& args) {
     const subject target = subject_of(invocation, args.trial);
     const bool compares = target.has_expectations();
     const outcome result = trial_of(target, args);
-    if (result.violation && result.violation->kind == "bad argument")
-        throw failure(result.violation->explanation);
+    refuse_bad_input(result);
     if (args.html) write_page(*args.html, diagnose(why_subject_of(invocation, target, args)));
     std::optional<nondeterminism> leak;
     if ((compares && !args.debug.runs_here()) || args.twice || args.rewrite)
@@ -147,8 +147,8 @@ int run_command(const session& invocation, const run_arguments& args) {
     }
     print(target.note);
     const std::string table = table_if_wanted(target.app, target.base, result, args.debug);
-    print(compares ? table + format_scenario(*target.story, result)
-                   : format_trial(target.app, result, target.base, table));
+    print_with_table(compares ? table + format_scenario(*target.story, result)
+                              : format_trial(target.app, result, target.base, table));
     print(page);
     if (leak) print(in_words(*leak));
     if (!compares && code != exit_code::holds)

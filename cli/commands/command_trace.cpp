@@ -41,7 +41,7 @@ int show_trace(const session& invocation, const trace_arguments& args) {
     } else {
         table_options options = table_for_output(args.no_color);
         options.all = args.all;
-        print(table_of(target.app, target.base, result, options));
+        print_with_table(table_of(target.app, target.base, result, options));
     }
     return exit_code_of(result.verdict);
 }

@@ -5,11 +5,15 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/application_files.hpp>
+#include <cli/options/replaying.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/neighbourhood.hpp>
+#include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
 namespace {
@@ -21,6 +25,16 @@ std::string now_in_utc() {
     char text[32];
     const std::size_t size = std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts);
     return std::string(text, size);
+}
+
+/// Runs the trial again for its trace. After an interruption the finding is stored without them.
+void add_landmarks(const application& app, counterexample& finding) try {
+    if (interruptions::came() != 0) return;
+    const outcome trial = run_isolated(app, finding.schedule, {});
+    if (trial.trace_hash == finding.trace_hash)
+        finding.inputs[landmarks_input] = landmarks_of(app, finding.schedule, trial);
+} catch (const interrupted&) {
+    return;
 }
 
 }  // namespace
@@ -43,6 +57,7 @@ counterexample counterexample_of(const application& app, schedule input, const t
         make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
                             {std::move(strategy), std::move(seed), build_in_words(), now_in_utc()});
     if (app.file) finding.inputs[app.file_parameter] = app.file->text;
+    if (app.has_slow_trials && !may_kill_worker(report)) add_landmarks(app, finding);
     if (app.former_defaults.empty()) return finding;
     const settings parameters = value_or_throw(settings_of(app, finding.schedule.application));
     for (const auto& [name, former] : app.former_defaults)
@@ -90,7 +105,7 @@ std::string replay_line(const session& invocation, const std::string& id_or_file
                         const std::string& corpus_file) {
     std::vector<std::string> words{invocation.program, "replay", id_or_file, "--trace"};
     if (corpus_file != corpus_usual) words.insert(words.end(), {"--corpus", corpus_file});
-    return "replay: " + shell_line(words) + "\n";
+    return "replay: " + legible_command(words) + "\n";
 }
 
 std::string run_line(const session& invocation, const subject& target, const schedule& trial,
@@ -107,14 +122,14 @@ std::string run_line(const session& invocation, const subject& target, const sch
     }
     if (flag != "--trace") words.push_back(flag);
     words.emplace_back("--trace");
-    return "replay: " + shell_line(words) + "\n";
+    return "replay: " + legible_command(words) + "\n";
 }
 
 std::string run_document(const session& invocation, const schedule& whole,
                          const std::optional<std::string>& property, const std::string& flag) {
     std::vector<std::string> words{invocation.program, "run", "-", flag};
     if (property) words.insert(words.end(), {"--property", *property});
-    return shell_line(words) + " <<'.'\n" + to_text(whole) + ".\n";
+    return legible_command(words) + " <<'.'\n" + to_text(whole) + ".\n";
 }
 
 bool may_kill_worker(const trial_report& report) {

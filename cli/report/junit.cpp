@@ -2,38 +2,17 @@
 
 #include <algorithm>
 #include <sstream>
-#include <string_view>
 
 #include <pugixml.hpp>
 
 #include <cli/report/layout.hpp>
-#include <partita/text/utf8.hpp>
+#include <partita/text/legible.hpp>
 
 namespace partita::cli {
 namespace {
 
-/// Characters that pugixml would write but XML 1.0 forbids (section 2.2).
-bool is_forbidden(const utf8_letter& character) {
-    const bool is_blank =
-        character.code == '\t' || character.code == '\n' || character.code == '\r';
-    return character.size == 0 || (character.code < 0x20 && !is_blank) || character.code == 0x7f ||
-           character.code == 0xfffe || character.code == 0xffff;
-}
-
-/// Replaces forbidden characters with U+FFFD.
-std::string valid_xml(std::string_view text) {
-    std::string allowed;
-    while (!text.empty()) {
-        const utf8_letter character = first_letter(text);
-        const std::size_t size = std::max<std::size_t>(character.size, 1);
-        allowed += is_forbidden(character) ? "\xef\xbf\xbd" : text.substr(0, size);
-        text.remove_prefix(size);
-    }
-    return allowed;
-}
-
 void set(pugi::xml_node element, const char* name, const std::string& value) {
-    element.append_attribute(name) = valid_xml(value).c_str();
+    element.append_attribute(name) = legible_lines(value).c_str();
 }
 
 void add_case(pugi::xml_node suite, const junit_case& test) {
@@ -45,7 +24,7 @@ void add_case(pugi::xml_node suite, const junit_case& test) {
     const bool failed = test.outcome == junit_case::result::failed;
     pugi::xml_node reason = element.append_child(failed ? "failure" : "skipped");
     set(reason, "message", test.message);
-    if (failed) reason.text() = valid_xml(test.details).c_str();
+    if (failed) reason.text() = legible_lines(test.details).c_str();
 }
 
 void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {

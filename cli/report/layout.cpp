@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <locale>
 
+#include <partita/text/legible.hpp>
+
 namespace partita::cli {
 
 std::string padded(std::string_view text, std::size_t columns) {
@@ -20,6 +22,8 @@ std::string with_decimals(double value, int decimals) {
 
 std::string wrapped(std::string_view text, std::size_t indent) {
     constexpr std::size_t columns = 80;
+    const std::string printed = legible_lines(text);  // escapes take columns too
+    text = printed;
     std::string lines;
     std::size_t column = 0;
     while (!text.empty()) {

@@ -9,8 +9,10 @@
 #include <partita/runtime/node_events.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/printed_history.hpp>
 
 #include <cli/report/failure.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -124,7 +126,8 @@ std::string format_history(const application& app, const outcome& result) {
         if (each.kind == event_kind::fault) line = fault_text(app, result.trace.text(each));
         if (each.kind == event_kind::note)
             line = note_text(app.told, result.trace, each, app.host_names);
-        if (!line.empty()) text += line + "  (" + format_ms(each.at.time_since_epoch()) + ")\n";
+        if (!line.empty())
+            text += legible(line) + "  (" + format_ms(each.at.time_since_epoch()) + ")\n";
     }
     for (; next != result.history.end(); ++next) text += format_operation(*next);
     return text;
@@ -139,8 +142,37 @@ bool is_refusal(const message_type& type, const actor_id& destination, std::stri
 std::string format_verdict(verdict value, const std::optional<violation>& problem) {
     std::string text = "verdict: " + std::string(to_text(value)) + "\n";
     if (!problem) return text;
-    return text + "property: " + problem->property + "\nkind: " + problem->kind + "\n" +
-           wrapped("because: " + problem->explanation);
+    return text + "property: " + legible(problem->property) + "\nkind: " + legible(problem->kind) +
+           "\n" + wrapped("because: " + problem->explanation);
+}
+
+void refuse_bad_input(const trial_report& report) {
+    const auto& problem = report.violation;
+    if (problem && report.verdict == verdict::inconclusive &&
+        (problem->kind == "bad argument" || problem->property == output_property))
+        throw failure(problem->explanation);
+}
+
+keyed<keyed<std::uint64_t>> keyed_operations(const std::vector<function_outcomes>& counts) {
+    keyed<keyed<std::uint64_t>> functions;
+    for (const auto& [function, ok, failed, unknown] : counts)
+        functions.push_back({function, {{"ok", ok}, {"failed", failed}, {"unknown", unknown}}});
+    return functions;
+}
+
+std::optional<keyed<keyed<std::uint64_t>>> operations_in(const trace& events) {
+    const std::vector<function_outcomes> counts = printed_operations(events);
+    return only_if(!counts.empty(), keyed_operations(counts));
+}
+
+std::vector<std::string> operation_lines(const keyed<keyed<std::uint64_t>>& functions) {
+    std::vector<std::string> lines;
+    for (const auto& [function, outcomes] : functions) {
+        lines.push_back(function + " " + joined_names(outcomes, [](const auto& it) {
+                            return grouped(it.second) + " " + it.first;
+                        }));
+    }
+    return lines;
 }
 
 std::string format_trial(const application& app, const outcome& result, const schedule& input,
@@ -149,8 +181,12 @@ std::string format_trial(const application& app, const outcome& result, const sc
                                    ? "virtual time, trace hash " + to_hex(result.trace_hash)
                                    : "real time, " + std::to_string(processes) +
                                          (processes == 1 ? " process" : " processes");
+    std::string operations;
+    for (const std::string& each :
+         operation_lines(keyed_operations(printed_operations(result.trace))))
+        operations += wrapped("operations: " + each);
     return format_verdict(result.verdict, result.violation) + details +
-           format_refusals(result.trace) + format_history(app, result) +
+           legible_lines(format_refusals(result.trace) + format_history(app, result)) + operations +
            format_unmet(result, input, app.host_names) + std::to_string(result.counters.events) +
            " events in " + format_ms(result.counters.virtual_time) + " of " + footer + "\n" +
            format_uncontrolled(app, input);
@@ -217,7 +253,7 @@ std::string format_scenario(const scenario& story, const outcome& result) {
         if (!text.empty() && !block.empty()) text += "\n";
         for (const std::string& line : block) text += line + "\n";
     }
-    return text + format_mismatch(story, result);
+    return legible_lines(text + format_mismatch(story, result));
 }
 
 std::string table_of(const application& application, const schedule& input, const outcome& result,

@@ -3,20 +3,39 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <iostream>
 
 #include <cli/report/failure.hpp>
+#include <partita/text/legible.hpp>
 
 namespace partita::cli {
 namespace {
 
 constexpr std::size_t columns_usual = 160;
 constexpr std::size_t columns_least = 40;
+/// What to_table() writes around a fault: red, and back to normal.
+constexpr std::array<std::string_view, 2> table_colours{"\x1b[31m", "\x1b[0m"};
 
 }  // namespace
 
-void print(const std::string& text) { std::cout << text; }
+void print(const std::string& text) { std::cout << legible_lines(text); }
+
+void print_with_table(const std::string& text) {
+    if (!output_on_terminal()) return print(text);
+    std::string_view rest = text;
+    for (std::size_t escape = rest.find('\x1b'); escape != rest.npos; escape = rest.find('\x1b')) {
+        std::size_t colour_size = 0;
+        for (const std::string_view colour : table_colours) {
+            if (rest.substr(escape).starts_with(colour)) colour_size = colour.size();
+        }
+        const std::size_t plain_size = colour_size == 0 ? escape + 1 : escape;
+        std::cout << legible_lines(rest.substr(0, plain_size)) << rest.substr(escape, colour_size);
+        rest.remove_prefix(plain_size + colour_size);
+    }
+    std::cout << legible_lines(rest);
+}
 
 void finish_output() {
     std::cout.flush();
@@ -24,7 +43,7 @@ void finish_output() {
 }
 
 void complain(const std::string& line) {
-    const std::string whole = line + "\n";
+    const std::string whole = legible_lines(line) + "\n";
     // A write error on standard error cannot be reported.
     [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, whole.data(), whole.size());
 }

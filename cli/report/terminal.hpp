@@ -7,8 +7,11 @@
 
 namespace partita::cli {
 
-/// Prints to standard output, which is for results only; see finish_output.
+/// Prints to standard output, which is for results only; see finish_output. Like complain(), it
+/// applies legible_lines(), so no caller can pass a program's control sequences to the terminal.
 void print(const std::string& text);
+/// Like print(), but on a terminal it keeps the colours of a trace table.
+void print_with_table(const std::string& text);
 /// Flushes standard output. Throws failure on a write error, such as a full disk.
 void finish_output();
 /// Prints a line to standard error in one write. Thread-safe.

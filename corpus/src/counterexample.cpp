@@ -36,16 +36,36 @@ bool parse_enum(std::string_view name, Enum last, Enum& value) {
 
 std::string single_quoted(std::string_view text) { return "'" + escaped(text) + "'"; }
 
+/// Ids are digests of JSON in which only ASCII controls, quotes and backslashes are escaped, but
+/// json_quoted() also escapes other characters that are not legible.
+std::string with_fewest_escapes(std::string_view json) {
+    constexpr std::size_t digits = 4;
+    std::string text;
+    while (!json.empty()) {
+        const auto code =
+            json.starts_with("\\u") ? parse_hex(json.substr(2, digits)) : std::nullopt;
+        const bool is_optional = code && *code >= ' ';
+        const std::size_t size = is_optional ? 2 + digits : json.front() == '\\' ? 2 : 1;
+        if (is_optional) {
+            append_utf8(text, static_cast<char32_t>(*code));
+        } else {
+            text += json.substr(0, size);
+        }
+        json.remove_prefix(size);
+    }
+    return text;
+}
+
 /// Computes the id from the content: the digest of a JSON object with sorted keys and no
 /// whitespace.
 std::string id_of(const counterexample& finding) {
     const schedule content = canonical(finding.schedule);
-    return content_digest(json_object{}
-                              .raw("application", to_json(content.application))
-                              .text("kind", finding.violation.kind)
-                              .text("property", finding.violation.property)
-                              .raw("schedule", to_json(content))
-                              .done());
+    return content_digest(with_fewest_escapes(json_object{}
+                                                  .raw("application", to_json(content.application))
+                                                  .text("kind", finding.violation.kind)
+                                                  .text("property", finding.violation.property)
+                                                  .raw("schedule", to_json(content))
+                                                  .done()));
 }
 
 /// Returns the string member for `key`. Requires: `key` is not verdict, status or trace_hash.

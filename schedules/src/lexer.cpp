@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
@@ -146,7 +147,7 @@ std::vector<word> tokenize(std::string_view line, std::size_t words_max) {
 
 std::string quote_if_needed(std::string_view word) {
     if (!word.empty() && std::ranges::all_of(word, is_plain)) return std::string(word);
-    const bool is_bare = !word.empty() && is_utf8(word) && std::ranges::none_of(word, is_control) &&
+    const bool is_bare = !word.empty() && legible(word) == word &&
                          word.find_first_of(" \"#{}") == std::string_view::npos;
     return is_bare ? std::string(word) : in_quotes(word);
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <partita/sim/event_groups.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -83,13 +84,6 @@ std::vector<std::string> lines_of(const row& row, std::size_t width) {
     return lines;
 }
 
-/// Escapes control characters in application messages, which would break the layout.
-std::string printable(std::string_view text) {
-    std::string clean;
-    for (const char byte : text) clean += is_control(byte) ? hex_escape(byte) : std::string{byte};
-    return clean;
-}
-
 std::string upper_case(std::string_view text) {
     std::string upper(text);
     for (char& byte : upper) {
@@ -126,7 +120,7 @@ bool spans_columns(event_kind kind) {
 
 std::string shown_name(const table_options& options, const std::string& node) {
     const auto host = options.host_names.find(node);
-    return host == options.host_names.end() ? node : host->second;
+    return legible(host == options.host_names.end() ? node : host->second);
 }
 
 /// Turns events into rows.
@@ -166,7 +160,7 @@ class row_maker {
 
     [[nodiscard]] std::string reason_of(const traced_event& event) const {
         const std::string_view reason = trace_.text(event);
-        return upper_case(printable(reason.empty() ? to_text(event.kind) : reason));
+        return legible(upper_case(reason.empty() ? to_text(event.kind) : reason));
     }
 
     [[nodiscard]] bool is_shown(const traced_event& event) const {
@@ -217,10 +211,10 @@ class row_maker {
         return joined_names(words_in(words_of(event)), name, " ");
     }
     [[nodiscard]] std::string message_of(const traced_event& event) const {
-        return printable(trace_.message_text(event));
+        return legible(trace_.message_text(event));
     }
     [[nodiscard]] std::string words_of(const traced_event& event) const {
-        return printable(trace_.text(event));
+        return legible(trace_.text(event));
     }
     [[nodiscard]] std::string with_words(const std::string& text, const traced_event& event) const {
         return event.text_size == 0 ? text : text + " " + words_of(event);

@@ -9,6 +9,8 @@
 #include <rapidcheck/gtest.h>
 
 #include <partita/text/hash.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -109,7 +111,17 @@ RC_GTEST_PROP(quote, any_bytes_round_trip_through_escaping, (const std::string& 
 }
 
 TEST(quote, a_log_line_has_no_control_characters_and_a_bounded_length) {
-    EXPECT_EQ(without_controls("a\n\x1b[2J\x7f", 6), "a??[2J");
+    EXPECT_EQ(without_controls("a\n\x1b[2J\x7f", 10), R"(a\n\x1b[2J)");
+}
+
+TEST(legible, escapes_what_a_terminal_would_act_on) {
+    const std::string text = "\\ \xc3\xa9\t\n\x1b \xc2\x9b \xe2\x80\xae\xe2\x80\xac \xff";
+    const std::string rest = R"(\x1b \xc2\x9b \xe2\x80\xae\xe2\x80\xac \xff)";
+    EXPECT_EQ(legible(text), "\\ \xc3\xa9\\t\\n" + rest);
+    EXPECT_EQ(legible_lines(text), "\\ \xc3\xa9\t\n" + rest);
+    EXPECT_EQ(legible(legible(text)), legible(text));
+    EXPECT_EQ(json_quoted("\x7f\xc2\x9b\xc3\xa9"), "\"\\u007f\\u009b\xc3\xa9\"");
+    EXPECT_EQ(legible_command({"a b", "it's\x1b\\"}), R"('a b' $'it\x27s\x1b\\')");
 }
 
 TEST(quote, quotes_words_for_a_shell) {

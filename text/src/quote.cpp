@@ -37,11 +37,7 @@ std::string with_escapes(std::string_view bytes, bool (*is_allowed)(char32_t)) {
     return text;
 }
 
-/// The quoted form is part of schedules, whose stored ids must not change, so it escapes less than
-/// legible(). Applying legible() to it does not change its meaning.
-bool is_literal_in_quotes(char32_t code) {
-    return code >= 0x20 && code != 0x7f && code != '"' && code != '\\';
-}
+bool is_literal_in_quotes(char32_t code) { return is_legible(code) && code != '"' && code != '\\'; }
 
 bool is_legible_in_lines(char32_t code) { return is_legible(code) || code == '\n' || code == '\t'; }
 

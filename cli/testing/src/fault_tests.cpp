@@ -11,6 +11,7 @@
 
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/page.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -60,12 +61,12 @@ std::string format_failure(const scripted_test& test, const schedule& failing,
     std::error_code ignored;
     const std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored).string();
     const std::string filter = "--gtest_filter=" + name.substr(0, name.rfind('/')) + "/undisturbed";
-    const std::string faults =
-        lines.empty() ? ""
-                      : with_variable + std::string("=") + shell_line({joined(lines, "\n")}) + " ";
-    const std::string replay = faults + shell_line({program, filter});
+    const std::string faults = lines.empty() ? ""
+                                             : with_variable + std::string("=") +
+                                                   legible_command({joined(lines, "\n")}) + " ";
+    const std::string replay = faults + legible_command({program, filter});
     text += publish_failure(name, {.app = test.app, .schedule = failing, .replay = replay});
-    return text + "replay: " + replay + "\n";
+    return legible_lines(text) + "replay: " + replay + "\n";
 }
 
 /// Applies the faults in PARTITA_WITH, if set, to replay a failure.

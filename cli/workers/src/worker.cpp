@@ -23,6 +23,7 @@
 
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
+#include <partita/text/legible.hpp>
 
 namespace partita::cli {
 namespace {
@@ -88,7 +89,8 @@ void exit_immediately(int status, void*) {
     try {
         body(pipe, pulse);
     } catch (const std::exception& error) {
-        std::fprintf(stderr, "partita: a worker process failed: %s\n", error.what());
+        std::fprintf(stderr, "partita: a worker process failed: %s\n",
+                     legible(error.what()).c_str());
         _exit(EXIT_FAILURE);
     }
     _exit(0);
