@@ -57,6 +57,10 @@ bool is_initial_note(const timeline& run, const timeline_event& note) {
     return note.at == time_point{} && note.cause != 0 && run[note.cause].kind == event_kind::spawn;
 }
 
+bool is_disturbed_delivery(const timeline_event& event) {
+    return event.arrow == "late" || event.arrow == "copy" || event.arrow == "altered";
+}
+
 std::multiset<std::string> sentences_of(const timeline& run) {
     std::multiset<std::string> sentences;
     for (const timeline_event& each : run.events) {
@@ -87,6 +91,33 @@ std::size_t mark_notes(timeline& run, std::size_t column, const term_set& terms,
     }
     if (!notes.empty()) run[notes.front()].named = run[notes.back()].named = true;
     return last;
+}
+
+/// A property often compares the nodes but names only one. Marks the notes that show the other
+/// nodes in the same respect: of the type of the last named note, the latest before it and the last
+/// of all. With many nodes, it marks those that are most like the named note.
+void mark_compared_notes(timeline& run) {
+    constexpr std::size_t compared_max = 3;
+    const auto named = std::find_if(run.events.rbegin(), run.events.rend(), [](const auto& it) {
+        return it.named && it.kind == event_kind::note;
+    });
+    if (named == run.events.rend()) return;
+    const std::string type = type_of(*named);
+    std::map<std::pair<std::size_t, bool>, std::size_t> latest;  // by column, and before or after
+    for (const timeline_event& each : run.events) {
+        if (each.kind == event_kind::note && !each.minor && each.column != named->column &&
+            !is_initial_note(run, each) && type_of(each) == type)
+            latest[{each.column, each.number > named->number}] = each.number;
+    }
+    const term_set terms = terms_of(named->content);
+    std::vector<std::size_t> notes;
+    for (const auto& [place, number] : latest) {
+        if (!run[number].named) notes.push_back(number);
+    }
+    std::ranges::stable_sort(notes, std::greater{},
+                             [&](std::size_t it) { return shared_terms(terms, run[it].content); });
+    notes.resize(std::min(notes.size(), compared_max));
+    for (const std::size_t number : notes) run[number].compared = true;
 }
 
 /// Marks the events at which the causal past ends.
@@ -120,6 +151,21 @@ void mark_ends(timeline& run, const outcome& result) {
             mark_notes(run, column, names_nodes ? terms : term_set{}, other_subjects);
         if (last != 0) run[last].past = true;
     }
+    mark_compared_notes(run);
+}
+
+/// Whether a timer fires on a node soon after a message that a fault has made late, copied or
+/// altered, or soon before it. The order of the two is then often the bug.
+bool is_timer_near_fault(const timeline& run, const timeline_event& timer) {
+    constexpr std::size_t distance_max = 12;  // in events
+    if (timer.kind != event_kind::fire || timer.content.empty() || timer.content == "wake")
+        return false;
+    const std::size_t first = timer.number - std::min(timer.number - 1, distance_max);
+    const std::size_t last = std::min(timer.number + distance_max, run.events.size());
+    for (std::size_t number = first; number <= last; ++number) {
+        if (run[number].column == timer.column && is_disturbed_delivery(run[number])) return true;
+    }
+    return timer.cause != 0 && is_disturbed_delivery(run[timer.cause]);
 }
 
 /// Rates how much each event explains, by number. The weights were tuned on the planted bugs.
@@ -152,9 +198,13 @@ std::vector<int> weights_of(const timeline& run, const timeline& passing,
         if (each.minor) continue;
         int& weight = weights[each.number];
         if (each.named || each.number == first_difference) weight += 200;
+        if (each.kind == restart && !each.clause.empty()) weight += 100;  // stands for its crash
         if (each.fault) weight += each.content.empty() ? 80 : 35;
-        if (each.arrow == "late" || each.arrow == "copy" || each.arrow == "altered") weight += 40;
-        if (each.kind == invoke || each.kind == respond) weight += 45;
+        if (each.compared) weight += 100;
+        if (is_disturbed_delivery(each)) weight += 40;
+        if (is_timer_near_fault(run, each)) weight += 70;
+        if (each.kind == invoke) weight += 45;
+        if (each.kind == respond) weight += 60;  // its line also names the command
         if (each.kind == note) weight += is_initial_note(run, each) ? -20 : 20;
         if (each.kind == note && !each.text.ends_with(" notes")) weight += 35;  // from tells()
         if (each.kind == disk || each.kind == fire) weight -= each.content == "wake" ? 60 : 15;
@@ -288,7 +338,9 @@ std::vector<std::size_t> chain_of(const timeline& run, const timeline& passing,
     std::vector<std::size_t> candidates;
     std::set<std::size_t> origins;
     for (const timeline_event& each : run.events) {
-        if (!each.past || each.minor) continue;
+        // What a client was promised matters even if no later event depends on the response.
+        const bool is_relevant = each.past || each.compared || each.kind == event_kind::respond;
+        if (!is_relevant || each.minor || each.restarts_at_once) continue;
         candidates.push_back(each.number);
         if (each.origin != each.number) origins.insert(each.origin);
     }

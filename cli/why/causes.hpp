@@ -19,7 +19,7 @@ namespace partita::cli {
 [[nodiscard]] std::vector<std::size_t> named_operations(std::string_view text,
                                                         const client_history&);
 
-/// Sets `named` and `past`. If the property holds, all events are `past`.
+/// Sets `named`, `compared` and `past`. If the property holds, all events are `past`.
 void mark_causal_past(timeline&, const outcome&);
 
 /// Adds a first difference to the causal past. If it is a lost message that no later event depends
@@ -35,7 +35,7 @@ struct run_difference {
 [[nodiscard]] run_difference difference_of(const timeline& original, const timeline& neighbour,
                                            std::string_view explanation);
 
-/// Returns at most 15 events of the causal past, in order. Prefers those from `first_difference`
+/// Returns at most 15 events in order: of the causal past, responses and compared notes. Prefers those from `first_difference`
 /// on, and those that the `passing` run lacks, which may be empty.
 [[nodiscard]] std::vector<std::size_t> chain_of(const timeline&, const timeline& passing,
                                                 std::size_t first_difference);

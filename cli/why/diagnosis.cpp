@@ -7,6 +7,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::cli {
@@ -20,21 +21,22 @@ constexpr std::size_t quote_bytes_max = 110;
 std::vector<neighbour_run> neighbours_of(const schedule& input, const name_map& hosts) {
     const schedule named = with_host_names(hosts, input);
     std::vector<neighbour_run> all;
-    const auto add = [&](auto lines, std::size_t index, bool fault) {
+    const auto add = [&](auto lines, std::size_t index, bool fault, std::size_t step_number) {
         if (all.size() > neighbours_max) return;
         all.push_back({legible(to_text((named.*lines)[index])), fault, input});
+        all.back().step = step_number;
         auto& rest = all.back().schedule.*lines;
         rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(index));
     };
     for (std::size_t index = 0; index < input.deviations.size(); ++index)
-        add(&schedule::deviations, index, true);
+        add(&schedule::deviations, index, true, 0);
     for (const bool faults : {true, false}) {
         for (std::size_t index = 0; index < input.steps.size(); ++index) {
             const step& each = input.steps[index];
             // Without its check or its only command, a trial holds trivially.
             if (std::holds_alternative<fault_step>(each) == faults &&
                 !std::holds_alternative<check_step>(each) && (faults || input.steps.size() > 1))
-                add(&schedule::steps, index, faults);
+                add(&schedule::steps, index, faults, index + 1);
         }
     }
     return all;
@@ -50,7 +52,7 @@ std::string verdict_sentence(const diagnosis& why, const neighbour_run& neighbou
     if (!result.violation) {
         const std::size_t event = neighbour.difference.result;
         return text +
-               (event == 0 ? "" : abridged(neighbour.run[event], quote_bytes_max) + " and ") +
+               (event == 0 ? "" : in_prose(neighbour.run[event], quote_bytes_max) + " and ") +
                "the property holds.";
     }
     const std::string kind =
@@ -65,13 +67,16 @@ std::string difference_sentence(const timeline& original, const neighbour_run& n
     const std::size_t right = neighbour.difference.neighbour;
     if (left == 0 && right == 0) return " All nodes behave the same.";
     const auto quote = [](const timeline_event& event) {
-        return abridged(event, quote_bytes_max) + " at " + format_ms(event.at.time_since_epoch());
+        return in_prose(event, quote_bytes_max) + " at " + format_ms(event.at.time_since_epoch());
     };
-    if (left == 0)
-        return " The runs first differ when, without it, " + quote(neighbour.run[right]) + ".";
+    if (left == 0) {
+        const timeline_event& event = neighbour.run[right];
+        return " The runs first differ at " + format_ms(event.at.time_since_epoch()) +
+               ": only without it, " + in_prose(event, quote_bytes_max) + ".";
+    }
     const std::string text = " The runs first differ at event " + std::to_string(left) + ": ";
     if (right == 0 || original[left].fault)
-        return text + abridged(original[left], quote_bytes_max) + ".";
+        return text + in_prose(original[left], quote_bytes_max) + ".";
     return text + quote(original[left]) + "; without it, " + quote(neighbour.run[right]) + ".";
 }
 
@@ -197,13 +202,37 @@ std::optional<std::string> traffic_summary(const trace& log) {
     return "Most frequent of " + counted(total, "message") + ": " + joined(frequent) + ".";
 }
 
+/// Names the commands and waits without which the property holds. Those whose removal also keeps
+/// the run from reaching a fault are named separately, because that alone may be the reason.
+std::string needed_steps_summary(const diagnosis& why) {
+    std::vector<std::string> with_faults;
+    std::vector<std::string> without_faults;
+    for (const neighbour_run& each : why.neighbours) {
+        if (each.fault || each.verdict != verdict::holds) continue;
+        const auto& steps = why.subject.schedule.steps;
+        const bool is_repeated = std::ranges::count(steps, steps.at(each.step - 1)) > 1;
+        const bool has_all_faults = fault_count(each.schedule) == fault_count(why.subject.schedule);
+        (has_all_faults ? with_faults : without_faults)
+            .push_back(quoted_line(each) +
+                       (is_repeated ? " (step " + std::to_string(each.step) + ")" : ""));
+    }
+    const auto any_of = [](const std::vector<std::string>& lines) {
+        return (lines.size() == 1 ? "" : "any one of ") + joined(lines);
+    };
+    std::string text;
+    if (!with_faults.empty()) text = "The property holds without " + any_of(with_faults) + ".";
+    if (without_faults.empty()) return text;
+    return text + (text.empty() ? "The property holds without " : " It also holds without ") +
+           any_of(without_faults) + ", but then the run does not reach every fault.";
+}
+
 std::string replay_command(const why_subject& subject) {
     if (!subject.replay.empty()) return subject.replay + "\n";
     if (subject.words.empty())
         return run_document({subject.program, {}, {}},
                             with_host_names(subject.app.host_names, subject.schedule),
                             subject.property);
-    return shell_line({subject.program}) + " " + shell_line(subject.words) + " --trace\n";
+    return legible_command({subject.program}) + " " + legible_command(subject.words) + " --trace\n";
 }
 
 }  // namespace
@@ -237,6 +266,7 @@ diagnosis describe_trial(why_subject input) {
     const why_subject& subject = why.subject;
     why.result = subject.recorded ? subject.recorded(subject.app)
                                   : run_isolated(subject.app, subject.schedule, subject.isolation);
+    refuse_bad_input(why.result);
     why.run = timeline_of(subject.app, subject.schedule, why.result);
     mark_causal_past(why.run, why.result);
     why.headline = clipped(legible(headline_of(subject.app.name, why.result)), 300);
@@ -268,20 +298,14 @@ diagnosis diagnose(why_subject input) {
 
 std::vector<std::string> paragraphs_of(const diagnosis& why) {
     std::vector<std::string> paragraphs;
-    std::vector<std::string> steps;
     const bool fails = why.result.verdict == verdict::violated;
     if (fails && fault_count(why.subject.schedule) == 0)
         paragraphs.emplace_back("The schedule contains no fault.");
     for (const neighbour_run& each : why.neighbours) {
         if (each.fault) paragraphs.push_back(each.text);
-        const bool has_all_faults = fault_count(each.schedule) == fault_count(why.subject.schedule);
-        if (has_all_faults && each.verdict == verdict::holds) steps.push_back(quoted_line(each));
     }
-    if (fails && !steps.empty()) {
-        paragraphs.push_back("The property holds without " +
-                             std::string(steps.size() == 1 ? "" : "any one of ") + joined(steps) +
-                             ".");
-    }
+    if (std::string steps = needed_steps_summary(why); fails && !steps.empty())
+        paragraphs.push_back(std::move(steps));
     for (const std::size_t number : why.chain) {
         if (why.storage && why.run[number].kind == event_kind::restart)
             paragraphs.push_back(restart_summary(why, why.run[number]));

@@ -42,6 +42,7 @@ struct neighbour_run {
     partita::verdict verdict = partita::verdict::holds;
     std::string text{};  ///< `Without ..., the property holds. The runs first differ ...`
     run_difference difference{};
+    std::size_t step = 0;  ///< the number of the line among the steps, from 1; 0: a deviation
     timeline run{};
 };
 

@@ -8,6 +8,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/pictures.hpp>
 #include <partita/checkers/history_codec.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/utf8.hpp>
 
 namespace partita::cli {
@@ -31,7 +32,9 @@ std::string why_text(const diagnosis& why) {
         const timeline_event& event = why.run[number];
         std::string line = event.named ? "> " : event.fault ? "! " : "  ";
         line += padded(std::to_string(number), std::to_string(why.chain.back()).size() + 1);
-        text += line + abridged(event, 80 - line.size()) + "\n";
+        // The other clauses are longer than the sentences.
+        const bool has_words = event.kind == event_kind::note || event.kind == event_kind::restart;
+        text += line + (has_words ? in_prose : abridged)(event, 80 - line.size()) + "\n";
     }
     return text + "\nreplay: " + why.replay;
 }
@@ -190,31 +193,42 @@ void group_micro_operations(client_operation& call) {
     if (parsed && parsed->size() == 1) call.result = parsed->front().argument;
 }
 
+/// The export of an application that has no conversion of its own.
+jepsen_operation plain_operation(const client_operation& client) {
+    return {.process = client.process,
+            .function = as_identifier(client.function, '-'),
+            .argument = edn_of(client.argument),
+            .result = edn_of(client.result.nothing() ? client.argument : client.result)};
+}
+
 std::string why_edn(const diagnosis& why) {
+    const auto& convert = why.subject.app.for_jepsen;
+    const auto converted = convert ? convert(why.result.history) : std::vector<jepsen_operation>{};
     std::multimap<std::uint64_t, std::string> lines;  // by position
     for (std::size_t index = 0; index < why.run.operations.size(); ++index) {
         client_operation client = why.run.operations[index];
         group_micro_operations(client);
+        const jepsen_operation entry = convert ? converted.at(index) : plain_operation(client);
         const bool is_printed = client.command.empty();  // its events may share a line
         const auto add = [&](std::size_t event, std::uint64_t position, std::string_view type,
-                             const history_value& value) {
+                             const std::string& value) {
             if (event == 0) return;
             std::ostringstream out;
             if (!is_printed) out << ":time " << as_json(why.run[event].at) << ", ";
-            out << ":process " << client.process << ", :type :" << type
-                << ", :f :" << as_identifier(client.function, '-');
-            if (!client.key.nothing()) out << ", :key " << edn_of(client.key);
-            lines.emplace(is_printed ? position : event, out.str() + ", :value " + edn_of(value));
+            out << ":process " << entry.process << ", :type :" << type
+                << ", :f :" << entry.function;
+            if (!convert && !client.key.nothing()) out << ", :key " << edn_of(client.key);
+            out << ", :value " << value << (entry.is_final ? ", :final? true" : "");
+            lines.emplace(is_printed ? position : event, out.str());
         };
         const auto [invocation, response] = why.run.operation_ends[index];
-        add(invocation, client.invoked, "invoke", client.argument);
+        add(invocation, client.invoked, "invoke", entry.argument);
         if (client.outcome == response_kind::unknown) {
-            add(response, client.invoked, "info", client.argument);
+            add(response, client.invoked, "info", entry.argument);
         } else if (client.outcome == response_kind::fail) {
-            add(response, client.responded, "fail", client.argument);
+            add(response, client.responded, "fail", entry.argument);
         } else {
-            add(response != 0 ? response : invocation, client.responded, "ok",
-                client.result.nothing() ? client.argument : client.result);
+            add(response != 0 ? response : invocation, client.responded, "ok", entry.result);
         }
     }
     std::string text;

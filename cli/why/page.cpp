@@ -12,6 +12,7 @@
 #include <cli/why/exports.hpp>
 #include <cli/why/pictures.hpp>
 #include <partita/text/hash.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
 #include <why_page.hpp>
@@ -118,7 +119,7 @@ std::string debugger_command(const why_subject& subject) {
         words = {"run", "SCHEDULE_FILE"};
         if (subject.property) words.insert(words.end(), {"--property", *subject.property});
     }
-    return shell_line({"gdb", "--args", subject.program}) + " " + shell_line(words);
+    return legible_command({"gdb", "--args", subject.program}) + " " + legible_command(words);
 }
 
 std::string environment_value(const char* name) {

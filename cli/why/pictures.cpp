@@ -6,6 +6,7 @@
 
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/longest_order.hpp>
+#include <partita/text/legible.hpp>
 #include <why_page.hpp>
 
 namespace partita::cli {

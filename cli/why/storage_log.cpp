@@ -4,6 +4,7 @@
 
 #include <cli/why/timeline.hpp>
 #include <partita/runtime/detail/node_storage.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/worker.hpp>

@@ -8,9 +8,8 @@
 #include <cli/report/outcome_text.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/event_groups.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
-#include <partita/text/quote.hpp>
-#include <partita/text/utf8.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
 #include <partita/trials/printed_history.hpp>
@@ -87,6 +86,33 @@ std::string text_of(const application& app, const traced_event& event, const std
     return {};
 }
 
+/// See timeline_event::clause.
+std::string clause_of(const application& app, const traced_event& event, const std::string& words,
+                      const std::string& content) {
+    using enum event_kind;
+    constexpr std::size_t content_bytes_max = 60;
+    const std::string node = host_name(app.host_names, event.node);
+    const auto effect = [&](const std::string& name) {
+        return "the message " + clipped(content, content_bytes_max) + " from " +
+               host_name(app.host_names, event.source.node) + " to " +
+               host_name(app.host_names, event.destination.node) + " is " + name +
+               (words.empty() || words == name || words == "omitted" ? "" : " (" + words + ")");
+    };
+    // clang-format off
+    switch (event.kind) {
+        case drop: return effect("lost");
+        case delay: return effect("delayed");
+        case duplicate: return effect("duplicated");
+        case rewrite: return effect("altered");
+        case fire: return "the timer " + (content.empty() ? "" : content + " ") + "of " + node + " fires";
+        case disk: return node + " uses its disk (" + words + ")";
+        case disk_fault: return "the disk of " + node + " has a fault (" + words + ")";
+        case bound: return "the trial reaches a bound (" + words + ")";
+        default: return {};
+    }
+    // clang-format on
+}
+
 /// Returns the column of each node.
 std::map<node_id, std::size_t> add_columns(timeline& run, const application& app,
                                            const schedule& input, const trace& log) {
@@ -129,11 +155,28 @@ void mark_minor(timeline& run, const application& app, const trace& log) {
                        (each.type == nullptr || !timers.insert(event.sentence()).second));
         if (!event.minor && event.cause != 0 && is_one_of(run[event.cause].kind, deliver, fire))
             run[event.cause].minor = false;
-        const bool is_announced =
-            event.number > 1 && run[event.number - 1].kind == fault &&
-            run[event.number - 1].text.ends_with(std::string(to_text(each.kind)) + " " +
-                                                 host_name(app.host_names, each.node));
-        if (is_announced) run[event.number - 1].minor = true;
+        if (event.number == 1 || run[event.number - 1].kind != fault) continue;
+        timeline_event& announcement = run[event.number - 1];
+        const auto announces = [&](event_kind kind) {
+            return announcement.text.ends_with(std::string(to_text(kind)) + " " +
+                                               host_name(app.host_names, each.node));
+        };
+        // A restart of a running node begins with a crash.
+        if (announces(each.kind) || (each.kind == crash && announces(restart)))
+            announcement.minor = true;
+    }
+}
+
+/// Finds the restarts that follow their crash without delay.
+void join_restarts(timeline& run) {
+    std::map<std::size_t, std::size_t> last_crash;  // by column
+    for (timeline_event& event : run.events) {
+        if (event.kind == event_kind::crash) last_crash[event.column] = event.number;
+        if (event.kind != event_kind::restart || !last_crash.contains(event.column)) continue;
+        timeline_event& crash = run[last_crash.extract(event.column).mapped()];
+        if (crash.at != event.at) continue;
+        crash.restarts_at_once = true;
+        event.clause = run.columns[event.column].name + " crashes and restarts";
     }
 }
 
@@ -257,6 +300,7 @@ bool add_printed_operations(timeline& run, const trace& log) {
             event.text =
                 run.columns[event.column].name + verb + " (line " + std::to_string(line) + "):";
             event.content = legible(text);
+            event.clause.clear();
         };
         label(each.line, " calls", request_text(each));
         if (each.response_line != 0) label(each.response_line, " returns", to_text(each));
@@ -314,15 +358,17 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
                               .text = legible(text_of(app, each, std::string(log.text(each)))),
                               .content = legible(log.message_text(each)),
                               .fault = is_disturbance(each.kind)});
-        if (const auto words =
-                each.kind == note ? note_text(app.told, log, each, app.host_names) : "";
-            !words.empty())
-            run.events.back().text = legible(words) + ":";
-        if (each.kind == fault && app.runs_programs) describe_program_fault(run.events.back());
+        timeline_event& event = run.events.back();
+        event.clause = legible(
+            each.kind == note ? note_text(app.told, log, each, app.host_names)
+                              : clause_of(app, each, std::string(log.text(each)), event.content));
+        if (each.kind == note && !event.clause.empty()) event.text = event.clause + ":";
+        if (each.kind == fault && app.runs_programs) describe_program_fault(event);
         if (each.kind == invoke || each.kind == respond) run.positions.push_back(each.id.value);
     }
     mark_minor(run, app, log);
     add_operations(run, result);
+    join_restarts(run);
     add_arrows(run);
     if (!run.events.empty()) add_spans(run, end_of_steps(run, app, input, result));
     return run;
@@ -334,29 +380,15 @@ std::string request_text(client_operation request) {
     return text.substr(0, text.rfind(" : "));
 }
 
-std::string legible(std::string_view text) {
-    std::string line;
-    line.reserve(text.size());
-    while (!text.empty()) {
-        const utf8_letter character = first_letter(text);
-        const std::string_view bytes = text.substr(0, std::max<std::size_t>(character.size, 1));
-        if (character.size == 1 && !is_control(bytes[0])) {
-            line += bytes[0];
-        } else if (character.code == 0xfffe || character.code == 0xffff) {  // not allowed in XML
-            line += joined_names(bytes, hex_escape, "");
-        } else {
-            line += escaped(bytes);
-        }
-        text.remove_prefix(bytes.size());
-    }
-    return line;
-}
-
 std::string clipped(std::string text, std::size_t bytes_max) {
     if (text.size() <= bytes_max) return text;
     std::size_t end = bytes_max - 3;
     while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
     return text.substr(0, end) + "...";
+}
+
+std::string in_prose(const timeline_event& event, std::size_t bytes_max) {
+    return event.clause.empty() ? abridged(event, bytes_max) : clipped(event.clause, bytes_max);
 }
 
 std::string abridged(const timeline_event& event, std::size_t bytes_max) {

@@ -29,16 +29,20 @@ struct timeline_event {
     std::size_t column = 0;
     std::string text{};     ///< `n2 receives from n1`
     std::string content{};  ///< `commit{id: 1}`
+    /// For prose: the event with subject and verb, if sentence() lacks them or repeats itself.
+    std::string clause{};
     /// The arrow that ends here, if any: `message`, `late`, `copy`, `altered`, `lost` or `call`.
     std::string_view arrow{};
-    std::size_t origin = 0;        ///< the event at which the arrow begins
-    std::size_t from = 0;          ///< column
-    std::size_t to = 0;            ///< column
-    bool fault = false;            ///< a fault, or its effect
-    bool minor = false;            ///< hidden by default
-    bool named = false;            ///< the checker refers to it
-    bool past = false;             ///< in the causal past of the violation
-    bool affects_program = false;  ///< a fault whose effect has no event of its own
+    std::size_t origin = 0;         ///< the event at which the arrow begins
+    std::size_t from = 0;           ///< column
+    std::size_t to = 0;             ///< column
+    bool fault = false;             ///< a fault, or its effect
+    bool minor = false;             ///< hidden by default
+    bool named = false;             ///< the checker refers to it
+    bool past = false;              ///< in the causal past of the violation
+    bool affects_program = false;   ///< a fault whose effect has no event of its own
+    bool restarts_at_once = false;  ///< a crash that the clause of its restart includes
+    bool compared = false;          ///< a note of another node, of the same type as a named one
 
     [[nodiscard]] std::string sentence() const {
         return content.empty() ? text : text + " " + content;
@@ -84,11 +88,10 @@ struct timeline {
 /// The operation without its outcome: `n1 write x 1`.
 [[nodiscard]] std::string request_text(client_operation);
 
-/// Returns one line of UTF-8 in which invisible and bidirectional characters are escaped. Unlike
-/// escaped(), it keeps backslashes, because printed messages have escapes of their own.
-[[nodiscard]] std::string legible(std::string_view);
 /// Shortens UTF-8 text to at most `bytes_max` bytes, the last three of which are dots.
 [[nodiscard]] std::string clipped(std::string, std::size_t bytes_max);
+/// Returns the event's clause if it has one, otherwise its sentence, shortened.
+[[nodiscard]] std::string in_prose(const timeline_event&, std::size_t bytes_max);
 /// Shortens the event's sentence. Drops field names, the innermost first, before it drops values.
 [[nodiscard]] std::string abridged(const timeline_event&, std::size_t bytes_max);
 
