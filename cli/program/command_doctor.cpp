@@ -13,6 +13,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
 #include <cli/report/layout.hpp>
+#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/processes/call_support.hpp>
@@ -232,7 +233,8 @@ int judge(const subject& target, const outcome& result, doctor_report& report) {
     // The watchdog or a bound says nothing about the program.
     const bool is_bound =
         result.violation && result.violation->kind != setup_failed &&
-        (result.violation->property == "bounds" || result.violation->property == setup_property);
+        (result.violation->property == "bounds" || result.violation->property == setup_property ||
+         result.violation->property == workload_property);
     const bool is_cut_short = is_bound || may_kill_worker(result);
     if (has_failed || (result.violation && !is_cut_short)) {
         report.verdict = "failed";
@@ -295,6 +297,7 @@ int examine(const session& invocation, const doctor_arguments& args) {
         return run_isolated(target.app, target.base, isolation_of(args.workers));
     };
     const outcome first = run_once();
+    refuse_bad_input(first);
     doctor_report report = report_of(target.app, first.trace);
     int code = judge(target, first, report);
     const auto difference =

@@ -50,6 +50,16 @@ namespace partita::cli {
 /// Formats the output of each block of a scenario, then the mismatch.
 [[nodiscard]] std::string format_scenario(const scenario&, const outcome&);
 
+/// Throws the failure for bad input if the trial had a bad argument or an unusable history.
+void refuse_bad_input(const trial_report&);
+
+/// For JSON: the ok, failed and unknown operations of each function.
+[[nodiscard]] keyed<keyed<std::uint64_t>> keyed_operations(const std::vector<function_outcomes>&);
+/// The same for a trial; nullopt if its programs printed no history.
+[[nodiscard]] std::optional<keyed<keyed<std::uint64_t>>> operations_in(const trace&);
+/// `write 3 ok, 17 failed, 0 unknown`, for each function.
+[[nodiscard]] std::vector<std::string> operation_lines(const keyed<keyed<std::uint64_t>>&);
+
 /// The base of the reports on one trial.
 struct outcome_fields {
     const partita::schedule& schedule;

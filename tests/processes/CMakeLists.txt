@@ -26,7 +26,7 @@ function(partita_add_process_tests name)
 endfunction()
 
 partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
-foreach(name cluster disks faults network sockets tree)
+foreach(name cluster disks faults inputs network recovery sockets tree)
     partita_add_process_tests(${name})
 endforeach()
 

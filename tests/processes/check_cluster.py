@@ -2,61 +2,19 @@
 import json
 import os
 import pathlib
-import re
 import shutil
 import sqlite3
 import unittest
 from contextlib import closing
-from typing import Any
 
-from case import HERE, IMPORTS, PARTITA, Case
+from case import HERE, IMPORTS, PARTITA
+from cluster_case import ClusterCase, write
 
-# Answers each connection with the content of the file `data`, after a slow start.
-SERVER = IMPORTS + """time.sleep(2)
-server = socket.create_server(('', 7))
-while True:
-    with server.accept()[0] as peer:
-        peer.sendall(open('data', 'rb').read() if os.path.exists('data') else b'none')
-"""
-# Prints the answer of the host, and fails if there is none.
-FETCH = IMPORTS + "print(socket.create_connection((sys.argv[1], 7)).recv(99), file=sys.stderr)"
 GAP = "ctypes.CDLL(None).msgget(0, 0o600)\n"
 # The name of a synced file is durable on ext4, but not by the rules of POSIX.
 SYNCED_FILE = """if time.time() > 1700000001: open('log')
 os.fsync(os.open('log', os.O_CREAT | os.O_WRONLY))"""
 POWER_LOSS = "sleep 2", "fault crash n1", "fault restart n1"
-
-
-def write(name: str, *lines: str) -> str:
-    pathlib.Path(name).parent.mkdir(exist_ok=True)
-    pathlib.Path(name).write_text("\n".join(lines) + "\n")
-    return name
-
-
-class ClusterCase(Case):
-    def setUp(self) -> None:
-        super().setUp()
-        write("server.py", SERVER)
-        write("fetch.py", FETCH)
-
-    def text(self, *words: str, code: int = 0) -> str:
-        """The output without line breaks."""
-        return " ".join(self.partita(*words, code=code).split())
-
-    def report(self, *words: str, code: int = 0) -> dict[str, Any]:
-        return dict(json.loads(self.partita(*words, "--json", code=code)))
-
-    def account(self, file: str, *lines: str, code: int = 0) -> dict[str, list[float]]:
-        """The times in seconds of each line of the account."""
-        words = (it if it.startswith("--") else f"--with={it}" for it in lines)
-        text = self.partita("run", file, "--set=logs=on", *words, code=code)
-        times: dict[str, list[float]] = {}
-        for line, time in re.findall(r"^(.*)  \(([\d.]+) ms", text, re.MULTILINE):
-            times.setdefault(line, []).append(float(time) / 1000)
-        return times
-
-    def stored(self, schedule: str, *options: str) -> str:
-        return str(self.report("corpus", "add", schedule, *options)["id"])
 
 
 class Input(ClusterCase):
@@ -66,6 +24,7 @@ class Input(ClusterCase):
                      "setup b: true", "setup a: missing", "setup:", "ready: true", "ready a:",
                      "env", "env A", "env b: A=1", "env 1=2", "user: no-such-user", "user a:",
                      "param", "param A", "param seed=1", "param A=1 A=2", "children: maybe",
+                     "recovers: soon", "recovers: 1ms", "recovers a: 1m",
                      "faults:", "faults: kil", "faults: kill=x", "faults: kill:x",
                      "faults: kill, at most", "faults: kill, at least 1", "faults a: kill",
                      "faults: reset:1s", "faults: delay:quiet", "faults: all:1s"):
@@ -209,10 +168,10 @@ class Phases(ClusterCase):
         explanation = self.report("run", file, code=4)["violation"]["explanation"]
         self.assertEqual(explanation.count("ends with: out"), 1)
 
-    def test_the_kind_of_a_bound_does_not_quote_a_probe(self) -> None:
+    def test_the_kind_of_a_violation_does_not_quote_a_probe(self) -> None:
         file = self.cluster("node db: cat", "ready db: mkdir once")
-        violation = self.report("run", file, "--with=fault kill db", code=4)["violation"]
-        self.assertEqual(violation["kind"], "a server was not ready after the faults had ended")
+        violation = self.report("run", file, "--with=fault kill db", code=1)["violation"]
+        self.assertEqual(violation["kind"], "server is not ready")
 
     def test_a_search_ends_at_once_if_the_set_up_fails(self) -> None:
         file = self.cluster("node db: false", "ready db: true")

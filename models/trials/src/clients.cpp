@@ -4,12 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include <partita/checkers/history_codec.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
-#include <partita/text/quote.hpp>
-#include <partita/trials/printed_history.hpp>
 
 namespace partita {
 namespace {
@@ -70,23 +67,6 @@ std::optional<finding> finding_of(const result<check_outcome>& check) {
     static thread_local std::string reason;  // must outlive the exception
     reason = check->kind;
     throw bound_reached{reason};
-}
-
-result<client_history> printed_history(const trace& log) {
-    constexpr std::string_view source = "output of the clients";
-    const auto lines = log.notes<history_line>();
-    std::string text;
-    for (const auto& each : lines) text += each.value.line + "\n";
-    auto operations = parse_history(text, source, {.form = form_of(text), .line_order = true});
-    if (operations) return operations;
-    std::string& message = operations.error().message;
-    const std::string position = message.substr(std::min(source.size() + 1, message.size()));
-    const auto number = parse_number(position.substr(0, position.find(':')));
-    if (number && *number - 1 < lines.size()) {
-        const auto& [node, time, note] = lines[*number - 1];
-        message += "; " + node.name() + " printed " + shown(note.line);
-    }
-    return operations;
 }
 
 }  // namespace partita

@@ -8,6 +8,7 @@
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
+#include <partita/trials/printed_history.hpp>
 
 namespace partita {
 namespace detail {
@@ -69,6 +70,9 @@ void driver::guard(const std::function<void()>& body) {
     } catch (const trial_decided&) {
     } catch (const assertion_failed& failure) {
         set_verdict(verdict::violated, {"assertions", failure.kind, failure.what()});
+    } catch (const unusable_output& error) {
+        set_verdict(verdict::inconclusive,
+                    {std::string(output_property), "unusable history", error.what()});
     } catch (const bound_reached& bound) {
         std::string_view kind = bound.which;
         if (schedule_.application->runs_programs) {
@@ -123,7 +127,9 @@ void driver::run() {
         run_epilogue();
         if (!finish_background(true)) return;
         venue_.settle();
-        if (!ended()) (void)check(app.properties, false);
+        if (ended() || !check(app.properties, false) || !app.incomplete) return;
+        if (auto reason = app.incomplete(collect_evidence(), disturbed_))
+            set_verdict(verdict::inconclusive, std::move(*reason));
     });
     guard([this] { count_occurrences(); });
     const auto& excuse = schedule_.application->excuse;

@@ -13,6 +13,8 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/printed_history.hpp>
 #include <partita/trials/run.hpp>
 
 #include "generate.hpp"
@@ -88,7 +90,7 @@ class random_search {
         const bool is_inconclusive = report.verdict == verdict::inconclusive;
         // A bound reached because of a long generated wait is not the application's fault.
         if (is_inconclusive && (bounds_are_findings_ || is_inconclusive_by("bounds", report)) &&
-            !options_.base && detail::longest_wait(input) >= detail::long_wait) {
+            !options_.base && detail::longest_wait(input) >= long_wait) {
             ++outcome_.abandoned;
             return;
         }
@@ -96,7 +98,8 @@ class random_search {
         update_maxima(report.tally);
         if (is_inconclusive && ++outcome_.inconclusive == 1)
             outcome_.first_inconclusive.emplace(input, report);
-        is_hopeless_ = outcome_.trials == 1 && is_inconclusive_by(setup_property, report);
+        is_hopeless_ = outcome_.trials == 1 && (is_inconclusive_by(setup_property, report) ||
+                                                is_inconclusive_by(workload_property, report));
         const bool is_finding = report.verdict == verdict::violated ||
                                 (bounds_are_findings_ && is_inconclusive_by("bounds", report));
         if (!is_finding) return;
@@ -114,6 +117,7 @@ class random_search {
             outcome_.occurred[index] += report.occurred >> index & 1;
         for (std::size_t index = 0; index < outcome_.effects.size(); ++index)
             outcome_.effects[index] += report.tally.effects[index];
+        add_operations(outcome_.operations, report.tally.operations);
         for (std::size_t index = 0; index < report.tally.commands.size(); ++index) {
             for (std::size_t kind = 0; kind < 3; ++kind)
                 outcome_.commands[index][kind] += report.tally.commands[index][kind];
@@ -130,7 +134,7 @@ class random_search {
     }
 
     bool bounds_are_findings_;
-    bool is_hopeless_ = false;  // the set-up of the undisturbed trial has failed
+    bool is_hopeless_ = false;  // the set-up or the clients of the undisturbed trial have failed
     explore_options options_;
     runner& trials_;
     const progress_function& progress_;
@@ -371,13 +375,20 @@ std::vector<schedule> less_in_other_worlds(const schedule& failing) {
 reduction_function weakenings(const application& application, std::optional<fault_plan> plan) {
     if (plan && application.runs_programs) plan = with_milder_kinds(std::move(*plan));
     return [&application, plan = std::move(plan)](const schedule& failing) {
-        const outcome report = run(application, failing, {.detail = trace_detail::events});
+        const trace_detail detail =
+            application.has_slow_trials ? trace_detail::full : trace_detail::events;
+        const outcome report = run(application, failing, {.detail = detail});
         std::vector<schedule> candidates =
             weaker(failing, messages_of(event_kind::drop, report.trace),
                    messages_of(event_kind::delay, report.trace));
         if (application.runs_programs) {
             const std::vector<schedule> milder = milder_for_programs(failing, report.sites);
             candidates.insert(candidates.begin(), milder.begin(), milder.end());
+        }
+        if (application.has_slow_trials) {
+            const std::vector<schedule> anchored =
+                with_anchored_faults(application, failing, report);
+            candidates.insert(candidates.end(), anchored.begin(), anchored.end());
         }
         add_faults_at_events(failing, report.sites, candidates);
         add_waits_for_events(failing, report.sites, candidates);

@@ -8,6 +8,7 @@
 #include <partita/faults/cluster_boundary.hpp>
 #include <partita/sim/progress.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/printed_history.hpp>
 
 #include "behaviour.hpp"
 #include "driver.hpp"
@@ -43,7 +44,8 @@ std::uint64_t salt_of(const prepared_schedule& schedule) {
 
 race_log* races_for(const trial_query& query) {
     if (query.contents != wanted::offers) return nullptr;
-    for (const fault_kind each : {fault_kind::order, fault_kind::delay, fault_kind::reordering})
+    for (const fault_kind each :
+         {fault_kind::order, fault_kind::local_order, fault_kind::delay, fault_kind::reordering})
         if (query.plan->reverses(each)) return query.races;
     return nullptr;
 }
@@ -171,8 +173,9 @@ class trial_run final : private venue, private trial_control {
           gate_(chooser_, !schedule.application->prologue),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
         driver_.marks_steps = config.detail == trace_detail::full;
-        asked_sites sites = asked_sites::of(schedule.decisions, schedule.actions);
-        sites.add(asked_sites::of(decisions, schedule.actions));
+        asked_sites sites = asked_sites::of(decisions, schedule.actions);
+        if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
+        sites.add(asked_sites::of(schedule.decisions, schedule.actions));
         if (races_ != nullptr) {
             races_->reset({.world = &world_,
                            .faults = &nemesis_,
@@ -274,6 +277,11 @@ class trial_run final : private venue, private trial_control {
             options.peer_changed = [this](node_id id, node_id peer) {
                 if (!boundary_.is_outside(id)) nemesis_.at_peer(id, peer);
             };
+            options.admits_local = [this](envelope_ptr& message) {
+                return boundary_.is_outside(message->destination.node) ||
+                       nemesis_.admits_local(message);
+            };
+            options.timer_cancelled = [this](timer_id timer) { nemesis_.waits().cancel(timer); };
             options.event_done = [this] { nemesis_.after_event(); };
             options.take_released = [this](node_id id) { return nemesis_.waits().take_next(id); };
         }
@@ -315,6 +323,8 @@ class trial_run final : private venue, private trial_control {
     void fill_tally(outcome& report) {
         report.tally = meter_->take_tally(nemesis_.programs().counts());
         report.tally.time = world_.now().time_since_epoch();
+        if (schedule_.application->has_slow_trials)
+            report.tally.operations = printed_operations(world_.trace());
         const std::vector<command_definition>& commands = schedule_.application->commands;
         report.tally.commands.resize(commands.size());
         for (const operation& each : report.history) {
@@ -377,6 +387,10 @@ class trial_run final : private venue, private trial_control {
     node* find(node_id id) override { return world_.find(id); }
 
     std::size_t deviations_met() const override { return chooser_.met_count(); }
+
+    time_point last_fault() const override { return nemesis_.last_fault(); }
+
+    time_point now() const override { return world_.now(); }
 
     void allow_deviations(bool allowed) override {
         gate_.is_open = allowed;

@@ -61,6 +61,12 @@ struct job_input {
     std::uint32_t job = 0;
 };
 
+/// Asks for a `thread_wait` of each thread of the job.
+struct list_waits {
+    static constexpr record_kind kind = machine_record(19);
+    std::uint32_t job = 0;
+};
+
 // ---- to the simulator ----
 
 /// Ends the part of the start that all trials share.
@@ -133,6 +139,21 @@ struct call_ended {
 /// The guest kernel cannot continue. Data: `KIND: DETAILS`.
 struct limit_reached {
     static constexpr record_kind kind = machine_record(18);
+};
+
+/// Data: the name of the program and what the thread waits on, each followed by a null byte.
+struct thread_wait {
+    static constexpr record_kind kind = machine_record(20);
+    std::int64_t call = 0;   ///< -1 if it is not blocked in a call
+    std::int64_t since = 0;  ///< when the call blocked, on the monotonic clock
+    std::int32_t process = 0;
+    std::int32_t thread = 0;
+    std::uint64_t has_timeout = 0;
+};
+
+/// The programs depend on a file of the real machine. Data: its absolute path.
+struct input_used {
+    static constexpr record_kind kind = machine_record(21);
 };
 
 }  // namespace partita::protocol

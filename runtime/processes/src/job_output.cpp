@@ -10,6 +10,17 @@
 #include "guest_process.hpp"
 
 namespace partita::detail {
+namespace {
+
+std::string quoted_end(std::string_view stream, const std::deque<std::string>& lines) {
+    std::string text;
+    for (const std::string& each : lines)
+        text +=
+            (text.empty() ? "; " + std::string(stream) + " ends with: " : " | ") + escaped(each);
+    return text;
+}
+
+}  // namespace
 
 std::string signal_name(int signal) {
     const char* const name = sigabbrev_np(signal);
@@ -52,11 +63,12 @@ program_end job_output::finish(const protocol::job_ended& ending, const line_sin
     // Some servers log only to standard output.
     const auto& [output, errors] = last_lines_;
     const bool quotes_output = errors.empty() && end.status != 0;
-    const char* separator =
-        quotes_output ? "; standard output ends with: " : "; standard error ends with: ";
-    for (const std::string& each : quotes_output ? output : errors)
-        end.description += std::exchange(separator, " | ") + escaped(each);
+    end.description += quotes_output ? quoted_end("standard output", output) : last_errors();
     return end;
+}
+
+std::string job_output::last_errors() const {
+    return quoted_end("standard error", last_lines_.back());
 }
 
 }  // namespace partita::detail

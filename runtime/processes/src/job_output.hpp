@@ -22,6 +22,8 @@ class job_output {
     void add(output_stream, std::string_view bytes, const line_sink&);
     /// Passes on incomplete lines, and describes the end.
     [[nodiscard]] program_end finish(const protocol::job_ended&, const line_sink&);
+    /// `; standard error ends with: ...`, or empty.
+    [[nodiscard]] std::string last_errors() const;
 
    private:
     // By output_stream.

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include <partita/runtime/context_access.hpp>
+#include <partita/runtime/inputs.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
@@ -62,6 +63,18 @@ std::string take_text(std::string_view& data) {
     std::string text(data.substr(0, data.find('\0')));
     data.remove_prefix(std::min(data.size(), text.size() + 1));
     return text;
+}
+
+thread_wait wait_in(const protocol::record& next, std::int64_t now) {
+    const auto header = next.as<protocol::thread_wait>();
+    std::string_view data = next.data;
+    return {.program = take_text(data),
+            .process = header.process,
+            .thread = header.thread,
+            .call = header.call < 0 ? "" : system_call_name(header.call),
+            .subject = take_text(data),
+            .waited = duration(header.call < 0 ? 0 : now - header.since),
+            .has_timeout = header.has_timeout != 0};
 }
 
 }  // namespace
@@ -134,6 +147,14 @@ class process_actor::session final : public machine_port {
                                     bytes.substr(done, protocol::data_bytes_max));
         }
         run(self);
+    }
+
+    program_status inspect_program(context& self) {
+        if (program_job_ == 0) return {};
+        protocol::append_record(requests_, protocol::list_waits{program_job_});
+        std::string last_errors = jobs_.at(program_job_).last_errors();
+        run(self);
+        return {std::exchange(waits_, {}), std::move(last_errors)};
     }
 
     handling receive(context& self, const envelope& message) {
@@ -319,8 +340,12 @@ class process_actor::session final : public machine_port {
                                   .path = std::string(next.data),
                                   .result = call.result,
                                   .digest = call.digest});
+        } else if (next.is<protocol::input_used>()) {
+            report_input(next.data);
         } else if (next.is<protocol::row_used>()) {
             self.note(row_use{std::string(next.data)});
+        } else if (next.is<protocol::thread_wait>()) {
+            waits_.push_back(detail::wait_in(next, clock_->read()));
         } else if (next.is<protocol::gap>()) {
             note_gap(self, next);
         } else if (next.is<protocol::process_crashed>()) {
@@ -393,6 +418,7 @@ class process_actor::session final : public machine_port {
     timer_id timer_;
 
     std::map<job_id, detail::job_output> jobs_;  // that have not ended
+    std::vector<thread_wait> waits_;             // the answers to `list_waits` so far
     job_id last_job_ = 0;
     job_id program_job_ = 0;  // 0 unless the program has processes
     ending ending_ = ending::none;
@@ -420,6 +446,9 @@ job_id process_actor::start_job(context& self, const std::vector<std::string>& c
 }
 void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
 void process_actor::sync_disk(context&) { session_->sync_disk(); }
+program_status process_actor::inspect_program(context& self) {
+    return session_->inspect_program(self);
+}
 void process_actor::write_input(context& self, std::string_view bytes) {
     session_->write_input(self, bytes);
 }

@@ -32,6 +32,39 @@ bool is_program_error(const program_end& end) {
     });
 }
 
+template <described Request>
+Request content_of(const envelope& message) {
+    Request content{};
+    (void)decode(message.payload, content);
+    return content;
+}
+
+std::string wait_text(const thread_wait& wait) {
+    if (wait.call.empty()) return wait.program + " polls in a loop";
+    const std::string place =
+        " in " + wait.call + (wait.subject.empty() ? "" : " on " + wait.subject);
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(wait.waited);
+    if (seconds.count() == 0) return wait.program + " waits" + place;
+    return wait.program + " has waited for " + time_in_words(seconds) + place;
+}
+
+/// Names a few threads: first those that wait on a descriptor, then those that have a timer.
+program_waits waits_in(program_status status) {
+    constexpr std::size_t named_max = 3;
+    std::vector<thread_wait>& threads = status.threads;
+    std::ranges::stable_sort(threads, {}, [](const thread_wait& it) {
+        return std::pair(it.subject.empty(), !it.has_timeout);
+    });
+    std::vector<std::string> texts;
+    for (const thread_wait& each : threads) {
+        if (texts.size() == named_max) break;
+        if (std::string text = wait_text(each); std::ranges::count(texts, text) == 0)
+            texts.push_back(std::move(text));
+    }
+    return {joined(texts, "; ") + status.last_errors,
+            std::ranges::any_of(threads, &thread_wait::has_timeout)};
+}
+
 /// Runs the set-up commands, then the program, then the probes. At most one job runs at a time.
 class cluster_actor final : public process_actor {
    public:
@@ -56,7 +89,13 @@ class cluster_actor final : public process_actor {
                 start(self);
             }
         } else if (type == message_type_of<start_probes>) {
-            begin_probes(self);
+            begin_probes(self, content_of<start_probes>(message).time_max);
+        } else if (type == message_type_of<repeat_client>) {
+            if (const std::uint64_t line = content_of<repeat_client>(message).withdrawn_line)
+                self.note(history_withdrawal{line});
+            start(self);
+        } else if (type == message_type_of<inspect_waits>) {
+            self.note(waits_in(inspect_program(self)));
         } else if (type == message_type_of<sync_files>) {
             sync_disk(self);
         } else if (type == message_type_of<probe_timeout>) {
@@ -90,7 +129,7 @@ class cluster_actor final : public process_actor {
         const bool is_server = host().role == host_role::server;
         if (is_server || (host().role == host_role::client && !options_.waits_for_setup))
             start(self);
-        if (options_.is_first_start && !host().probes.empty()) begin_probes(self);
+        if (options_.is_first_start && !host().probes.empty()) begin_probes(self, setup_time_max);
     }
 
     // ---- jobs ----
@@ -100,11 +139,12 @@ class cluster_actor final : public process_actor {
         run_job(self, setup_time_max);
     }
 
-    void begin_probes(context& self) {
+    void begin_probes(context& self, duration time_max) {
         is_probing_ = true;
         command_ = 0;
         pause_ = probe_pause_min;
-        probes_end_ = later(self.now(), setup_time_max);
+        probes_end_ = later(self.now(), time_max);
+        probes_time_max_ = time_max;
         run_job(self, probe_time_max);
     }
 
@@ -137,7 +177,7 @@ class cluster_actor final : public process_actor {
             pause_ = std::min<duration>(2 * pause_, probe_pause_max);
             return;
         }
-        const std::string bound = counted(setup_time_max.count(), "minute");
+        const std::string bound = time_in_words(is_probing_ ? probes_time_max_ : setup_time_max);
         std::string text =
             "`" + shell_line(commands().at(command_)) + "` on " + host().address.name;
         if (is_probing_) {
@@ -200,9 +240,17 @@ class cluster_actor final : public process_actor {
     std::deque<std::string> last_output_;  // of the job
     duration pause_{0};                    // before the next probe
     time_point probes_end_;
+    duration probes_time_max_{0};
 };
 
 }  // namespace
+
+std::string time_in_words(duration time) {
+    using namespace std::chrono_literals;
+    if (time % 1min == 0min) return counted(static_cast<std::uint64_t>(time / 1min), "minute");
+    if (time % 1s == 0s) return counted(static_cast<std::uint64_t>(time / 1s), "second");
+    return to_text(time);
+}
 
 std::unique_ptr<behaviour> make_cluster_actor(cluster_actor_options options) {
     return std::make_unique<cluster_actor>(std::move(options));

@@ -15,14 +15,27 @@ inline constexpr std::string_view cluster_actor_name = "process";
 /// Virtual time for one `setup` command, and for a server to become ready.
 inline constexpr std::chrono::minutes setup_time_max{5};
 
+/// `10 minutes`, `90 seconds`.
+[[nodiscard]] std::string time_in_words(duration);
+
 // Requests.
 
 /// Starts a client that is waiting, or the `setup:` commands.
 struct start_client {};
 PARTITA_MESSAGE(start_client)
 /// Repeats the `ready` commands until they succeed; server_ready or job_failure follows.
-struct start_probes {};
-PARTITA_MESSAGE(start_probes)
+struct start_probes {
+    duration time_max{0};
+};
+PARTITA_MESSAGE(start_probes, time_max)
+/// Starts a client again that has exited.
+struct repeat_client {
+    std::uint64_t withdrawn_line = 0;  ///< unless 0, see history_withdrawal
+};
+PARTITA_MESSAGE(repeat_client, withdrawn_line)
+/// program_waits follows.
+struct inspect_waits {};
+PARTITA_MESSAGE(inspect_waits)
 struct sync_files {};
 PARTITA_MESSAGE(sync_files)
 
@@ -47,6 +60,12 @@ struct program_killed {
     std::string description;
 };
 PARTITA_MESSAGE(program_killed, description)
+/// What the threads of the program are doing.
+struct program_waits {
+    std::string text;
+    bool has_timeout = true;  ///< some thread will continue even if nothing else happens
+};
+PARTITA_MESSAGE(program_waits, text, has_timeout)
 struct setup_start {
     std::string command;
 };

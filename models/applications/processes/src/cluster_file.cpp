@@ -5,6 +5,7 @@
 #include <cassert>
 #include <filesystem>
 
+#include <partita/text/duration.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -110,8 +111,8 @@ class layout_builder {
         if (line.key == "node") return add(host_role::server, line);
         if (line.key == "client") return add(host_role::client, line);
         if (line.key == "final") return add(host_role::final_client, line);
-        constexpr std::array other_keys{"setup", "ready",  "env",   "user",
-                                        "check", "faults", "param", "children"};
+        constexpr std::array other_keys{"setup",  "ready", "env",      "user",    "check",
+                                        "faults", "param", "children", "recovers"};
         if (std::ranges::count(other_keys, line.key) != 0) return {};
         // Without `cluster=`, a schedule has the first line of a cluster file.
         const bool may_be_schedule = line.key.empty() && layout_.hosts.empty();
@@ -285,6 +286,13 @@ result<std::shared_ptr<const cluster_file>> cluster_file::parse(
 }
 
 /// Reads the lines that declare parameters or their defaults.
+result<duration> recovery_bound(const std::string& value) {
+    using namespace std::chrono_literals;
+    const auto bound = parse_duration(value == "off" ? usual_recovery_bound : value);
+    if (bound && *bound >= 1s && *bound <= 24h) return *bound;
+    return bad_input("recovers: found " + shown(value) + ", expected 1s to 24h, or off");
+}
+
 result<void> cluster_file::declare(const word_line& source,
                                    const std::vector<parameter>& reserved) {
     const labelled_line line = labelled(source);
@@ -292,6 +300,11 @@ result<void> cluster_file::declare(const word_line& source,
         children_ = joined(line.words, " ");
         if (line.host.empty() && (children_ == "on" || children_ == "off")) return {};
         return bad_input("expected `children: on` or `children: off`");
+    }
+    if (line.key == "recovers") {
+        recovers_ = joined(line.words, " ");
+        if (!line.host.empty()) return bad_input("expected `recovers: DURATION` without a name");
+        return recovery_bound(recovers_).map([](duration) {});
     }
     if (line.key != "param") return {};
     if (!line.host.empty() || line.words.empty()) return bad_input("expected `param NAME=value`");

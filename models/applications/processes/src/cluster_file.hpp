@@ -16,6 +16,10 @@ namespace partita::detail {
 
 inline constexpr std::size_t cluster_hosts_max = 254;
 
+inline constexpr std::string_view usual_recovery_bound = "10m";
+/// The bound for a value of the parameter `recovers`. `off` has the usual one.
+[[nodiscard]] result<duration> recovery_bound(const std::string& value);
+
 using word_list = std::vector<std::string>;
 
 /// `setup` is the machine that runs the `setup:` lines. It has no program.
@@ -53,6 +57,8 @@ class cluster_file {
     [[nodiscard]] const std::vector<parameter>& parameters() const { return parameters_; }
     /// The value of the `children:` line.
     [[nodiscard]] const std::string& children() const { return children_; }
+    /// The value of the `recovers:` line.
+    [[nodiscard]] const std::string& recovers() const { return recovers_; }
     /// The layout with the default values. All layouts have the same hosts and roles.
     [[nodiscard]] const cluster_layout& usual_layout() const { return usual_; }
     /// The layout with these values, or an error if it is invalid or a program is missing. Each
@@ -70,6 +76,7 @@ class cluster_file {
     std::vector<parameter> parameters_;
     std::vector<std::size_t> parameter_lines_;
     std::string children_ = "on";
+    std::string recovers_{usual_recovery_bound};
     cluster_layout usual_;
 
     mutable std::mutex mutex_;

@@ -7,7 +7,7 @@
 
 #include "cluster_file.hpp"
 
-/// The parts of a cluster's trial before and after the steps of its schedule.
+/// The part of a cluster's trial before the steps of its schedule.
 namespace partita::detail {
 
 /// A note: the set-up has ended, and the clients start.
@@ -21,8 +21,5 @@ void set_up_cluster(live_trial&, const cluster_layout&);
 /// If the set-up of this trial has not ended, describes why. `failure` is how the trial ended.
 [[nodiscard]] std::optional<std::string> setup_problem(const name_map& hosts, const trace&,
                                                        const violation& failure);
-
-/// Ends the faults and waits for the clients, then for the servers, then for the final clients.
-void finish_cluster(live_trial&, const cluster_layout&);
 
 }  // namespace partita::detail

@@ -9,13 +9,13 @@
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
-#include <partita/trials/clients.hpp>
 #include <partita/trials/host_names.hpp>
-#include <partita/trials/printed_history.hpp>
 
 #include "cluster_actor.hpp"
 #include "cluster_file.hpp"
 #include "phases.hpp"
+#include "recovery.hpp"
+#include "verdicts.hpp"
 
 namespace partita {
 namespace detail {
@@ -26,6 +26,8 @@ using shared_file = std::shared_ptr<const cluster_file>;
 // ---- nodes and commands ------------------------------------------------------------------------
 
 result<void> check_cluster(const cluster_file& file, const settings& parameters) {
+    if (const auto bound = recovery_bound(parameters.value("recovers")); !bound)
+        return tl::unexpected(bound.error());
     const result<cluster_layout>& cluster = file.layout(parameters);
     if (!cluster) return tl::unexpected(cluster.error());
     const std::size_t count = cluster->nodes_with(host_role::server).size();
@@ -76,64 +78,6 @@ command_definition final_command(const std::vector<node_id>& finals) {
             .on_node = false};
 }
 
-// ---- properties --------------------------------------------------------------------------------
-
-std::optional<finding> check_exits(const evidence& facts) {
-    for (const auto& each : facts.trace.notes<program_exit>()) {
-        if (!each.value.is_failure) continue;
-        const bool is_server = std::ranges::count(facts.nodes, each.node) != 0;
-        return finding{is_server ? "server exited" : "client failed", each.value.description};
-    }
-    return std::nullopt;
-}
-
-property children_property(const name_map& hosts) {
-    const auto check = [hosts](const evidence& facts) -> std::optional<finding> {
-        const auto crashes = facts.trace.notes<child_crash>();
-        if (crashes.empty()) return std::nullopt;
-        const auto& [id, time, child] = crashes.front();
-        return finding{"child crashed",
-                       child.program + " (process " + std::to_string(child.process) + ") on " +
-                           host_name(hosts, id) + " was killed by " + child.signal};
-    };
-    return {"children", "no child process dies of SIGSEGV, SIGABRT or a similar signal", check,
-            [](const settings& parameters) { return parameters.is("children", "on"); }};
-}
-
-std::optional<finding> check_history(const history_checker* checker, const evidence& facts) {
-    const auto operations = printed_history(facts.trace);
-    if (checker == nullptr && operations && !operations->empty())
-        throw bound_reached{"the clients print a history, but the cluster file has no check"};
-    if (checker == nullptr) return std::nullopt;
-    if (facts.trace.notes<history_line>().empty())
-        throw bound_reached{"no client printed an operation"};
-    if (operations &&
-        std::ranges::count(*operations, response_kind::ok, &client_operation::outcome) == 0)
-        throw bound_reached{"no operation of a client succeeded"};
-    return finding_of(operations.and_then([&](const auto& it) { return checker->check(it, {}); }));
-}
-
-/// Returns the event that violates the property, or UINT64_MAX if no single event does.
-std::uint64_t failing_event(const trace& log, const std::string& property) {
-    for (const traced_event& each : log.events()) {
-        const auto end = note_in<program_exit>(log, each);
-        if ((property == "exits" && end && end->is_failure) ||
-            (property == "children" && note_in<child_crash>(log, each)))
-            return each.id.value;
-    }
-    return UINT64_MAX;
-}
-
-std::optional<violation> excuse_failure(const cluster_layout& cluster, const name_map& hosts,
-                                        const trace& log, const violation& failure) {
-    const auto gap = first_gap(hosts, log, failing_event(log, failure.property));
-    const auto problem = cluster.has_setup ? setup_problem(hosts, log, failure) : std::nullopt;
-    if (!problem) return after_gap(failure, gap);
-    // A limit of Partita or the watchdog keeps its own kind.
-    return violation{std::string(setup_property), failure.kind,
-                     *problem + (gap ? ". Before that, " + *gap : "")};
-}
-
 // ---- the application ---------------------------------------------------------------------------
 
 name_map host_names_of(const cluster_layout& cluster) {
@@ -156,7 +100,8 @@ application cluster_application(const shared_file& file) {
                 {.least = 1, .most = cluster_hosts_max, .usual = std::max<std::size_t>(servers, 1)})
             .options({{"cluster", "none", "the cluster file"},
                       {"logs", "off", "show what the programs print", {"off", "on"}},
-                      {"children", file->children(), "check the property children", {"off", "on"}}})
+                      {"children", file->children(), "check the property children", {"off", "on"}},
+                      {"recovers", file->recovers(), "time to recover after the faults, or off"}})
             .command({.usage = "sleep SECONDS",
                       .about = "lets the clients work",
                       .run = pass_time,
@@ -168,12 +113,8 @@ application cluster_application(const shared_file& file) {
             .clients_most(1)
             .bounds({.command_max = std::chrono::hours(24),
                      .settle_max = std::chrono::milliseconds(10)})
-            .always("exits", "no server exits, and clients exit with code 0", check_exits)
-            .always({children_property(host_names_of(cluster))})
-            .always("history", "what the clients print passes the file's check",
-                    [file](const evidence& facts) {
-                        return check_history(file->layout(facts.settings)->checker, facts);
-                    })
+            .always(cluster_properties(file, host_names_of(cluster)))
+            .tells<recovery_failure>([](const recovery_failure&) { return "does not recover"; })
             .tells<program_start>([](const program_start&) { return "starts"; })
             .tells<program_killed>([](const program_killed& it) { return it.description; })
             .tells<setup_start>([](const setup_start& it) { return "runs " + it.command; })
@@ -211,8 +152,9 @@ result<application> load_cluster(const application_file& source) {
         };
     }
     app.epilogue = [file](live_trial& trial, const settings& it) {
-        finish_cluster(trial, *file->layout(it));
+        finish_cluster(trial, *file->layout(it), *recovery_bound(it.value("recovers")));
     };
+    app.incomplete = incomplete_trial;
     app.excuse = [file, hosts = app.host_names](const trace& log, const violation& failure) {
         return excuse_failure(file->usual_layout(), hosts, log, failure);
     };

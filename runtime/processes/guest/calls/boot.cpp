@@ -12,6 +12,7 @@
 #include "../memory/loader.hpp"
 #include "../net/network.hpp"
 #include "../proc/generated.hpp"
+#include "../proc/waits.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
 #include "dispatch.hpp"
@@ -149,6 +150,8 @@ void receive_machine_record(const protocol::record& next) {
     } else if (next.is<protocol::signal_job>()) {
         const auto request = next.as<protocol::signal_job>();
         signal_job(request.job, request.signal, request.to_all != 0);
+    } else if (next.is<protocol::list_waits>()) {
+        report_waits(next.as<protocol::list_waits>().job);
     } else if (next.is<protocol::set_seed>()) {
         seed_random(next.as<protocol::set_seed>().random);
         machine().listing_seed = next.as<protocol::set_seed>().listing;

@@ -88,4 +88,11 @@ long epoll_set::collect(user<epoll_event> reports, int capacity) {
     return count;
 }
 
+std::vector<description*> epoll_set::targets() const {
+    std::vector<description*> all;
+    all.reserve(interests_.size());
+    for (const auto& [key, each] : interests_) all.push_back(&each.target);
+    return all;
+}
+
 }  // namespace partita::guest

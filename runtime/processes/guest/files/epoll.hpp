@@ -25,6 +25,8 @@ class epoll_set final : public description {
     long remove(description&, int number);
     /// Writes the ready events. Returns their number.
     long collect(user<epoll_event>, int capacity);
+    /// The descriptions of all interests, by age.
+    [[nodiscard]] std::vector<description*> targets() const;
 
    private:
     using interest_key = std::pair<ino_t, int>;

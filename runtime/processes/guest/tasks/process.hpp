@@ -74,6 +74,7 @@ struct call_state {
     bool is_retry = false;          ///< it has blocked before
     bool is_ended_by_stop = false;  ///< it gets no further attempt when the process continues
     interruption on_signal = interruption::fails;
+    long blocked_since = 0;  ///< valid if `is_retry`
     long deadline = never;
     bool is_date = false;  ///< `deadline` is a wall time
     /// What earlier attempts have done, such as bytes written; 0 at first. If it is positive, a

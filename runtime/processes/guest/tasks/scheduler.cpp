@@ -120,7 +120,7 @@ void wake(thread& target) {
 
 void suspend(thread& self) {
     self.state = thread::phase::waiting;
-    self.call.is_retry = true;
+    if (!std::exchange(self.call.is_retry, true)) self.call.blocked_since = now();
     self.polling.weight = 0;
     self.polling.has_polled = false;
     self.polling.cycle = {};

@@ -21,6 +21,8 @@ class waiter {
     /// Called after the queue has removed this waiter because it is destroyed. May destroy it.
     virtual void on_close() {}
     void leave();
+    /// Null unless it is in a queue.
+    [[nodiscard]] const wait_queue* queue() const { return queue_; }
 
    private:
     friend class wait_queue;

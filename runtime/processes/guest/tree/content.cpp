@@ -1,6 +1,9 @@
 #include "content.hpp"
 
+#include <protocol/machine_records.hpp>
+
 #include "../base/heap.hpp"
+#include "../host/link.hpp"
 #include "../tasks/signals.hpp"
 #include "disk.hpp"
 #include "stores.hpp"
@@ -134,7 +137,11 @@ long open_content(inode& node) {
         return **node.content;
     }
     make_room_in_cache();
-    if (node.is_own()) leave_snapshot();
+    if (node.is_own()) {
+        leave_snapshot();
+    } else {
+        send(protocol::input_used{}, node.origin);
+    }
     const long descriptor = TRY(check_real_descriptor(
         node.is_own() ? real(SYS_memfd_create, "file", 0)
                       : real(SYS_open, node.origin.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK)));

@@ -3,6 +3,9 @@
 
 #include <limits.h>
 
+#include <protocol/machine_records.hpp>
+
+#include "../host/link.hpp"
 #include "../host/machine.hpp"
 #include "content.hpp"
 #include "file_system.hpp"
@@ -53,6 +56,10 @@ class overlay final : public file_system {
             return make_image(path, image_attributes(S_IFDIR | S_ISVTX | ACCESSPERMS));
         if (error != 0) return error;
         if (!is_visible(path, status.st_mode & S_IFMT)) return -ENOENT;
+        // A file of the project counts even if it is not opened: a link selects another file, and
+        // an interpreter may read its cache of a source instead of the source.
+        if (!S_ISDIR(status.st_mode) && without_home(path) != path)
+            send(protocol::input_used{}, path);
         inode_pointer image = make_image(path, attributes_of(status));
         if (image->is_regular()) {
             image->size = status.st_size;

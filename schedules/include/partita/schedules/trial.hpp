@@ -49,6 +49,14 @@ struct trial_request {
     wanted what = wanted::verdict;
 };
 
+/// How the operations of one function ended, in a history that programs print.
+struct function_outcomes {
+    std::string function;
+    std::uint64_t ok = 0;
+    std::uint64_t failed = 0;
+    std::uint64_t unknown = 0;
+};
+
 /// Statistics of a trial, for guided search and its summary.
 struct trial_tally {
     /// Distinct digests of adjacent events.
@@ -81,6 +89,7 @@ struct trial_tally {
     std::uint32_t kinds = 0;          ///< that happened
     std::uint32_t crashed_after = 0;  ///< that were the last event of a node before it crashed
     std::uint32_t waited_for = 0;  ///< that happened at a node while a message was under way to it
+    std::vector<function_outcomes> operations{};  ///< of the printed history, sorted by name
 };
 
 /// A wait of a message that only some searches need to try.

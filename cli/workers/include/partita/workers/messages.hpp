@@ -75,8 +75,9 @@ PARTITA_MESSAGE(deviation, action, site, arguments)
 PARTITA_MESSAGE(schedule, application, steps, deviations)
 
 PARTITA_MESSAGE(violation, property, kind, explanation)
+PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
-                crashed_after, waited_for)
+                crashed_after, waited_for, operations)
 PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)

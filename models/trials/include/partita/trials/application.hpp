@@ -252,8 +252,22 @@ struct application_file {
     std::string text;  ///< UTF-8
 };
 
+/// A command as Jepsen's checkers expect it. The values are EDN.
+struct jepsen_operation {
+    std::int64_t process = 0;
+    std::string function;
+    std::string argument;
+    std::string result;     ///< used only if the command succeeded
+    bool is_final = false;  ///< a read after the system has had time to converge
+    bool is_keyed = false;  ///< the values are `[KEY VALUE]`, as in jepsen.independent
+};
+
 /// The property of an inconclusive trial whose set-up failed; see application::prologue.
 inline constexpr std::string_view setup_property = "set-up";
+/// The property of an inconclusive trial whose clients do not finish even without a fault.
+inline constexpr std::string_view workload_property = "workload";
+/// The property of a trial whose clients print something that is not a history. That is bad input.
+inline constexpr std::string_view output_property = "output";
 
 /// A distributed program under test with its model: how a node starts, its commands and its
 /// properties. Immutable. Its functions may have side effects only through the context they
@@ -308,6 +322,9 @@ struct application {
     /// Examines a trial that does not hold. If the failure may not be the fault of the system under
     /// test, returns the reason, and the trial is inconclusive.
     std::function<std::optional<violation>(const trace&, const violation&)> excuse;
+    /// Examines a trial whose properties hold. If too little happened for that to count, returns
+    /// the reason, and the trial is inconclusive.
+    std::function<std::optional<violation>(const evidence&, bool is_disturbed)> incomplete;
     /// The default faults of a search. Null: the usual ones.
     std::function<declared_faults(const settings&)> usual_faults;
     /// Whether each node is a machine_port, so that faults of programs and connections apply.
@@ -335,6 +352,9 @@ struct application {
     std::string file_parameter;
     std::function<result<application>(const application_file&)> load;
     std::optional<application_file> file;  ///< set in the result of `load`
+
+    /// Converts each command for `why --format edn`. Null: as clients_of() does.
+    std::function<std::vector<jepsen_operation>(const history&)> for_jepsen;
 
     application();
     application(const application&);

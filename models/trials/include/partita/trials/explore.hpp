@@ -14,6 +14,11 @@
 
 namespace partita {
 
+/// Longer than any command. Only the application's background activity happens later.
+inline constexpr duration long_wait = std::chrono::minutes(1);
+/// A random search ends a trial that has more events in one long wait.
+inline constexpr std::uint64_t long_wait_events_max = 10'000;
+
 struct explore_options {
     std::uint64_t seed = 0;
     std::uint64_t trials_max = 10'000;
@@ -49,6 +54,7 @@ struct explore_outcome {
     /// call application_builder::clients_most. It does not count as a failure.
     std::optional<violation> overlap_violation{};
     std::uint64_t abandoned = 0;  ///< trials that reached a bound after a long wait was drawn
+    std::vector<function_outcomes> operations{};  ///< totals of trial_tally::operations
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <stdexcept>
 #include <string>
+#include <vector>
 
 #include <partita/checkers/client_history.hpp>
 #include <partita/runtime/describe.hpp>
+#include <partita/schedules/trial.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/text/result.hpp>
 
@@ -23,7 +26,25 @@ struct history_check {
 };
 PARTITA_MESSAGE(history_check, model, consistency)
 
+/// A note: the node's lines from this one on, counted from 1, had no effect and are ignored.
+struct history_withdrawal {
+    std::uint64_t first_line = 0;
+};
+PARTITA_MESSAGE(history_withdrawal, first_line)
+
 /// Line N of the history is the Nth history_line. An error quotes the line that it concerns.
 [[nodiscard]] result<client_history> printed_history(const trace&);
+/// The same with application::host_names.
+[[nodiscard]] result<client_history> printed_history(const trace&, const name_map& hosts);
+
+/// Sorted by function. Empty if no history was printed, or if it cannot be read.
+[[nodiscard]] std::vector<function_outcomes> printed_operations(const trace&);
+/// Adds the counts to a total. Both are sorted by function.
+void add_operations(std::vector<function_outcomes>& total, const std::vector<function_outcomes>&);
+
+/// Thrown by a property if the printed history cannot be checked; see output_property.
+struct unusable_output : std::runtime_error {
+    using runtime_error::runtime_error;
+};
 
 }  // namespace partita

@@ -108,6 +108,23 @@ struct program_end {
     std::string description;
 };
 
+/// What one thread of a program is doing.
+struct thread_wait {
+    std::string program;  ///< the name of its process
+    std::int32_t process = 0;
+    std::int32_t thread = 0;
+    std::string call;     ///< in which it is blocked; empty if it polls or computes
+    std::string subject;  ///< `the connection to db:5432`, `a pipe`; may be empty
+    duration waited{0};
+    bool has_timeout = false;  ///< it will continue even if nothing else happens
+};
+
+/// A program that has not ended.
+struct program_status {
+    std::vector<thread_wait> threads;  ///< by process, then by age
+    std::string last_errors;           ///< `; standard error ends with: ...`, or empty
+};
+
 /// An actor that is a Linux machine and runs a program on it in virtual time, with the node's
 /// clock, network and disk. Programs run only inside the calls below, each time until all their
 /// threads wait. They are killed when the actor is destroyed. The actor is the node's machine_port.
@@ -137,6 +154,9 @@ class process_actor : public behaviour {
     void sync_disk(context&);
     /// Appends to the program's standard input. Has no effect unless the program is running.
     void write_input(context&, std::string_view bytes);
+
+    /// Has no threads unless the program is running. Call from on_envelope().
+    [[nodiscard]] program_status inspect_program(context&);
 
     /// Receives each line that the program prints, without its end.
     virtual void on_line(context&, output_stream, std::string_view line) = 0;

@@ -1,0 +1,273 @@
+#include "recovery.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <partita/checkers/operation_counts.hpp>
+#include <partita/runtime/machine_port.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/list.hpp>
+#include <partita/trials/printed_history.hpp>
+
+#include "cluster_control.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// How long the fault of a deviation may last once the steps have ended.
+constexpr int late_fault_seconds_max = 10;
+/// Delayed packets and late faults extend a wait to at most this multiple of the bound.
+constexpr int bounds_per_wait_max = 3;
+
+/// An operation of the printed history, and the line that began it.
+struct printed_operation {
+    client_operation operation;
+    time_point ended;  ///< if it has a response
+};
+
+/// The operations that the node began at or after this line. Empty if the history is unreadable.
+std::vector<printed_operation> operations_of(const trace& log, node_id client,
+                                             std::size_t first_line) {
+    const auto lines = log.notes<history_line>();
+    // The records of an array on one line have consecutive line numbers.
+    const auto line = [&](std::size_t number) -> const auto& {
+        return lines[std::clamp<std::size_t>(number, 1, lines.size()) - 1];
+    };
+    std::vector<printed_operation> own;
+    for (client_operation& each : printed_history(log).value_or(client_history{})) {
+        if (each.line < first_line || line(each.line).node != client) continue;
+        const time_point ended = line(each.response_line).at;
+        own.push_back({std::move(each), ended});
+    }
+    return own;
+}
+
+/// Whether a server has answered. For some functions, a refusal is an answer too.
+bool was_served(const printed_operation& each) {
+    constexpr std::array<std::string_view, 7> refusable{"cas",     "dequeue", "pop",     "drain",
+                                                        "acquire", "release", "transfer"};
+    const client_operation& operation = each.operation;
+    return operation.outcome == response_kind::ok ||
+           (operation.outcome == response_kind::fail &&
+            std::ranges::count(refusable, operation.function) != 0);
+}
+
+bool may_take_effect(const printed_operation& each) {
+    return each.operation.outcome == response_kind::unknown && is_update(each.operation);
+}
+
+class recovery {
+   public:
+    recovery(live_trial& trial, const cluster_layout& cluster, duration bound)
+        : trial_(trial), control_(*trial.control()), cluster_(cluster), bound_(bound) {}
+
+    void run() {
+        if (trial_.is_disturbed()) {
+            end_faults();
+            control_.allow_deviations(true);
+        }
+        if (!wait_for_clients(cluster_.nodes_with(host_role::client), control_.now())) return;
+        const std::vector<node_id> finals = cluster_.nodes_with(host_role::final_client);
+        if (finals.empty() && std::ranges::none_of(cluster_.hosts, has_probes)) return;
+        control_.allow_deviations(false);
+        if (trial_.is_disturbed()) {
+            end_faults();
+            trial_.settle();  // waits for delayed packets
+            if (!wait_for_servers()) return;
+        }
+        if (!finals.empty()) run_final_clients(finals);
+    }
+
+   private:
+    /// Ends all faults, including held messages.
+    void end_faults() {
+        control_.allow_deviations(false);
+        trial_.take("fault resolve_all");
+    }
+
+    [[nodiscard]] const std::string& name_of(node_id id) const {
+        return std::ranges::find_if(cluster_.hosts,
+                                    [&](const cluster_host& it) { return it.address.node == id; })
+            ->address.name;
+    }
+
+    [[nodiscard]] std::string bound_text() const {
+        return "within " + time_in_words(bound_) +
+               (trial_.is_disturbed() ? " after the faults had ended" : "");
+    }
+
+    /// Notes the failure on a node, which must be up. Returns false.
+    bool give_up(node_id id, const recovery_failure& failure) {
+        act_on(trial_, id, [failure](fiber_context& self) { self.note(failure); });
+        trial_.take("wait 1ms");  // lets the fiber run
+        return false;
+    }
+
+    // ---- clients ----
+
+    /// Returns whether all have exited. The bound counts from `start`, or from the last fault.
+    bool wait_for_clients(std::vector<node_id> running, time_point start) {
+        const time_point limit = later(start, bounds_per_wait_max * bound_);
+        std::size_t deviations_ended = control_.deviations_met();
+        int fault_seconds = 0;
+        for (;;) {
+            trial_.take("wait 1s");
+            exits_.advance([&](const trace& log, const traced_event& event) {
+                const auto end = note_in<program_exit>(log, event);
+                if (end) std::erase(running, event.node);
+                if (end && end->is_failure && failed_exit_.empty()) failed_exit_ = end->description;
+            });
+            if (running.empty()) return true;
+            if (control_.deviations_met() != deviations_ended) {
+                if (++fault_seconds < late_fault_seconds_max) continue;
+                end_faults();
+                control_.allow_deviations(true);
+                deviations_ended = control_.deviations_met();
+                fault_seconds = 0;
+            }
+            const bool is_due =
+                control_.now() >= later(std::max(start, control_.last_fault()), bound_);
+            if (is_due || control_.now() >= limit) return blame_clients(running, is_due);
+        }
+    }
+
+    [[nodiscard]] program_waits waits_of(node_id client) {
+        request<inspect_waits>(trial_, {client});
+        trial_.take("wait 1ms");
+        const auto notes = trial_.trace().notes<program_waits>();
+        return notes.empty() ? program_waits{} : notes.back().value;
+    }
+
+    /// Whether an operation has succeeded in the last tenth of the bound.
+    [[nodiscard]] bool is_working(node_id client) {
+        constexpr int parts = 10;
+        return std::ranges::any_of(operations_of(trial_.trace(), client, 1),
+                                   [&](const printed_operation& it) {
+                                       return it.operation.outcome == response_kind::ok &&
+                                              control_.now() - it.ended <= bound_ / parts;
+                                   });
+    }
+
+    /// Names a client that is stuck, or else one that is still working.
+    bool blame_clients(const std::vector<node_id>& running, bool have_faults_ended) {
+        if (!failed_exit_.empty())
+            throw assertion_failed("client stuck", "a client did not exit after " + failed_exit_);
+        control_.allow_deviations(false);
+        const auto stuck = std::ranges::find_if(running, [&](auto it) { return !is_working(it); });
+        const node_id client = stuck == running.end() ? running.front() : *stuck;
+        const program_waits waits = waits_of(client);
+        std::string text = name_of(client) + " did not exit " + bound_text();
+        if (!have_faults_ended) {
+            text = name_of(client) + " had not exited, but a fault was still delaying packets";
+        } else if (stuck == running.end()) {
+            text += ", but its operations still succeed";
+        }
+        if (running.size() > 1) {
+            text += " (still running: " +
+                    joined_names(running, [this](node_id it) { return name_of(it); }) + ")";
+        }
+        // Without a fault, a client that has a timer may only have a long workload.
+        const bool is_violation = have_faults_ended && stuck != running.end() &&
+                                  (trial_.is_disturbed() || !waits.has_timeout);
+        return give_up(client, {"client does not exit", text + ": " + waits.text, is_violation});
+    }
+
+    // ---- servers ----
+
+    /// Waits until all servers run again and are ready. A server that has exited may keep the
+    /// others from becoming ready, so then it does not wait: the properties judge the exit.
+    bool wait_for_servers() {
+        const std::vector<node_id> servers = cluster_.nodes_with(host_role::server);
+        std::vector<node_id> probing;
+        std::optional<std::pair<node_id, std::string>> failure;
+        note_cursor notes(trial_);
+        const auto read = [&](const trace& log, const traced_event& event) {
+            if (note_in<program_start>(log, event)) std::erase(exited_, event.node);
+            if (note_in<program_exit>(log, event) && std::ranges::count(servers, event.node) != 0)
+                exited_.push_back(event.node);
+            if (note_in<server_ready>(log, event)) std::erase(probing, event.node);
+            if (const auto job = note_in<job_failure>(log, event))
+                failure.emplace(event.node, job->description);
+        };
+        // After the fault `stop`, a program may still be shutting down.
+        const auto is_running = [&](node_id id) {
+            const node* const host = control_.find(id);
+            return host != nullptr && host->machine() != nullptr && host->machine()->is_running();
+        };
+        const auto all_run = [&] {
+            notes.advance(read);
+            return !exited_.empty() || std::ranges::all_of(servers, is_running);
+        };
+        if (!control_.run_until(all_run, time_for_jobs(cluster_)))
+            throw bound_reached{"a server did not start again"};
+        if (!exited_.empty()) return true;
+        probing = nodes_where(cluster_, has_probes);
+        request(trial_, probing, start_probes{bound_});
+        const auto all_ready = [&] {
+            notes.advance(read);
+            return probing.empty() || !exited_.empty() || failure.has_value();
+        };
+        if (!control_.run_until(all_ready, bound_ + time_for_jobs(cluster_)))
+            throw bound_reached{"a server did not become ready again"};
+        if (!failure) return true;
+        return give_up(failure->first,
+                       {"server is not ready",
+                        name_of(failure->first) +
+                            " was not ready after the faults had ended: " + failure->second});
+    }
+
+    // ---- final clients ----
+
+    /// A server may still be recovering when they start. So a final client that prints only
+    /// operations without an answer runs again, after a pause that doubles.
+    void run_final_clients(std::vector<node_id> finals) {
+        const time_point start = control_.now();
+        std::size_t first_line = trial_.trace().notes<history_line>().size() + 1;
+        trial_.take("final");
+        duration pause = std::chrono::seconds(1);
+        for (std::size_t attempts = 1; wait_for_clients(finals, control_.now()); ++attempts) {
+            std::erase_if(finals, [&](node_id it) {
+                const auto operations = operations_of(trial_.trace(), it, first_line);
+                return operations.empty() || std::ranges::any_of(operations, was_served);
+            });
+            if (finals.empty() || !failed_exit_.empty()) return;
+            const duration time_left = later(start, bound_) - control_.now();
+            if (time_left <= duration{0}) return blame_final(finals.front(), first_line, attempts);
+            trial_.take("wait " + to_text(std::min(pause, time_left)));
+            pause *= 2;
+            for (const node_id each : finals) {
+                // A checker could take the repetition of a failed update for the update itself.
+                const bool has_effect = std::ranges::any_of(
+                    operations_of(trial_.trace(), each, first_line), may_take_effect);
+                request(trial_, {each}, repeat_client{has_effect ? 0 : first_line});
+            }
+            first_line = trial_.trace().notes<history_line>().size() + 1;
+        }
+    }
+
+    void blame_final(node_id client, std::size_t first_line, std::size_t attempts) {
+        const client_operation last =
+            operations_of(trial_.trace(), client, first_line).back().operation;
+        (void)give_up(
+            client, {"final client is not served",
+                     "no operation of " + name_of(client) + " succeeded " + bound_text() + ", in " +
+                         counted(attempts, "run") + "; the last was " + to_text(last),
+                     trial_.is_disturbed()});
+    }
+
+    live_trial& trial_;
+    trial_control& control_;
+    const cluster_layout& cluster_;
+    duration bound_;
+    note_cursor exits_{trial_};
+    std::string failed_exit_;      // describes the first one
+    std::vector<node_id> exited_;  // servers
+};
+
+}  // namespace
+
+void finish_cluster(live_trial& trial, const cluster_layout& cluster, duration bound) {
+    recovery(trial, cluster, bound).run();
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+
+#include <partita/trials/live_trial.hpp>
+
+#include "cluster_file.hpp"
+
+/// The part of a cluster's trial after the steps of its schedule.
+namespace partita::detail {
+
+/// A note: clients or servers did not finish their work within the bound. The trial ends there.
+struct recovery_failure {
+    std::string kind;
+    std::string explanation;
+    /// False if the system may only need more time, or fails in the same way without a fault.
+    bool is_violation = true;
+};
+PARTITA_MESSAGE(recovery_failure, kind, explanation, is_violation)
+
+/// Ends the faults and waits for the clients, then for the servers, then for the final clients.
+/// Each of the three may take `bound` after the last fault has ended.
+void finish_cluster(live_trial&, const cluster_layout&, duration bound);
+
+}  // namespace partita::detail

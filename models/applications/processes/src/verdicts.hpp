@@ -1,0 +1,26 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <partita/schedules/trial.hpp>
+#include <partita/sim/trace.hpp>
+
+#include "cluster_file.hpp"
+
+/// How the trial of a cluster gets its verdict.
+namespace partita::detail {
+
+/// `exits`, `children`, `recovers` and `history`, in the order in which they are checked.
+[[nodiscard]] std::vector<property> cluster_properties(std::shared_ptr<const cluster_file>,
+                                                       const name_map& hosts);
+
+/// For application::excuse: a failed set-up, or a gap before the failure.
+[[nodiscard]] std::optional<violation> excuse_failure(const cluster_layout&, const name_map& hosts,
+                                                      const trace&, const violation& failure);
+
+/// For application::incomplete: clients that did not finish, or no update that succeeded.
+[[nodiscard]] std::optional<violation> incomplete_trial(const evidence&, bool is_disturbed);
+
+}  // namespace partita::detail

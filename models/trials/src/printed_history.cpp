@@ -1,0 +1,79 @@
+#include <partita/trials/printed_history.hpp>
+
+#include <algorithm>
+
+#include <partita/checkers/history_codec.hpp>
+#include <partita/checkers/operation_counts.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/trials/account.hpp>
+#include <partita/trials/host_names.hpp>
+
+namespace partita {
+namespace {
+
+struct printed_line {
+    node_id node;
+    std::string text;  ///< empty if it was withdrawn
+};
+
+std::vector<printed_line> printed_lines(const trace& log) {
+    std::vector<printed_line> lines;
+    for (const traced_event& each : log.events()) {
+        if (auto note = note_in<history_line>(log, each))
+            lines.push_back({each.node, std::move(note->line)});
+        const auto withdrawal = note_in<history_withdrawal>(log, each);
+        if (!withdrawal) continue;
+        for (std::size_t index = withdrawal->first_line - 1; index < lines.size(); ++index) {
+            if (lines[index].node == each.node) lines[index].text.clear();
+        }
+    }
+    return lines;
+}
+
+}  // namespace
+
+result<client_history> printed_history(const trace& log) { return printed_history(log, {}); }
+
+result<client_history> printed_history(const trace& log, const name_map& hosts) {
+    constexpr std::size_t quoted_bytes_max = 200;
+    constexpr std::string_view source = "output of the clients";
+    const std::vector<printed_line> lines = printed_lines(log);
+    std::string text;
+    for (const printed_line& each : lines) text += each.text + "\n";
+    auto operations = parse_history(text, source, {.form = form_of(text), .line_order = true});
+    if (operations) return operations;
+    std::string& message = operations.error().message;
+    const std::string position = message.substr(std::min(source.size() + 1, message.size()));
+    const auto number = parse_number(position.substr(0, position.find(':')));
+    if (number && *number - 1 < lines.size()) {
+        const printed_line& line = lines[*number - 1];
+        message += "; " + host_name(hosts, line.node) + " printed " +
+                   in_quotes(line.text.substr(0, quoted_bytes_max)) +
+                   (line.text.size() > quoted_bytes_max ? "..." : "");
+    }
+    return operations;
+}
+
+std::vector<function_outcomes> printed_operations(const trace& log) {
+    if (log.notes<history_check>().empty()) return {};
+    std::vector<function_outcomes> counts;
+    for (function_count& each : count_operations(printed_history(log).value_or(client_history{})))
+        counts.push_back({std::move(each.function), each.ok, each.failed, each.unknown});
+    return counts;
+}
+
+void add_operations(std::vector<function_outcomes>& total,
+                    const std::vector<function_outcomes>& counts) {
+    for (const function_outcomes& each : counts) {
+        auto slot =
+            std::ranges::lower_bound(total, each.function, {}, &function_outcomes::function);
+        if (slot == total.end() || slot->function != each.function)
+            slot = total.insert(slot, {each.function});
+        slot->ok += each.ok;
+        slot->failed += each.failed;
+        slot->unknown += each.unknown;
+    }
+}
+
+}  // namespace partita

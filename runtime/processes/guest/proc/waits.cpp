@@ -1,0 +1,104 @@
+#include "waits.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "../files/descriptor_table.hpp"
+#include "../files/epoll.hpp"
+#include "../host/link.hpp"
+#include "../host/machine.hpp"
+#include "../net/interfaces.hpp"
+#include "../net/socket.hpp"
+
+namespace partita::guest {
+namespace {
+
+/// `db:5432`, `localhost:80` or `10.0.0.77:80`.
+std::string endpoint_text(const ip_endpoint& endpoint) {
+    const std::string port = ":" + std::to_string(endpoint.port);
+    if (const std::size_t host = host_with(endpoint.address))
+        return machine().hosts[host - 1] + port;
+    if (endpoint.address.is_loopback()) return "localhost" + port;
+    if (endpoint.address.is_ipv6()) return "an IPv6 address" + port;
+    std::string text;
+    for (const char byte : endpoint.address.packed())
+        text += (text.empty() ? "" : ".") + std::to_string(as<std::uint8_t>(byte));
+    return text + port;
+}
+
+std::string socket_text(const socket& target) {
+    if (target.family == AF_UNIX) return "a Unix socket";
+    if (target.family != AF_INET && target.family != AF_INET6) return "a socket";
+    auto address = target.peer_name(true);
+    if (address.ok()) {
+        auto peer = ip_endpoint::parse(*address, target.family);
+        return (target.type == SOCK_STREAM ? "the connection to " : "datagrams from ") +
+               endpoint_text(*peer);
+    }
+    auto own = ip_endpoint::parse(target.name(), target.family);
+    return "port " + std::to_string(own->port);
+}
+
+/// The descriptions that can wake the thread, with the members of an epoll set in its place.
+std::vector<description*> awaited_descriptions(const thread& sleeper) {
+    std::set<const wait_queue*> queues;  // only looked up, so its order does not matter
+    for (const thread_waiter& each : sleeper.waiters) queues.insert(each.queue());
+    std::vector<description*> awaited;
+    descriptor_table& table = *sleeper.owner->descriptors;
+    for (int number = 0; number < table.end() && !queues.empty(); ++number) {
+        const descriptor_table::entry* const slot = table.find(number);
+        if (slot == nullptr || queues.erase(&slot->target->waiters) == 0) continue;
+        if (const epoll_set* const set = as_kind<epoll_set>(*slot->target)) {
+            std::ranges::copy(set->targets(), std::back_inserter(awaited));
+        } else {
+            awaited.push_back(slot->target.get());
+        }
+    }
+    return awaited;
+}
+
+/// Network sockets if there are any, because event loops also watch descriptors of their own.
+std::string subject_of(const thread& sleeper) {
+    constexpr std::size_t names_max = 4;
+    const std::vector<description*> awaited = awaited_descriptions(sleeper);
+    std::vector<std::string> names;
+    for (description* const each : awaited) {
+        const socket* const target = as_kind<socket>(*each);
+        if (target == nullptr || (target->family == AF_UNIX && awaited.size() > 1)) continue;
+        if (names.size() == names_max) {
+            names.emplace_back("more");
+            break;
+        }
+        if (std::string name = socket_text(*target); std::ranges::count(names, name) == 0)
+            names.push_back(std::move(name));
+    }
+    if (awaited.size() == 1 && awaited.front()->kind == description::category::pipe)
+        return "a pipe";
+    std::string text;
+    for (const std::string& each : names) text += (text.empty() ? "" : " and ") + each;
+    return text;
+}
+
+void report_wait(const thread& sleeper) {
+    const call_state& call = sleeper.call;
+    const bool is_blocked = call.is_active && call.is_retry;
+    std::string data = sleeper.owner->name + '\0';
+    data += (is_blocked ? subject_of(sleeper) : "") + '\0';
+    send(protocol::thread_wait{.call = is_blocked ? sleeper.registers[REG_RAX] : -1,
+                               .since = call.blocked_since,
+                               .process = sleeper.owner->id,
+                               .thread = sleeper.id,
+                               .has_timeout = !is_blocked || call.deadline != never},
+         data);
+}
+
+}  // namespace
+
+void report_waits(unsigned job) {
+    for (const auto& [id, owner] : all_processes()) {
+        if (owner.job != job) continue;
+        for (const thread* const each : owner.threads) report_wait(*each);
+    }
+}
+
+}  // namespace partita::guest
