@@ -4,6 +4,7 @@
 #include <fstream>
 #include <iterator>
 
+#include <cli/campaign/working_directory.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <partita/text/list.hpp>
@@ -11,8 +12,10 @@
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
 
+#include <cli/searches/divergence.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
+#include <cli/searches/input_files.hpp>
 
 namespace partita::cli {
 namespace {
@@ -90,21 +93,26 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
     const schedule& base = search.target.base;
     const search_part part{static_cast<std::uint32_t>(position.index),
                            static_cast<std::uint32_t>(search.parts)};
-    process_runner trials(search.target.app, plan_for_search(search.plan), isolation);
+    const search_setup setup{search.target.app, plan_for_search(search.plan), isolation, base};
+    process_runner trials(setup.app, setup.plan, isolation);
     findings store(search.target.app, isolation, {"", false, findings_max, "dynamic", {}});
     unit_outcome result;
     std::vector<std::string> part_flag;
     if (part.count != 1)
         part_flag = {"--part", to_text(campaign_shard{position.index + 1, search.parts})};
     result.unit.command = command_of(*position.line, {"--parts"}, part_flag);
-    std::optional<nondeterminism> leak;
+    divergence_cause cause;
     certificate found;
     try {
         found = exhaust_dynamic(trials, base,
                                 {.decisions_max = decisions_most(search.plan), .part = part});
         // Which findings of a part are minimal is known only when it ends.
-        for (const failing_trial& each : found.minimal_failing)
+        for (const failing_trial& each : found.minimal_failing) {
             store.add(each, [&](const decision_set& set) { return trials.describe({&base, set}); });
+            if (!store.leak()) continue;
+            cause = cause_of(setup, each, *store.leak());
+            break;
+        }
         result.unit.trials = found.trials;
         result.unit.failing = found.failing;
         result.unit.inconclusive = found.inconclusive;
@@ -112,16 +120,19 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
         result.unit.note = "bound: " + in_words(search.plan);
         if (position.index == 0) trials.compare_with_twin();
     } catch (const trial_diverged& problem) {
-        leak = nondeterminism{base, {0, problem.what(), "another trial of the search"}};
+        cause = cause_of(setup, trials, problem);
     }
     if (found.lost != 0) {
         result.unit.end = unit_end::cut_short;
         result.unit.note =
             "nothing tried beyond " + counted(found.lost, "trial") + " that ended their worker";
     }
+    if (cause.defect) {
+        result.unit.end = unit_end::cut_short;
+        result.unit.note = in_words(*cause.defect);
+    }
     for (const counterexample& each : store.all()) result.found.push_back(undated(each));
-    for (const auto& each : {leak, store.leak(), trials.leak()})
-        record_nondeterminism(each, result);
+    for (const auto& each : {cause.leak, trials.leak()}) record_nondeterminism(each, result);
     return result;
 }
 
@@ -133,7 +144,7 @@ unit_outcome run_unit(const session& invocation, const regression_search& search
     const trial_report& report = trial.outcome.report;
     unit_outcome result;
     result.unit.command = shell_line(search.commands[position.index]);
-    result.unit.trials = 1;
+    result.unit.trials = 1 + trial.outcome.neighbours;
     result.unit.failing = trial.reproduces() ? 1 : 0;
     result.unit.digest = report.trace_hash;
     if (trial.is_stale()) {
@@ -156,12 +167,15 @@ campaign_results run_shard(const session& invocation, const campaign& campaign,
                            const campaign_shard& shard, const isolation_options& isolation) {
     campaign_results all{campaign.digest, program_identity(), searches_of(campaign), {}, {}, {}};
     if (shard.count > 1) all.shards = {shard};
+    const working_directory within(campaign.directory);
+    input_recorder inputs(campaign.directory);
     for (const std::uint64_t number : units_of(shard, campaign.units)) {
         const unit_position position = unit_at(campaign, number);
         unit_outcome result = std::visit(
             [&](const auto& search) { return run_unit(invocation, search, position, isolation); },
             position.line->search);
         if (interruptions::came() != 0) throw interrupted{};
+        all.inputs.merge(inputs.take_new());
         result.unit.number = number;
         add_unit(all, std::move(result.unit), result.found);
     }

@@ -20,7 +20,8 @@ struct bisect_arguments {
 struct program_replay : replay_fields {
     std::string program;
 };
-PARTITA_PARTIAL_MESSAGE(program_replay, program, replay, edits, verdict, violation)
+PARTITA_PARTIAL_MESSAGE(program_replay, program, replay, edits, trace_changed, neighbours, verdict,
+                        violation)
 
 struct bisect_report {
     nullable<std::string> fixed_by;
@@ -60,9 +61,9 @@ int bisect(const session& invocation, const bisect_arguments& args) {
     bisect_report report;
     const auto replay_at = [&](std::size_t index) {
         const replayed result = replay_in(invocation, programs[index], inputs).front();
-        std::string text = programs[index] + "  " + replay_summary(result) + "\n";
-        for (const std::string& edit : result.outcome.edits) text += "    " + edit + "\n";
-        if (!args.json) print(text);
+        if (!args.json)
+            print(programs[index] + "  " + replay_summary(result) + "\n" +
+                  details_of(result.outcome));
         report.asked.push_back({{result.outcome}, programs[index]});
         return exit_code_of(result);
     };

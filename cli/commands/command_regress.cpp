@@ -30,6 +30,7 @@ struct regress_arguments {
     std::optional<std::string> directory;
     std::optional<std::string> corpus;
     std::optional<std::string> junit;
+    std::optional<std::size_t> neighbours_max;
     worker_options workers;
     std::string progress;
     bool json = false;
@@ -52,6 +53,8 @@ std::string line_of(const regression& regression) {
         line += " again";
     if (found) line += "  " + found->violation.property + ": " + found->violation.kind;
     for (const std::string& each : regression.replay.notices) line += "\n    " + each;
+    if (!found && exit_code_of(regression.replay) == exit_code::holds)
+        line += "\n    only this schedule was tried: the file stores no failure to look for";
     return line + "\n" + details_of(regression.replay.outcome) + regression.page;
 }
 
@@ -64,7 +67,7 @@ struct regression_report : replay_fields {
     counterexample_status status = status_of(entry.replay);
 };
 PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
-                        neighbours, verdict, violation, status)
+                        trace_changed, neighbours, undecided, verdict, violation, status)
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
@@ -117,7 +120,7 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
         const double start = bar.seconds();
         try {
             const isolation_options isolation = isolation_of(args.workers);
-            each.replay = replay_stored(invocation, each.input, isolation);
+            each.replay = replay_stored(invocation, each.input, isolation, args.neighbours_max);
             if (!each.replay.is_stale() && exit_code_of(each.replay) != exit_code::holds) {
                 each.page = publish_failure(
                     each.input.name,
@@ -204,6 +207,8 @@ std::size_t update(corpus& store, const std::vector<regression>& all) {
 int regress(const session& invocation, const regress_arguments& args) {
     if (args.directory && args.corpus) throw failure("--from, --corpus: expected one of the two");
     if (args.directory && args.target) throw failure("--from, ID: expected one of the two");
+    if (args.neighbours_max && !args.programs.empty())
+        throw failure("--neighbours, --programs: expected one of the two");
     const std::string corpus_file = args.corpus.value_or(corpus_usual);
     if (args.junit) {
         check_distinct(*args.junit, corpus_file);
@@ -273,6 +278,8 @@ void add_regress(declaration& parser, session& invocation) {
     command.word({"--corpus", "FILE", "The store of counterexamples (default: partita.db)"},
                  args.corpus);
     command.output({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
+    command.number({"--neighbours", "N", "Nearby times and events to try if a trace has changed"},
+                   {1, UINT32_MAX}, args.neighbours_max);
     declare(command, args.workers, false);
     declare_progress(command, args.progress);
     command.toggle("--json", "Print JSON", args.json);

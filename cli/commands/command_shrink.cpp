@@ -1,5 +1,6 @@
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/explore.hpp>
+#include <partita/trials/neighbourhood.hpp>
 
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
@@ -75,7 +76,8 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     if (!may_kill_worker(baseline.outcome.report)) options.weaken = weakenings(*baseline.app);
     if (!baseline.app->has_slow_trials) options.last_resort = less_in_other_worlds;
     process_runner trials(*baseline.app, {}, isolation);
-    const shrink_outcome result = shrink(baseline.outcome.replayed, trials, options);
+    const shrink_outcome result = centred_in_windows(
+        *baseline.app, shrink(baseline.outcome.replayed, trials, options), trials);
     shrink_report report{
         result, before, baseline.outcome.edits,
         power_loss_of(*baseline.app, result.smallest, result.report.verdict, trials)};

@@ -28,6 +28,12 @@ replayed answer_in(const json_reader& entry) {
         result.outcome.edits.push_back(each.text());
     if (entry.has("neighbours"))  // older programs do not try any
         result.outcome.neighbours = static_cast<std::size_t>(entry["neighbours"].count());
+    if (entry.has("undecided"))
+        result.outcome.undecided = static_cast<std::size_t>(entry["undecided"].count());
+    if (entry.has("trace_changed")) {
+        const bool* const is_changed = std::get_if<bool>(&entry["trace_changed"].value().is);
+        result.outcome.trace_changed = is_changed != nullptr && *is_changed;
+    }
     result.outcome.report.verdict = verdict_in(entry["verdict"]);
     result.outcome.report.violation = violation_in(entry["violation"]);
     return result;

@@ -1,9 +1,12 @@
 #include <cli/options/replaying.hpp>
 
+#include <algorithm>
+
 #include <cli/options/site_check.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/neighbourhood.hpp>
 
 namespace partita::cli {
 namespace {
@@ -23,31 +26,106 @@ result<void> check(const application& app, const schedule& input) {
     return check_nodes(app, input);
 }
 
-/// A counterexample that was stored under a stricter default may fail only with that. Later ones
-/// record the value that they had, so that a fixed bug does not return through the stricter model.
-void try_former_defaults(const stored_schedule& input, runner& trials,
-                         const replay_options& options, replay_outcome& outcome) {
-    const counterexample& finding = *input.finding;
-    const auto fails_as_stored = [&](const replay_outcome& it) {
-        return it.fit != replay_fit::stale && it.report.violation &&
-               same_failure(*it.report.violation, finding.violation);
-    };
-    for (const auto& [name, value] : input.app->former_defaults) {
-        if (fails_as_stored(outcome)) return;
-        schedule stricter = input.schedule;
-        if (finding.inputs.contains(name) ||
-            !stricter.application.parameters.emplace(name, value).second)
-            continue;
-        replay_outcome attempt = replay(stricter, finding.violation, trials, options);
-        attempt.trials += outcome.trials;
-        outcome.trials = attempt.trials;
-        if (!fails_as_stored(attempt)) continue;
-        attempt.fit = replay_fit::repaired;
-        attempt.edits.insert(attempt.edits.begin(),
-                             "added " + name + "=" + value +
-                                 ", the former default: the failure does not occur without it");
-        outcome = std::move(attempt);
+/// Replays one counterexample in the forms in which it may still fail.
+class finding_replay {
+   public:
+    finding_replay(const application& app, const counterexample& finding, runner& trials,
+                   const isolation_options& isolation, std::optional<std::size_t> neighbours_max)
+        : app_(app), finding_(finding), trials_(trials), isolation_(isolation) {
+        if (const auto stored = finding.inputs.find(landmarks_input);
+            stored != finding.inputs.end())
+            nearby_.landmarks = stored->second;
+        nearby_.trials_max = neighbours_max;
     }
+
+    [[nodiscard]] replay_outcome run(const schedule& input) {
+        std::vector<replay_outcome> forms{repaired(input)};
+        std::vector<std::string> additions{""};
+        // A counterexample that was stored under a stricter default may fail only with that. Later
+        // ones record the value that they had, so that a fixed bug does not return through the
+        // stricter model.
+        for (const auto& [name, value] : app_.former_defaults) {
+            schedule stricter = input;
+            if (fails_as_stored(forms.back()) || finding_.inputs.contains(name) ||
+                !stricter.application.parameters.emplace(name, value).second)
+                continue;
+            forms.push_back(repaired(stricter));
+            additions.push_back("added " + name + "=" + value +
+                                ", the former default: the failure does not occur without it");
+        }
+        nearby_.shares = forms.size();
+        const auto failing = [&] {
+            return std::ranges::find_if(forms, [&](const auto& it) { return fails_as_stored(it); });
+        };
+        for (replay_outcome& each : forms) {
+            if (failing() == forms.end()) search_near(each);
+        }
+        const auto chosen =
+            static_cast<std::size_t>(failing() == forms.end() ? 0 : failing() - forms.begin());
+        replay_outcome outcome = forms[chosen];
+        for (std::size_t index = 0; index < forms.size(); ++index) {
+            if (index == chosen) continue;
+            outcome.trials += forms[index].trials;
+            if (fails_as_stored(outcome)) continue;
+            outcome.neighbours += forms[index].neighbours;
+            outcome.undecided += forms[index].undecided;
+        }
+        if (chosen == 0) return outcome;
+        outcome.fit = replay_fit::repaired;
+        outcome.edits.insert(outcome.edits.begin(), additions[chosen]);
+        return outcome;
+    }
+
+   private:
+    [[nodiscard]] bool fails_as_stored(const replay_outcome& outcome) const {
+        return outcome.fit != replay_fit::stale && outcome.report.violation &&
+               same_failure(*outcome.report.violation, finding_.violation);
+    }
+
+    [[nodiscard]] replay_outcome repaired(const schedule& input) const {
+        replay_options options{.trace_hash = finding_.trace_hash};
+        if (app_.has_slow_trials) {
+            // Only the obvious repairs: search_near() gets further with each trial.
+            options.trials_max = 1 + 2 * input.deviations.size();
+            options.neighbours_max = 0;
+        }
+        return replay(input, finding_.violation, trials_, options);
+    }
+
+    /// In another trace, a fault may miss the moment at which it does harm.
+    void search_near(replay_outcome& outcome) const {
+        const bool is_stale = outcome.fit == replay_fit::stale;
+        if (!outcome.trace_changed || (!is_stale && outcome.report.verdict == verdict::violated))
+            return;
+        neighbourhood_outcome found = search_neighbourhood(
+            app_, outcome.replayed, finding_.violation,
+            [&](const schedule& it) { return run_isolated(app_, it, isolation_); }, nearby_);
+        outcome.trials += found.trials;
+        outcome.neighbours = found.failing ? 0 : outcome.neighbours + found.neighbours;
+        outcome.undecided = found.failing ? 0 : found.undecided;
+        // A fix often removes the very event at which a fault was placed. The fault has then been
+        // tried at the other events of the program.
+        const bool is_moved = is_stale && app_.has_slow_trials && found.fitting &&
+                              outcome.report.verdict == verdict::holds;
+        if (!found.failing && !is_moved) return;
+        nearby_schedule& edited = found.failing ? *found.failing : *found.fitting;
+        outcome.fit = replay_fit::repaired;
+        outcome.replayed = std::move(edited.schedule);
+        outcome.edits = std::move(edited.edits);
+        outcome.report = std::move(edited.report);
+    }
+
+    const application& app_;
+    const counterexample& finding_;
+    runner& trials_;
+    const isolation_options& isolation_;
+    neighbourhood_options nearby_;
+};
+
+/// `exact` would suggest the stored run, so it is kept for that.
+std::string fit_in_words(const replay_outcome& outcome) {
+    const bool is_other_run = outcome.fit == replay_fit::exact && outcome.trace_changed;
+    return is_other_run ? "trace changed" : std::string(to_text(outcome.fit));
 }
 
 }  // namespace
@@ -65,7 +143,8 @@ replayed prepare_replay(const application& app, const stored_schedule& input) {
 }
 
 replayed replay_stored(const session& invocation, stored_schedule input,
-                       const isolation_options& isolation) {
+                       const isolation_options& isolation,
+                       std::optional<std::size_t> neighbours_max) {
     const bool may_be_stale = input.finding.has_value();
     if (!may_be_stale) {
         check_file(application_of(invocation, input), input);
@@ -76,16 +155,14 @@ replayed replay_stored(const session& invocation, stored_schedule input,
     }
     replayed result = prepare_replay(*input.app, input);
     process_runner trials(*result.app, {}, isolation);
-    std::optional<violation> expected;
-    replay_options options;
-    if (input.finding) {
-        expected = input.finding->violation;
-        options.trace_hash = input.finding->trace_hash;
-    }
-    result.outcome = replay(effective_schedule(*result.app, input), expected, trials, options);
-    if (input.finding) try_former_defaults(input, trials, options, result.outcome);
+    const schedule whole = effective_schedule(*result.app, input);
+    result.outcome = input.finding ? finding_replay(*result.app, *input.finding, trials, isolation,
+                                                    neighbours_max)
+                                         .run(whole)
+                                   : replay(whole, {}, trials);
     const auto& now = result.outcome.report.violation;
-    result.fails_differently = expected && now && !same_failure(*expected, *now);
+    result.fails_differently =
+        input.finding && now && !same_failure(input.finding->violation, *now);
     result.note = note_on_steps(*result.app, input);
     if (!may_be_stale && result.is_stale()) {
         value_or_throw(
@@ -97,21 +174,23 @@ replayed replay_stored(const session& invocation, stored_schedule input,
 std::string format_replay(const replayed& replayed) {
     std::string text = replayed.note;
     for (const std::string& each : replayed.notices) text += wrapped(each);
-    return text + "replay: " + std::string(to_text(replayed.outcome.fit)) + "\n" +
-           details_of(replayed.outcome);
+    return text + "replay: " + fit_in_words(replayed.outcome) + "\n" + details_of(replayed.outcome);
 }
 
 std::string details_of(const replay_outcome& outcome) {
     std::string text;
     for (const std::string& edit : outcome.edits) text += "    " + edit + "\n";
     if (outcome.neighbours == 0) return text;
-    return text + "    tried " + counted(outcome.neighbours, "neighbouring schedule") +
-           ": the failure does not occur\n";
+    text += "    tried " + counted(outcome.neighbours, "neighbouring schedule") +
+            ": the failure does not occur\n";
+    if (outcome.undecided == 0) return text;
+    return text + "    inconclusive or failing in another way: " + grouped(outcome.undecided) +
+           " of them\n";
 }
 
 std::string replay_summary(const replayed& replayed) {
     if (replayed.is_stale()) return "stale";
-    const std::string fit(to_text(replayed.outcome.fit));
+    const std::string fit = fit_in_words(replayed.outcome);
     if (replayed.reproduces())
         return fit + (replayed.fails_differently ? ", fails differently" : ", reproduces");
     return fit + (replayed.outcome.report.verdict == verdict::holds ? ", fixed" : ", inconclusive");

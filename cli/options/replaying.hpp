@@ -13,6 +13,9 @@
 
 namespace partita::cli {
 
+/// The key of counterexample::inputs that holds the result of landmarks_of().
+inline constexpr const char* landmarks_input = "landmarks";
+
 /// A stored schedule, run again.
 struct replayed {
     std::optional<application> app;         ///< empty if the program lacks the application
@@ -41,10 +44,13 @@ struct replay_fields : replay_outcome {
 [[nodiscard]] replayed prepare_replay(const application&, const stored_schedule&);
 
 /// Replays a schedule against the property it was stored for. If it names something the program
-/// lacks, a counterexample is stale; for any other file this throws failure.
-[[nodiscard]] replayed replay_stored(const session&, stored_schedule, const isolation_options&);
+/// lacks, a counterexample is stale; for any other file this throws failure. If the trace of a
+/// counterexample has changed and it no longer fails, searches its neighbourhood, by default within
+/// a budget of work.
+[[nodiscard]] replayed replay_stored(const session&, stored_schedule, const isolation_options&,
+                                     std::optional<std::size_t> neighbours_max = {});
 
-/// `exact`, `repaired` with its edits, or `stale` with the reason, one per line.
+/// `exact`, `trace changed`, `repaired` with its edits, or `stale` with the reason, one per line.
 [[nodiscard]] std::string format_replay(const replayed&);
 
 /// An indented line for each edit, and one for the neighbouring schedules that were tried.

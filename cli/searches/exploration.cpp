@@ -7,7 +7,10 @@
 #include <cli/options/reproduction.hpp>
 #include <partita/runtime/trace_event.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/trials/neighbourhood.hpp>
 
+#include <cli/report/certificate_text.hpp>
+#include <cli/report/outcome_text.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <partita/workers/interruptions.hpp>
 
@@ -67,9 +70,12 @@ exploration explore_isolated(const exploration_request& request,
     // Slow trials leave no time to finish a batch, or to try a thousand other worlds.
     const bool is_slow = request.app.has_slow_trials;
     const bool is_timed = request.budget || is_slow;
+    if (request.budget && request.overrun)
+        trials.set_deadline(std::chrono::steady_clock::now() + *request.budget + *request.overrun);
     result.outcome = explore(request.app, request.reference, request.plan, options,
                              is_timed ? static_cast<runner&>(timed) : trials,
                              [&](const progress& status) { bar.show(status); });
+    trials.set_deadline(std::chrono::steady_clock::time_point::max());
     result.seconds = bar.seconds();
     if (request.compares && !result.outcome.interrupted) trials.compare_with_twin();
     result.leak = trials.leak();
@@ -84,7 +90,8 @@ exploration explore_isolated(const exploration_request& request,
         const schedule plain = request.shrinks
                                    ? steadied(*result.outcome.found, trials, &request.plan)
                                    : *result.outcome.found;
-        result.smallest = shrink(plain, trials, shrink_config);
+        result.smallest =
+            centred_in_windows(request.app, shrink(plain, trials, shrink_config), trials);
     } catch (const interrupted&) {
         result.smallest = shrink_outcome{*result.outcome.found, *result.outcome.report, 0, false};
     }
@@ -164,12 +171,14 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
     const trial_tally& most = result.most;
     std::vector<std::string> gaps;
     if (most.time < long_enough) {
-        gaps.push_back("more than " + to_text(std::chrono::ceil<std::chrono::seconds>(most.time)) +
-                       " of virtual time in one trial");
+        gaps.push_back("more than " + rounded_time(most.time) + " of virtual time in one trial");
     }
     if (result.abandoned != 0)
-        gaps.push_back("the end of " + counted(result.abandoned, "trial") +
-                       " with a long wait that reached a bound");
+        gaps.push_back("the end of " + counted(result.abandoned, "trial") + " with a wait of " +
+                       to_text(long_wait) + " or more: ended after " +
+                       grouped(long_wait_events_max) +
+                       " events in that wait, or at one of the limits; to try a whole wait, write "
+                       "a line such as 'wait 1h' into a schedule and use run");
     if (const std::string gap = overlap_gap(application, result); !gap.empty()) gaps.push_back(gap);
     for (std::size_t index = 0; index < result.commands.size(); ++index) {
         if (result.commands[index] == std::array<std::uint64_t, 3>{})
@@ -204,6 +213,7 @@ coverage_report coverage_of(const application& app, const fault_plan& plan,
         report.commands.push_back(
             {app.commands[index].name, {{"ok", ok}, {"failed", failed}, {"unknown", unknown}}});
     }
+    report.operations = only_if(!result.operations.empty(), keyed_operations(result.operations));
     // The effects on programs come last.
     const std::size_t effect_count =
         app.runs_programs ? std::size(effects) : std::size_t{trial_tally::killed};
@@ -237,15 +247,17 @@ std::string format_coverage(const coverage_report& report) {
         if (count != 0) totals.push_back(grouped(count) + " " + noun);
     }
     if (totals.empty()) totals = {"no message, node or disk faults"};
-    const std::string trials = "up to " + to_text(ceil<seconds>(report.virtual_ms_max * 1ms)) +
+    const std::string trials = "up to " + rounded_time(report.virtual_ms_max * 1ms) +
                                " of virtual time, " + counted(report.clients_max, "command") +
                                " at a time";
     const std::string coverage =
         counted(report.behaviours, "behaviour") + ", the last new one in trial " +
         grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");
-    return fields("commands", commands) + fields("effects", {joined(totals)}) +
-           fields("trials", {trials}) + fields("coverage", {coverage}) +
-           fields("not tried", report.not_tried);
+    return fields("commands", commands) +
+           fields("operations", report.operations ? operation_lines(*report.operations)
+                                                  : std::vector<std::string>{}) +
+           fields("effects", {joined(totals)}) + fields("trials", {trials}) +
+           fields("coverage", {coverage}) + fields("not tried", report.not_tried);
 }
 
 }  // namespace partita::cli

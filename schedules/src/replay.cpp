@@ -237,6 +237,16 @@ class repair_search {
         candidates_.insert(to_text(stored_));
         if (!missing.empty() || first.verdict == verdict::holds) expand(root, first, 0);
         search();
+        replay_outcome outcome = conclude(first, missing);
+        outcome.trace_changed = is_changed;
+        return outcome;
+    }
+
+   private:
+    using priority = std::tuple<std::size_t, std::size_t, std::size_t>;
+
+    [[nodiscard]] replay_outcome conclude(const trial_report& first,
+                                          const std::vector<std::size_t>& missing) const {
         if (best_)
             return {replay_fit::repaired, best_->applied(), best_->edits(), best_report_, trials_};
         if (missing.empty()) return {replay_fit::exact, stored_, {}, first, trials_, neighbours_};
@@ -249,9 +259,6 @@ class repair_search {
             edits.push_back("gave up after " + std::to_string(trials_) + " trials");
         return {replay_fit::stale, stored_, std::move(edits), first, trials_};
     }
-
-   private:
-    using priority = std::tuple<std::size_t, std::size_t, std::size_t>;
 
     [[nodiscard]] trial_report run_trial(const schedule& candidate) {
         ++trials_;

@@ -11,6 +11,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
 
 #include <cli/options/schedule_source.hpp>
@@ -53,7 +54,10 @@ std::string play_file(const session& invocation, const std::string& file) {
 std::string replay_file(const session& invocation, const std::string& file) {
     const stored_schedule input = read_schedule(file);
     const replayed result = replay_stored(invocation, input, {});
-    if (exit_code_of(result) == exit_code::holds) return {};
+    if (exit_code_of(result) == exit_code::holds) {
+        if (result.outcome.neighbours != 0) print(format_replay(result));
+        return {};
+    }
     std::string page;
     if (result.app)
         page = publish_failure(file, replayed_subject(invocation, input, result, corpus_usual, {}));

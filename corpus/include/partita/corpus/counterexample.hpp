@@ -38,7 +38,8 @@ struct counterexample {
     partita::provenance provenance;
     counterexample_status status = counterexample_status::open;
     /// What the trial depended on apart from its schedule, by parameter: the text of the file that
-    /// the parameter names, or its value if the default has changed. Not part of the id.
+    /// the parameter names, or its value if the default has changed. Under `landmarks`, the events
+    /// that preceded its faults. Not part of the id.
     std::map<std::string, std::string> inputs{};
     bool operator==(const counterexample&) const = default;
 };

@@ -11,7 +11,8 @@
 namespace partita {
 
 /// How well a stored schedule still fits the program.
-/// - exact: every deviation met its site. The report shows whether the trial still fails.
+/// - exact: every deviation met its site. The report shows whether the trial still fails, and
+///   `trace_changed` whether the run is another.
 /// - repaired: a site was missed or the failure moved to neighbouring ordinals. After the listed
 ///   edits, all deviations meet their sites and the trial fails in the same way.
 /// - stale: no repair works, or the schedule uses names that the program no longer has.
@@ -27,6 +28,10 @@ struct replay_outcome {
     std::size_t trials = 0;
     /// Neighbouring schedules (see replay) that were tried without reproducing the failure.
     std::size_t neighbours = 0;
+    /// Those of them that were inconclusive or failed in another way, if known.
+    std::size_t undecided = 0;
+    /// The stored schedule gives another trace than replay_options::trace_hash.
+    bool trace_changed = false;
 };
 
 struct replay_options {

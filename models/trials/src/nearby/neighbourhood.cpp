@@ -1,0 +1,439 @@
+#include <partita/trials/neighbourhood.hpp>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <sstream>
+
+#include <partita/schedules/codec.hpp>
+#include <partita/text/number.hpp>
+
+#include "placements.hpp"
+#include "schedule_points.hpp"
+
+namespace partita {
+namespace detail::nearby {
+namespace {
+
+using namespace std::chrono_literals;
+
+// ---- stored landmarks --------------------------------------------------------------------------
+
+struct described_point {
+    std::size_t index = 0;  ///< in schedule_points::all()
+    std::vector<landmark> landmarks;
+};
+
+/// Returns all points in the order in which a run of the stored schedule reached them.
+std::vector<described_point> describe_points(const schedule_points& points, const marked_run& run) {
+    std::multimap<std::pair<duration, std::size_t>, described_point> by_position;
+    for (std::size_t index = 0; index < points.all().size(); ++index) {
+        const point& each = points.all()[index];
+        const auto place = points.position_of(each, points.original(), run);
+        if (!place) {
+            by_position.insert({{duration::max(), 0}, {index, {}}});
+            continue;
+        }
+        by_position.insert({{place->time, place->marks},
+                            {index, run.landmarks(*place, each.focus, !each.is_timed())}});
+    }
+    std::vector<described_point> all;
+    all.reserve(by_position.size());
+    for (auto& each : by_position) all.push_back(std::move(each.second));
+    return all;
+}
+
+/// One line for each point: its index, then the class, ordinal and age in nanoseconds of each
+/// landmark.
+std::string encode_points(const std::vector<described_point>& all) {
+    std::string text;
+    for (const described_point& each : all) {
+        text += (text.empty() ? "" : "\n") + std::to_string(each.index);
+        for (const auto& [event, age] : each.landmarks) {
+            text += "  " + std::to_string(event.digest) + " " + std::to_string(event.ordinal) +
+                    " " + std::to_string(age.count());
+        }
+    }
+    return text;
+}
+
+/// Inverts encode_points(). Returns nothing unless the text describes each of `count` points once.
+std::vector<described_point> decode_points(const std::string& text, std::size_t count) {
+    constexpr duration age_max = 24h * 365;
+    std::vector<described_point> all;
+    std::vector<bool> is_described(count, false);
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+        std::istringstream numbers(line);
+        described_point& next = all.emplace_back();
+        if (!(numbers >> next.index) || next.index >= count || is_described[next.index]) return {};
+        is_described[next.index] = true;
+        class_member event;
+        for (duration::rep age = 0; numbers >> event.digest >> event.ordinal >> age;) {
+            if (age < 0 || age > age_max.count()) return {};
+            next.landmarks.push_back({event, duration{age}});
+        }
+    }
+    return all.size() == count ? all : std::vector<described_point>{};
+}
+
+/// Whether the same events preceded a point, by about the same time.
+bool is_same_place(std::span<const landmark> one, std::span<const landmark> other) {
+    constexpr std::size_t compared_max = 3;
+    const auto latest = [&](std::span<const landmark> all) {
+        return all.first(std::min(all.size(), compared_max));
+    };
+    return std::ranges::equal(latest(one), latest(other), {}, &landmark::event, &landmark::event) &&
+           (one.empty() || is_same_age(one[0].age, other[0].age));
+}
+
+// ---- the budget --------------------------------------------------------------------------------
+
+/// Counts the work of trials in events and system calls. Real time would make the verdict depend on
+/// the computer.
+class work_budget {
+   public:
+    explicit work_budget(const neighbourhood_options& options) : options_(options) {}
+
+    /// Takes the events of one trial, without and with its system calls.
+    void calibrate(std::uint64_t events, std::uint64_t with_calls) {
+        usual_events_ = std::max<std::uint64_t>(events, 1);
+        usual_calls_ = std::max(with_calls, events) - events;
+    }
+
+    void charge(const outcome& trial) {
+        ++trials_;
+        const std::uint64_t events = trial.counters.events;
+        // Half of the calls are taken to start the programs, and the others to follow the events.
+        const std::uint64_t calls = usual_calls_ / 2 * (usual_events_ + events) / usual_events_;
+        work_ += trial_work + event_work * events + calls;
+    }
+
+    [[nodiscard]] bool is_spent() const {
+        if (options_.trials_max) return trials_ >= *options_.trials_max;
+        return trials_ >= trials_max ||
+               (trials_ >= trials_min && work_ * options_.shares >= work_max);
+    }
+
+   private:
+    static constexpr std::size_t trials_min = 8;
+    static constexpr std::size_t trials_max = 300;
+    // In system calls.
+    static constexpr std::uint64_t event_work = 3;
+    static constexpr std::uint64_t trial_work = 1'500;
+    static constexpr std::uint64_t work_max = 1'000'000;
+
+    const neighbourhood_options& options_;
+    std::uint64_t usual_events_ = 1;
+    std::uint64_t usual_calls_ = 0;
+    std::uint64_t work_ = 0;
+    std::size_t trials_ = 0;
+};
+
+// ---- the search --------------------------------------------------------------------------------
+
+/// Best-first search over variants. A variant that holds is extended by moving one of its later
+/// points, so the earlier part of its run stays the same. The cost of a variant is the product of
+/// the ranks of its moves: the best place for every point comes first, and then single moves and
+/// combinations share the budget.
+class neighbourhood_search {
+   public:
+    neighbourhood_search(const application& app, const schedule& stored, const violation& expected,
+                         const traced_trial& trial, const neighbourhood_options& options)
+        : app_(app),
+          points_(app, stored),
+          expected_(expected),
+          trial_(trial),
+          budget_(options),
+          order_(decode_points(options.landmarks, points_.all().size())),
+          has_landmarks_(!order_.empty()) {}
+
+    neighbourhood_outcome run() {
+        if (!app_.has_slow_trials && !depends_on_time()) return {};
+        begin();
+        while (!tasks_.empty() && !result_.failing && !budget_.is_spent()) {
+            const task next = std::move(tasks_.extract(tasks_.begin()).mapped());
+            if (next.place == seed_place) {
+                try_seed(next);
+            } else {
+                try_move(next);
+            }
+        }
+        return std::move(result_);
+    }
+
+   private:
+    /// How a point of a run compares with the stored run.
+    enum class fit : std::uint8_t { same, differs, unknown };
+    struct run_summary {
+        std::vector<fit> fits;  ///< in the order of order_
+        std::uint64_t shape = 0;
+    };
+    /// A duration, or the words that replace a site or an ordinal.
+    using placement = std::variant<duration, std::string>;
+
+    /// To give the point at `place` in order_ its placement number `rank`.
+    struct task {
+        std::shared_ptr<const variant> parent;
+        std::size_t place = 0;
+        std::size_t rank = 0;
+        std::uint64_t weight = 1;
+
+        [[nodiscard]] std::uint64_t cost() const { return weight * (rank + 1); }
+    };
+    static constexpr std::size_t seed_place = SIZE_MAX;
+    /// How far a probe looks beyond the stored time of a point.
+    static constexpr duration horizon = 30s;
+
+    [[nodiscard]] const point& point_at(std::size_t place) const {
+        return points_.all()[order_[place].index];
+    }
+
+    [[nodiscard]] bool depends_on_time() const {
+        return std::ranges::any_of(points_.all(), [&](const point& it) {
+            return it.is_timed() && (it.begins_fault || it.ends_fault ||
+                                     length_of(it, points_.original()) > duration{0});
+        });
+    }
+
+    /// Runs the stored schedule and adds the first tasks.
+    void begin() {
+        const schedule& stored = points_.stored();
+        const outcome first = trial_(stored);
+        ++result_.trials;
+        if (app_.has_slow_trials && !app_.detail_parameter.empty()) {
+            schedule detailed = stored;
+            detailed.application.parameters[app_.detail_parameter] = "on";
+            budget_.calibrate(first.counters.events, trial_(detailed).counters.events);
+            ++result_.trials;
+        }
+        const marked_run run(app_, stored, first);
+        if (!has_landmarks_) {
+            order_ = describe_points(points_, run);
+            for (described_point& each : order_) each.landmarks.clear();
+        }
+        const run_summary summary = summary_of(points_.original(), run);
+        summaries_.emplace(to_text(stored), summary);
+        first_shape_ = summary.shape;
+        extend(points_.original(), summary, 0, 1);
+        // An edit can change which random numbers a program draws, and thus its leader.
+        const bool has_seed = stored.application.parameters.contains("seed");
+        if (has_seed || app_.has_slow_trials) add({nullptr, seed_place, 0, has_seed ? 2U : 4U});
+    }
+
+    void add(task next) { tasks_.emplace(next.cost(), std::move(next)); }
+
+    /// Adds a task for each point from `first` on.
+    void extend(const variant& values, const run_summary& summary, std::size_t first,
+                std::uint64_t cost) {
+        const auto parent = std::make_shared<const variant>(values);
+        bool follows_difference = false;
+        for (std::size_t place = first; place < order_.size(); ++place) {
+            const point& each = point_at(place);
+            if (!each.is_timed() && !app_.has_slow_trials) continue;
+            const bool is_idle = each.is_timed() && length_of(each, values) <= 1ms;
+            const bool is_spare =
+                each.kind == point::form::gap && !each.begins_fault && !each.ends_fault && is_idle;
+            // The first difference explains the later ones, so it is corrected first.
+            const bool is_urgent = summary.fits[place] == fit::differs && !follows_difference;
+            const std::uint64_t factor = is_urgent            ? 1
+                                         : follows_difference ? 6
+                                         : is_spare           ? 6
+                                         : is_idle            ? 4
+                                                              : 2;
+            follows_difference = follows_difference || is_urgent;
+            add({parent, place, 0, cost * factor * (cost > 1 ? 2 : 1)});
+        }
+    }
+
+    void try_seed(task next) {
+        variant values = points_.original();
+        values.seed = std::to_string(next.rank + 1);
+        const run_summary summary = visit(values);
+        const auto& parameters = points_.stored().application.parameters;
+        const bool is_stored = parameters.contains("seed") && parameters.at("seed") == *values.seed;
+        if (summary.shape == first_shape_ && !is_stored) return;  // the seed does not matter
+        extend(values, summary, 0, next.cost());
+        ++next.rank;
+        add(std::move(next));
+    }
+
+    void try_move(task next) {
+        const std::vector<placement>& places = placements_for(*next.parent, next.place);
+        if (next.rank >= places.size() || result_.failing || budget_.is_spent()) return;
+        const variant values = moved(*next.parent, point_at(next.place), places[next.rank]);
+        const run_summary summary = visit(values);
+        extend(values, summary, next.place + 1, next.cost());
+        ++next.rank;
+        add(std::move(next));
+    }
+
+    [[nodiscard]] static variant moved(variant values, const point& place, const placement& to) {
+        if (place.is_timed()) return with_length(std::move(values), place, std::get<duration>(to));
+        deviation& line = values.deviations[place.index].value();
+        if (place.kind == point::form::site) {
+            line.site = site_label(std::get<std::string>(to));
+        } else {
+            line.arguments.back() = std::get<std::string>(to);
+        }
+        return values;
+    }
+
+    /// Returns the variant in which the point and all later ones are postponed or left out.
+    [[nodiscard]] variant probe_for(variant values, std::size_t first) const {
+        const point& subject = point_at(first);
+        if (subject.kind == point::form::length)
+            values = with_length(values, subject, length_of(subject, values) + horizon);
+        for (std::size_t place = first; place < order_.size(); ++place) {
+            const point& each = point_at(place);
+            if (each.kind == point::form::site) values.deviations[each.index].reset();
+            if (each.kind != point::form::gap || values.last_gap) continue;
+            values.gaps[each.index] += horizon;
+            values.last_gap = each.index;
+        }
+        return values;
+    }
+
+    const std::vector<placement>& placements_for(const variant& values, std::size_t place) {
+        const point& subject = point_at(place);
+        const variant probe = probe_for(values, place);
+        const auto [entry, is_new] =
+            placements_.try_emplace({place, to_text(points_.schedule_of(probe))});
+        std::vector<placement>& all = entry->second;
+        if (!is_new) return all;
+        if (subject.kind == point::form::awaited) {
+            const std::string& word = values.deviations[subject.index].value().arguments.back();
+            const auto ordinal = parse_number<std::int32_t>(word.substr(1)).value_or(1);
+            for (const std::int64_t shift : {0, 1, -1, 2, -2, 3, 4, -3, 6, 8})
+                if (ordinal + shift > 0) all.emplace_back("#" + std::to_string(ordinal + shift));
+        } else if (subject.is_timed()) {
+            for (const duration each : lengths_for(values, probe, place)) all.emplace_back(each);
+        } else {
+            for (std::string& each : labels_for(values, probe, place))
+                all.emplace_back(std::move(each));
+        }
+        return all;
+    }
+
+    std::vector<duration> lengths_for(const variant& values, const variant& probe,
+                                      std::size_t place) {
+        const point& subject = point_at(place);
+        const marked_run run = run_variant(probe);
+        const auto end = points_.position_of(subject, probe, run);
+        if (!end) return {};
+        const duration start = end->time - length_of(subject, probe);
+        std::vector<duration> lengths = times_for({.earliest = start,
+                                                   .current = start + length_of(subject, values),
+                                                   .latest = end->time,
+                                                   .focus = subject.focus,
+                                                   .landmarks = order_[place].landmarks},
+                                                  run);
+        for (duration& each : lengths) each -= start;
+        // For a deviation, 0 would mean that its fault never ends.
+        if (subject.kind == point::form::length) std::erase(lengths, duration{0});
+        return lengths;
+    }
+
+    std::vector<std::string> labels_for(const variant& values, const variant& probe,
+                                        std::size_t place) {
+        const marked_run run = run_variant(probe);
+        site_question question{.current = values.deviations[point_at(place).index].value(),
+                               .landmarks = order_[place].landmarks};
+        for (std::size_t earlier = 0; earlier < place; ++earlier) {
+            if (!point_at(earlier).begins_fault) continue;
+            if (const auto start = points_.position_of(point_at(earlier), probe, run))
+                question.marks_min = std::max(question.marks_min, start->marks);
+        }
+        return sites_for(question, run);
+    }
+
+    /// Runs a variant, unless it has run before.
+    run_summary visit(const variant& values) {
+        const auto [entry, is_new] = summaries_.try_emplace(to_text(points_.schedule_of(values)));
+        if (is_new) entry->second = summary_of(values, run_variant(values));
+        return entry->second;
+    }
+
+    [[nodiscard]] run_summary summary_of(const variant& values, const marked_run& run) const {
+        run_summary summary{.fits = {}, .shape = run.shape()};
+        for (std::size_t place = 0; place < order_.size(); ++place) {
+            const point& each = point_at(place);
+            const auto here = points_.position_of(each, values, run);
+            if (here && !has_landmarks_) {
+                summary.fits.push_back(fit::unknown);
+                continue;
+            }
+            const bool is_same =
+                here && is_same_place(order_[place].landmarks,
+                                      run.landmarks(*here, each.focus, !each.is_timed()));
+            summary.fits.push_back(is_same ? fit::same : fit::differs);
+        }
+        return summary;
+    }
+
+    marked_run run_variant(const variant& values) {
+        const schedule input = points_.schedule_of(values);
+        const outcome report = trial_(input);
+        budget_.charge(report);
+        ++result_.trials;
+        ++result_.neighbours;
+        marked_run run(app_, input, report);
+        const auto described = [&] {
+            return nearby_schedule{input, points_.edits_of(values), report};
+        };
+        if (report.verdict == verdict::holds) {
+            const bool is_whole = !values.last_gap &&
+                                  input.deviations.size() == values.deviations.size() &&
+                                  std::count(report.met.begin(), report.met.end(), false) == 0;
+            if (is_whole && !result_.fitting) result_.fitting = described();
+        } else if (!report.violation || !same_failure(*report.violation, expected_)) {
+            ++result_.undecided;
+        } else if (!adds_overlap(values, run)) {
+            result_.failing = described();
+        }
+        return run;
+    }
+
+    /// Whether a fault begins before the end of one that it followed in the stored run. The system
+    /// may not be meant to survive both at once.
+    [[nodiscard]] bool adds_overlap(const variant& values, const marked_run& run) const {
+        if (!has_landmarks_ || !points_.has_several_targets()) return false;
+        duration last_end{0};
+        for (std::size_t place = 0; place < order_.size(); ++place) {
+            const point& each = point_at(place);
+            const auto here = points_.position_of(each, values, run);
+            if (here && each.begins_fault && here->time < last_end) return true;
+            if (here && each.ends_fault) last_end = std::max(last_end, here->time);
+        }
+        return false;
+    }
+
+    const application& app_;
+    schedule_points points_;
+    const violation& expected_;
+    const traced_trial& trial_;
+    work_budget budget_;
+    std::vector<described_point> order_;  // as in the stored run, or else in the first one
+    bool has_landmarks_;
+    std::uint64_t first_shape_ = 0;
+    std::multimap<std::uint64_t, task> tasks_;      // by cost, then in the order added
+    std::map<std::string, run_summary> summaries_;  // by schedule
+    std::map<std::pair<std::size_t, std::string>, std::vector<placement>> placements_;  // by probe
+    neighbourhood_outcome result_;
+};
+
+}  // namespace
+}  // namespace detail::nearby
+
+std::string landmarks_of(const application& app, const schedule& input, const outcome& result) {
+    using namespace detail::nearby;
+    return encode_points(describe_points({app, input}, {app, input, result}));
+}
+
+neighbourhood_outcome search_neighbourhood(const application& app, const schedule& stored,
+                                           const violation& expected, const traced_trial& trial,
+                                           const neighbourhood_options& options) {
+    return detail::nearby::neighbourhood_search(app, stored, expected, trial, options).run();
+}
+
+}  // namespace partita

@@ -1,0 +1,255 @@
+// No single rule follows every edit, so four take turns: the place that the landmarks indicate, the
+// stored place with a changed number, the adjacent events, and one event of every class.
+
+#include "placements.hpp"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include <partita/text/list.hpp>
+
+namespace partita::detail::nearby {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t placements_max = 500;
+
+/// Takes one element of each list in turn, and skips repetitions.
+template <typename Value>
+std::vector<Value> in_turns(const std::vector<std::vector<Value>>& lists) {
+    std::vector<Value> all;
+    std::set<Value> taken;
+    std::vector<std::size_t> next(lists.size(), 0);
+    for (bool has_more = true; has_more && all.size() < placements_max;) {
+        has_more = false;
+        for (std::size_t index = 0; index < lists.size(); ++index) {
+            const std::vector<Value>& list = lists[index];
+            while (next[index] < list.size() && !taken.insert(list[next[index]]).second)
+                ++next[index];
+            if (next[index] == list.size()) continue;
+            all.push_back(list[next[index]++]);
+            has_more = true;
+        }
+    }
+    return all;
+}
+
+std::size_t distance_between(std::size_t one, std::size_t other) {
+    return std::max(one, other) - std::min(one, other);
+}
+
+/// An event that may correspond to a landmark, and the time that follows from the landmark's age.
+struct estimate {
+    std::size_t mark = 0;
+    duration time{0};
+    int score = 0;
+};
+
+/// Rates how well the events before a position agree with the landmarks. An added request changes
+/// ordinals and an added sleep changes ages, so each counts by itself.
+int agreement(std::span<const landmark> landmarks, position place, const marked_run& probe) {
+    int score = 0;
+    for (const landmark& each : landmarks) {
+        const std::span<const std::size_t> members = probe.members(each.event.digest);
+        const auto count = static_cast<std::size_t>(std::ranges::lower_bound(members, place.marks) -
+                                                    members.begin());
+        if (count == 0) continue;
+        const duration age = place.time - probe.marks()[members[count - 1]].time;
+        score += 2 + (count >= each.event.ordinal ? 1 : 0) + (count == each.event.ordinal ? 1 : 0) +
+                 (is_same_age(each.age, age) ? 2 : 0);
+    }
+    return score;
+}
+
+/// Returns the estimates from the members of each landmark's class, the best first. In a tie, the
+/// later landmark wins, and then the member nearer to the stored ordinal.
+std::vector<estimate> estimates_of(std::span<const landmark> landmarks, const marked_run& probe) {
+    constexpr std::size_t shift_max = 200;
+    constexpr std::size_t estimates_max = 60;
+    std::vector<estimate> all;
+    const auto add = [&](const landmark& each, std::size_t index) {
+        const duration time = probe.marks()[index].time + each.age;
+        const position place = each.age == 0s ? position{time, index + 1} : probe.at_time(time);
+        all.push_back({index, time, agreement(landmarks, place, probe)});
+    };
+    for (std::size_t shift = 0; shift <= shift_max; ++shift) {
+        for (const landmark& each : landmarks) {
+            const std::span<const std::size_t> members = probe.members(each.event.digest);
+            if (members.empty()) continue;
+            const std::size_t stored =
+                std::clamp<std::size_t>(each.event.ordinal, 1, members.size()) - 1;
+            if (stored + shift < members.size()) add(each, members[stored + shift]);
+            if (shift > 0 && shift <= stored) add(each, members[stored - shift]);
+        }
+    }
+    std::ranges::stable_sort(all, std::greater{}, &estimate::score);
+    all.resize(std::min(all.size(), estimates_max));
+    return all;
+}
+
+/// Orders marks so that every class has its first and last member before any has its second.
+std::size_t turn_of(const mark& event, const marked_run& probe) {
+    const class_member member = event.classes.front();
+    const std::size_t from_end = probe.members(member.digest).size() - member.ordinal;
+    return std::min(2 * std::size_t{member.ordinal}, 4 * from_end + 3) + (event.is_minor ? 2 : 0);
+}
+
+/// Returns the indexes of the marks that are not minor, from `centre` outwards.
+std::vector<std::size_t> outwards(const std::vector<const mark*>& marks, std::size_t centre) {
+    std::vector<std::size_t> later;
+    std::vector<std::size_t> earlier;
+    for (std::size_t index = 0; index < marks.size(); ++index) {
+        if (!marks[index]->is_minor) (index < centre ? earlier : later).push_back(index);
+    }
+    std::ranges::reverse(earlier);
+    return in_turns<std::size_t>({later, earlier});
+}
+
+/// Returns the indexes of all marks, by turn_of() and then from `centre` outwards.
+std::vector<std::size_t> by_class(const std::vector<const mark*>& marks, std::size_t centre,
+                                  const marked_run& probe) {
+    std::vector<std::tuple<std::size_t, std::size_t, std::size_t>> keys;
+    keys.reserve(marks.size());
+    for (std::size_t index = 0; index < marks.size(); ++index)
+        keys.emplace_back(turn_of(*marks[index], probe), distance_between(index, centre), index);
+    std::ranges::sort(keys);
+    std::vector<std::size_t> indexes;
+    indexes.reserve(keys.size());
+    for (const auto& each : keys) indexes.push_back(std::get<2>(each));
+    return indexes;
+}
+
+/// Returns a time between that of a mark and the next later one.
+duration soon_after(const std::vector<const mark*>& marks, std::size_t index) {
+    constexpr duration delay_max = 50ms;
+    const duration time = marks[index]->time;
+    const auto next = std::ranges::upper_bound(marks, time, {}, &mark::time);
+    return time +
+           (next == marks.end() ? delay_max : std::min(((*next)->time - time) / 2, delay_max));
+}
+
+/// Returns times around `centre` on every scale. Edits add time more often than they remove it.
+std::vector<duration> ladder(duration earliest, duration centre) {
+    const duration length = centre - earliest;
+    std::vector<duration> times{centre, centre + std::max<duration>(length, 2ms)};
+    for (const duration offset : std::initializer_list<duration>{
+             1s, 20ms, 4s, -length / 2, 200ms, 2ms, 10s, -2ms, 2s, 500ms, -20ms, 60ms, -200ms, 6s,
+             6ms, -1s, 3s, 20s, -length})
+        times.push_back(centre + offset);
+    return times;
+}
+
+/// Returns `NODE at`, `NODE after` or `SOURCE ->`.
+std::string_view head_of(std::string_view label) {
+    return label.substr(0, label.find(' ', label.find(' ') + 1));
+}
+
+std::size_t ordinal_in(std::string_view label) {
+    return parse_number<std::size_t>(label.substr(label.rfind('#') + 1)).value_or(0);
+}
+
+/// Returns the index of the site nearest to the estimate. With a stem, prefers sites that have it.
+std::size_t nearest_site(const std::vector<marked_site>& sites, const marked_run& probe,
+                         const estimate& target, std::string_view stem) {
+    const auto key = [&](const marked_site& it) {
+        return std::tuple(!stem.empty() && stem_of(it.label) != stem,
+                          std::chrono::abs(probe.marks()[it.mark].time - target.time),
+                          distance_between(it.mark, target.mark));
+    };
+    return static_cast<std::size_t>(std::ranges::min_element(sites, {}, key) - sites.begin());
+}
+
+/// With a smaller buffer, one write becomes several at the same instant. Returns the last.
+std::size_t end_of_burst(const std::vector<marked_site>& sites, const marked_run& probe,
+                         std::size_t first) {
+    const auto time_of = [&](std::size_t index) { return probe.marks()[sites[index].mark].time; };
+    std::size_t last = first;
+    for (std::size_t index = first; index < sites.size() && time_of(index) == time_of(first);
+         ++index) {
+        if (stem_of(sites[index].label) == stem_of(sites[first].label)) last = index;
+    }
+    return last;
+}
+
+}  // namespace
+
+std::vector<duration> times_for(const time_question& question, const marked_run& probe) {
+    std::vector<duration> indicated;
+    for (const estimate& each : estimates_of(question.landmarks, probe))
+        indicated.push_back(std::clamp(each.time, question.earliest, question.latest));
+    const duration centre = indicated.empty() ? question.current : indicated.front();
+    std::vector<const mark*> marks;
+    for (const mark& each : probe.marks()) {
+        if (is_in(question.focus, each) && each.time >= question.earliest &&
+            each.time < question.latest)
+            marks.push_back(&each);
+    }
+    const auto middle = static_cast<std::size_t>(
+        std::ranges::upper_bound(marks, centre, {}, &mark::time) - marks.begin());
+    const auto times_after = [&](const std::vector<std::size_t>& indexes) {
+        std::vector<duration> times;
+        times.reserve(indexes.size());
+        for (const std::size_t index : indexes) times.push_back(soon_after(marks, index));
+        return times;
+    };
+    std::vector<duration> times = in_turns<duration>({indicated, ladder(question.earliest, centre),
+                                                      times_after(outwards(marks, middle)),
+                                                      times_after(by_class(marks, middle, probe))});
+    std::erase_if(times, [&](duration it) { return it < question.earliest; });
+    return times;
+}
+
+std::vector<marked_site> sites_like(const deviation& line, const marked_run& run) {
+    const auto action = parse_action(line);
+    if (!action) return {};
+    const std::string& label = line.site.text();
+    const node_id node = event_node_of(label);
+    const std::string own_events = label.substr(0, label.find(' ')) + " at";
+    std::vector<marked_site> sites;
+    for (const marked_site& each : run.sites()) {
+        const mark& event = run.marks()[each.mark];
+        const std::string_view head = head_of(each.label);
+        const bool is_own = head == own_events && each.label.starts_with(event.node.name() + " ");
+        if (!is_own && (head != head_of(label) || event.node != node)) continue;
+        // A partition at a packet drops that packet, and no fault drops those of a client.
+        if (is_own && event.is_outside && action->kind == fault_kind::partition) continue;
+        if (is_site_of(action->form->place, each.label)) sites.push_back(each);
+    }
+    return sites;
+}
+
+std::vector<std::string> sites_for(const site_question& question, const marked_run& probe) {
+    std::vector<marked_site> sites = sites_like(question.current, probe);
+    std::erase_if(sites, [&](const marked_site& it) { return it.mark + 1 < question.marks_min; });
+    if (sites.empty()) return {};
+    const std::string& label = question.current.site.text();
+    std::vector<std::size_t> indicated;
+    for (const estimate& each : estimates_of(question.landmarks, probe)) {
+        const std::size_t similar = nearest_site(sites, probe, each, stem_of(label));
+        indicated.insert(indicated.end(), {similar, end_of_burst(sites, probe, similar),
+                                           nearest_site(sites, probe, each, {})});
+    }
+    std::vector<std::size_t> renumbered;
+    std::vector<const mark*> marks;
+    for (std::size_t index = 0; index < sites.size(); ++index) {
+        marks.push_back(&probe.marks()[sites[index].mark]);
+        if (stem_of(sites[index].label) == stem_of(label)) renumbered.push_back(index);
+    }
+    std::ranges::reverse(renumbered);  // in a tie, the larger ordinal comes first
+    std::ranges::stable_sort(renumbered, {}, [&](std::size_t it) {
+        return distance_between(ordinal_in(sites[it].label), ordinal_in(label));
+    });
+    const std::size_t centre = !indicated.empty()    ? indicated.front()
+                               : !renumbered.empty() ? renumbered.front()
+                                                     : 0;
+    std::vector<std::string> labels;
+    for (const std::size_t index :
+         in_turns<std::size_t>({indicated, renumbered, indicated, outwards(marks, centre),
+                                by_class(marks, centre, probe)}))
+        labels.push_back(sites[index].label);
+    return labels;
+}
+
+}  // namespace partita::detail::nearby

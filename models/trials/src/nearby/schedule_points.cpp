@@ -1,0 +1,168 @@
+#include "schedule_points.hpp"
+
+#include <algorithm>
+
+#include <partita/faults/fault_row.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/duration.hpp>
+
+namespace partita::detail::nearby {
+namespace {
+
+/// Returns the time that a step lets pass, if it does nothing else.
+std::optional<duration> idle_time_of(const application& app, const step& each) {
+    if (const auto* const wait = std::get_if<wait_step>(&each)) return wait->duration;
+    const auto* const call = std::get_if<command>(&each);
+    if (call == nullptr || !app.runs_programs || call->name != "sleep" || call->background ||
+        call->arguments.size() != 1)
+        return std::nullopt;
+    const auto time = parse_duration(call->arguments.front() + "s");
+    return time ? std::optional(*time) : std::nullopt;
+}
+
+}  // namespace
+
+schedule_points::schedule_points(const application& app, schedule input)
+    : stored_(std::move(input)) {
+    add_gaps(app);
+    for (std::size_t index = 0; index < stored_.deviations.size(); ++index) add_deviation(index);
+}
+
+/// There is a gap wherever the schedule waits, next to each fault step, and after the last step.
+void schedule_points::add_gaps(const application& app) {
+    const std::vector<step>& steps = stored_.steps;
+    const auto is_fault = [&](std::size_t index) {
+        return std::holds_alternative<fault_step>(steps[index]);
+    };
+    std::size_t first = 0;
+    duration length{0};
+    for (std::size_t index = 0; index < steps.size(); ++index) {
+        if (const auto time = idle_time_of(app, steps[index])) {
+            length += *time;
+            continue;
+        }
+        if (first < index || is_fault(index) || (index > 0 && is_fault(index - 1)))
+            add_gap({first, index}, length);
+        first = index + 1;
+        length = {};
+    }
+    add_gap({first, steps.size()}, length);
+}
+
+void schedule_points::add_gap(step_range range, duration length) {
+    point gap{.kind = point::form::gap, .index = gaps_.size()};
+    const auto* const next = range.last < stored_.steps.size()
+                                 ? std::get_if<fault_step>(&stored_.steps[range.last])
+                                 : nullptr;
+    if (const auto fault = next == nullptr ? result<read_fault>{} : parse_fault(*next);
+        next != nullptr && fault) {
+        gap.ends_fault = fault->ends || fault->nodes().empty();
+        gap.begins_fault = !gap.ends_fault;
+        if (gap.begins_fault) gap.focus = fault->faulty();
+        add_targets(gap.focus);
+    }
+    gaps_.push_back(range);
+    original_.gaps.push_back(length);
+    points_.push_back(std::move(gap));
+}
+
+void schedule_points::add_deviation(std::size_t index) {
+    const deviation& line = stored_.deviations[index];
+    original_.deviations.emplace_back(line);
+    const std::string& label = line.site.text();
+    add_targets({node_id(label.substr(0, label.find(' ')))});
+    points_.push_back({.kind = point::form::site,
+                       .index = index,
+                       .focus = {event_node_of(label)},
+                       .begins_fault = true});
+    const auto action = parse_action(line);
+    if (!action || line.arguments.empty()) return;
+    if (action->form->argument == fault_word::time) {
+        points_.push_back({.kind = point::form::length, .index = index, .ends_fault = true});
+    } else if (line.arguments.back().starts_with('#')) {
+        points_.push_back({.kind = point::form::awaited, .index = index});
+    }
+}
+
+void schedule_points::add_targets(const std::vector<node_id>& nodes) {
+    for (const node_id each : nodes) {
+        if (std::ranges::count(targets_, each) == 0) targets_.push_back(each);
+    }
+}
+
+std::vector<step> schedule_points::steps_through(const variant& values, std::size_t gap) const {
+    std::vector<step> steps;
+    std::size_t next = 0;
+    for (std::size_t index = 0; index <= gap; ++index) {
+        const bool is_edited = values.gaps[index] != original_.gaps[index];
+        for (; next < (is_edited ? gaps_[index].first : gaps_[index].last); ++next)
+            steps.push_back(stored_.steps[next]);
+        if (is_edited && values.gaps[index] > duration{0})
+            steps.emplace_back(wait_step{values.gaps[index]});
+        next = gaps_[index].last;
+    }
+    return steps;
+}
+
+schedule schedule_points::schedule_of(const variant& values) const {
+    schedule output{
+        stored_.application, steps_through(values, values.last_gap.value_or(gaps_.size() - 1)), {}};
+    if (values.seed) output.application.parameters["seed"] = *values.seed;
+    for (const auto& each : values.deviations) {
+        if (each) output.deviations.push_back(*each);
+    }
+    return output;
+}
+
+std::vector<std::string> schedule_points::edits_of(const variant& values) const {
+    std::vector<std::string> edits;
+    if (values.seed) edits.push_back("set seed=" + *values.seed);
+    const std::size_t last = values.last_gap.value_or(gaps_.size() - 1);
+    for (std::size_t index = 0; index <= last; ++index) {
+        const std::size_t next = gaps_[index].last;
+        const bool is_end = next == stored_.steps.size();
+        if (values.gaps[index] != original_.gaps[index]) {
+            edits.push_back("waited " + to_text(values.gaps[index]) + " instead of " +
+                            to_text(original_.gaps[index]) +
+                            (is_end ? " at the end" : " before " + to_text(stored_.steps[next])));
+        }
+        if (index == last && !is_end)
+            edits.push_back("left out the steps from " + to_text(stored_.steps[next]) + " on");
+    }
+    for (std::size_t index = 0; index < values.deviations.size(); ++index) {
+        const std::optional<deviation>& edited = values.deviations[index];
+        const std::string before = to_text(stored_.deviations[index]);
+        if (edited == stored_.deviations[index]) continue;
+        edits.push_back(edited ? "replaced " + before + " with " + to_text(*edited)
+                               : "left out " + before);
+    }
+    return edits;
+}
+
+std::optional<position> schedule_points::position_of(const point& place, const variant& values,
+                                                     const marked_run& run) const {
+    if (place.kind == point::form::gap) {
+        if (place.index > values.last_gap.value_or(SIZE_MAX)) return std::nullopt;
+        return run.before_step(steps_through(values, place.index).size());
+    }
+    const std::optional<deviation>& line = values.deviations[place.index];
+    const auto site = line ? run.at_deviation(line->site) : std::nullopt;
+    if (!site || place.kind != point::form::length) return site;
+    return run.at_time(site->time + length_of(place, values));
+}
+
+duration length_of(const point& place, const variant& values) {
+    if (place.kind == point::form::gap) return values.gaps[place.index];
+    return parse_duration(values.deviations[place.index].value().arguments.back()).value();
+}
+
+variant with_length(variant values, const point& place, duration length) {
+    if (place.kind == point::form::gap) {
+        values.gaps[place.index] = length;
+    } else {
+        values.deviations[place.index].value().arguments.back() = to_text(length);
+    }
+    return values;
+}
+
+}  // namespace partita::detail::nearby
