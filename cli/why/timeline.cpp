@@ -104,7 +104,7 @@ std::string clause_of(const application& app, const traced_event& event, const s
         case delay: return effect("delayed");
         case duplicate: return effect("duplicated");
         case rewrite: return effect("altered");
-        case fire: return "the timer " + (content.empty() ? "" : content + " ") + "of " + node + " fires";
+        case fire: return "a timer of " + node + " fires" + (content.empty() ? "" : ": " + content);
         case disk: return node + " uses its disk (" + words + ")";
         case disk_fault: return "the disk of " + node + " has a fault (" + words + ")";
         case bound: return "the trial reaches a bound (" + words + ")";

@@ -61,7 +61,9 @@ TEST(check_command, reports_an_illegal_history_with_its_lines) {
         run.out.ends_with("shortest illegal prefix: up to line 7\n"
                           "does not fit: lines 6 and 7: process 1 read : ok 1\n"
                           "related:      lines 1 and 2: process 0 write 1 : ok\n"
-                          "related:      lines 3 and 4: process 0 write 2 : ok\n"))
+                          "related:      lines 3 and 4: process 0 write 2 : ok\n"
+                          "read: 2 ok, 0 failed, 0 unknown\n"
+                          "write: 2 ok, 0 failed, 0 unknown\n"))
         << run;
 }
 

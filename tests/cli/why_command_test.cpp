@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <partita/applications/commit.hpp>
+#include <partita/applications/reliable_broadcast.hpp>
 #include <partita/checkers/transactions.hpp>
 #include <partita/partita.hpp>
 #include <partita/testing/fault_test.hpp>
@@ -115,6 +116,53 @@ TEST(why, names_the_data_that_a_crash_loses) {
                          "fault crash n1\nfault restart n1\nn1 read x\n");
     EXPECT_THAT(run.out,
                 testing::ContainsRegex("n1 restarts at .* the.crash:.kv/object/x.is.missing"));
+}
+
+TEST(why, lists_an_immediate_restart_in_one_line) {
+    const auto run = why({},
+                         "app leased-lock bug=forgets-number\nn3 add &\nn2 add\n"
+                         "restart n1 at receive n2 -> n1 ask #1\n");
+    const std::string events = run.out.substr(run.out.find("Events that lead"));
+    EXPECT_THAT(events, HasSubstr("n1 crashes and restarts\n"));
+    EXPECT_EQ(count_of(events, "restart"), 1U) << run;
+    EXPECT_EQ(count_of(events, "crashes"), 1U) << run;
+    EXPECT_THAT(run.out, HasSubstr("The property holds without `n3 add &`. It also holds without "
+                                   "`n2 add`, but then\nthe run does not reach every fault."));
+}
+
+TEST(why, lists_the_timer_the_response_and_the_nodes_that_the_property_does_not_name) {
+    const auto run = why({},
+                         "app atomic-commit bug=late-vote\nn1 commit 42\n"
+                         "delay n3 -> n1 vote_cast #1 by 1s\n");
+    for (const char* event : {"n1 timer fires", "client gets fail", "n3 notes decided"})
+        EXPECT_THAT(run.out.substr(run.out.find("Events that lead")), HasSubstr(event));
+}
+
+TEST(why, prints_a_note_that_has_words_once) {
+    application app = commit::lampson_2pc();
+    app.told.push_back({message_type_of<delivered>.hash,
+                        [](std::span<const std::byte>) { return std::string("delivers"); }});
+    EXPECT_THAT(cli::diagnose({app, *parse_schedule(lost_commit)}).neighbours.front().text,
+                HasSubstr("#1`, n2 delivers and the property holds. The runs first differ at event "
+                          "29: the message commit{"));
+}
+
+TEST(why, and_all_other_commands_escape_what_a_terminal_would_act_on) {
+    const test_directory here;
+    const std::string file =
+        here.write("a.schedule",
+                   "app lampson-2pc nodes=3\nn1 broadcast a\xe2\x80\xae\xe2\x80\xac\xc2\x9b\n"
+                   "omit n1 -> n2 commit #1\n");
+    for (const std::string& command :
+         {"why " + file, "run --trace " + file, "run --json " + file, "trace --lines " + file,
+          "corpus add --corpus c\x1b.db " + file,
+          std::string("regress --corpus c\x1b.db --junit junit.xml")}) {
+        const auto run = here.call(words(command));
+        EXPECT_LE(run.code, 1) << run;
+        EXPECT_EQ((run.out + run.err).find_first_of("\x1b\x9b\xae"), std::string::npos) << run;
+    }
+    // The id that the released program gives to this counterexample.
+    EXPECT_THAT(here.call(words("corpus list --corpus c\x1b.db")).out, testing::StartsWith("4e80"));
 }
 
 TEST(why, is_not_misled_by_values) {

@@ -104,9 +104,10 @@ TEST(discovery_text, errors_state_the_expected_syntax) {
         EXPECT_TRUE(contains(options.error(), expected)) << options.error();
         EXPECT_FALSE(contains(options.error(), "\n")) << options.error();
     }
-    EXPECT_EQ(parse_discovery("list:\n\x1b[2J").error(),
-              R"(discovery "list:??[2J": expected HOST:PORT with a port from 1 to 65535, or an )"
-              R"(IPv6 address in brackets ([::1]:9000), found "??[2J")");
+    EXPECT_EQ(
+        parse_discovery("list:\n\x1b[2J").error(),
+        R"(discovery "list:\n\x1b[2J": expected HOST:PORT with a port from 1 to 65535, or an )"
+        R"(IPv6 address in brackets ([::1]:9000), found "\n\x1b[2J")");
 }
 
 std::string one_of(std::vector<std::string> words) { return *rc::gen::elementOf(words); }

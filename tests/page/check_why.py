@@ -175,7 +175,8 @@ def check_text_stays_text(pages: Pages) -> None:
     assert "<script>ran=1" in fields and "w" * 10_000 in fields
     marks = {"\u202e", "\u200f"}
     assert not marks & set(pages.browser.text("main") + pages.browser.text("header div"))
-    assert pages.count("#schedule bdi") == 2
+    assert r"\xe2\x80\xae" in pages.browser.run(
+        "return document.querySelector('#schedule').textContent")
     assert pages.browser.run("return document.documentElement.scrollWidth") <= 500
 
 

@@ -491,7 +491,7 @@ TEST(net_handshake, names_that_would_corrupt_a_log_are_refused) {
     expect_refused(carry(left, side("n2", 2)), refusal_code::malformed, "address");
     left = side("n1", 1);
     left.cluster = "bl\nue";
-    expect_refused(carry(left, side("n2", 2)), refusal_code::wrong_cluster, "bl?ue");
+    expect_refused(carry(left, side("n2", 2)), refusal_code::wrong_cluster, R"(bl\nue)");
 }
 
 TEST(net_handshake, invalid_lanes_are_refused) {
@@ -512,7 +512,7 @@ TEST(net_handshake, a_refusal_reaches_the_log_as_one_line) {
     (void)from.start();
     const auto end = from.on_frame(frame.kind, frame.body);
     EXPECT_EQ(end.failed->code, refusal_code::too_many_connections);
-    EXPECT_EQ(end.failed->text, "refused by the other side: full?[2J?up");
+    EXPECT_EQ(end.failed->text, R"(refused by the other side: full\x1b[2J\nup)");
     EXPECT_FALSE(end.send);
 }
 

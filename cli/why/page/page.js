@@ -284,11 +284,8 @@ function showLegend() {
 
 document.title = document.querySelector("h1").textContent = data.headline;
 at("because").textContent = data.because;
-for (const id of /** @type {const} */ (["schedule", "replay"])) {
-  // These are for copying, so direction marks stay, but isolated from the text around them.
-  at(id).append(...data[id].split(/(\p{Bidi_Control})/u).map((part, index) =>
-    index % 2 ? d3.create("bdi").text(part).node() : part));
-}
+at("schedule").textContent = data.schedule;
+at("replay").textContent = data.replay;
 for (const text of data.paragraphs) setProse(d3.select("#findings").append("p").node(), text);
 for (const { line, verdict } of data.runs)
   runChoice.add(new Option(line ? `without ${line} (${verdict})` : "original"));

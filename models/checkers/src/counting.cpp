@@ -82,6 +82,8 @@ class set_checker {
     }
 
     check_outcome check_read(std::size_t read) {
+        // Go prints an empty list as null, and Jepsen accepts that.
+        if (history_[read].result.nothing()) return holds(meter_);
         for (const history_value& element : *history_[read].result.list()) {
             if (!meter_.spend()) return bound_exceeded(meter_);
             element_facts& facts = facts_of(element);
@@ -164,7 +166,9 @@ std::string set_operation_error(const client_operation& operation) {
     if (is_add(operation))
         return operation.argument.nothing() ? wrong_argument(operation, "an element") : "";
     if (operation.function != "read") return unknown_function(operation, "add, broadcast or read");
-    if (operation.outcome != response_kind::ok || operation.result.list()) return {};
+    if (operation.outcome != response_kind::ok || operation.result.list() ||
+        operation.result.nothing())
+        return {};
     return wrong_result(operation, "a list of elements");
 }
 

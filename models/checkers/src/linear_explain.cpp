@@ -167,9 +167,9 @@ class order_explainer {
         return *last;
     }
 
-    /// Keeps only the operations near the illegal one, if they have no order from any state that the
-    /// earlier ones can leave. Where values repeat, a proof from the beginning would have to cite
-    /// every earlier write of a value, only to show that it had ended.
+    /// Keeps only the operations near the illegal one, if they have no order from any state that
+    /// the earlier ones can leave. Where values repeat, a proof from the beginning would have to
+    /// cite every earlier write of a value, only to show that it had ended.
     void cut_to_window() {
         if (context_.order != kept_order::real_time || claims_.size() <= claims_without_window_max)
             return;

@@ -181,6 +181,8 @@ class event_reader {
             refuse_entry(event.line, "process: expected a whole number or a name", event.process);
         event.function = function_named(function, event.line);
         event.key = take_entry(record, {"key"});
+        event.is_keyed =
+            take_entry(record, {"keyed?"}) == history_value{true} || options_.keyed_values;
         event.type = type.value_or(event_type::invoke);
         if (type == event_type::invoke) invokers_.insert(event.process);
         const bool is_whole = invokers_.empty() && has_start;
@@ -305,7 +307,7 @@ class event_reader {
 
         history_event response = invocation;
         response.type = type == event_type::invoke ? outcome_of(record, output) : type;
-        if (!has_output && !has_input && is_query(response.function) && !options_.keyed_values)
+        if (!has_output && !has_input && is_query(response.function) && !response.is_keyed)
             invocation.value = {};
         if (has_output) response.result = output;
         if (has_structs && is_map(output) && response.type == event_type::ok)
@@ -335,7 +337,7 @@ class event_reader {
     }
 
     void push(history_event event) {
-        if (options_.keyed_values && !event.value.nothing()) {
+        if (event.is_keyed && !event.value.nothing()) {
             auto* const pair = std::get_if<history_values>(&event.value.is);
             if (pair != nullptr && pair->size() == 2) {
                 history_values parts = std::move(*pair);

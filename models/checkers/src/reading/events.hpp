@@ -23,6 +23,7 @@ struct history_event {
     std::size_t record = 0;  ///< its number in the file, from 1
     event_type type = event_type::invoke;
     bool is_whole = false;  ///< invocation and response come from one record
+    bool is_keyed = false;  ///< `value` is [key, value]
 };
 
 /// Returns the events of a text in file order, and sets `notes`, `ignored` and `skipped` of `file`.

@@ -31,7 +31,7 @@ namespace partita {
 /// `\x1b`.
 [[nodiscard]] std::string hex_escape(char character);
 
-/// Sanitises untrusted text for a log: at most `bytes_max` bytes, `?` for control characters.
+/// Sanitises untrusted text for a log: at most `bytes_max` bytes of legible(text).
 [[nodiscard]] std::string without_controls(std::string_view text, std::size_t bytes_max);
 
 /// A command line that a shell reads back as these words.
