@@ -29,6 +29,8 @@ function(partita_add_tests name)
     if(name STREQUAL trials)
         # These tests use the stock applications.
         target_link_libraries(${target} PRIVATE partita::applications)
+    elseif(name STREQUAL closure)
+        target_link_libraries(${target} PRIVATE partita::trials)
     elseif(name STREQUAL tcp)
         # These tests use private headers of the library for programs.
         target_link_libraries(${target} PRIVATE partita::processes)
@@ -45,7 +47,7 @@ function(partita_add_tests name)
         target_link_libraries(${target} PRIVATE partita::libraft)
     endif()
     # Only these may run the program; the others build without it.
-    if(TARGET partita_program AND NOT name STREQUAL tcp
+    if(TARGET partita_program AND NOT name MATCHES "^(tcp|closure)$"
        AND (name STREQUAL cli OR NOT TARGET partita::${name}))
         add_dependencies(${target} partita_program)
     endif()

@@ -15,6 +15,9 @@ bool is_site_of(site_place place, std::string_view label) {
     const std::size_t node = std::min(label.find(' '), label.size());
     if (label.substr(node).starts_with(" after "))
         return place >= site_place::node && place < site_place::disk;
+    if (place == site_place::local)
+        return label.substr(node).starts_with(" at timer ") ||
+               label.substr(node).starts_with(" at local ");
     const bool at_node = label.substr(node, 4) == " at ";
     if (at_node != (place >= site_place::node)) return false;
     const auto names_message = [&] { return label.find(" -> ") != std::string_view::npos; };
@@ -77,6 +80,8 @@ place_words words_for(site_place place) {
     constexpr std::string_view write = "'n1 at write db #1'";
     if (place == site_place::received_packet) return {"NODE at receive MESSAGE", packet};
     if (place == site_place::packet) return {"NODE at send|receive MESSAGE", packet};
+    if (place == site_place::local)
+        return {"NODE at timer|local TYPE", "'n1 at timer retry #1' or 'n1 at local written #1'"};
     if (place == site_place::writing) return {"NODE at write FILE", write};
     if (place >= site_place::disk) return {"NODE at VERB FILE", write};
     if (place >= site_place::node)
@@ -166,11 +171,17 @@ result<site_action> read_event(const deviation& line, site_action action) {
 result<site_action> parse_action(const deviation& words) {
     site_action action;
     std::vector<std::string_view> expected;
+    int best_rank = -1;
     for (const auto& [kind, form] : all_site_forms()) {
         if (std::find(expected.begin(), expected.end(), form->verb) == expected.end())
             expected.push_back(form->verb);
         if (form->verb != words.action) continue;
-        if (action.form == nullptr || takes(*form, words.arguments)) action = {kind, form, {}};
+        // Of the forms of one verb, prefer one for this site, and then one for these arguments.
+        const int rank = (is_site_of(form->place, words.site.text()) ? 2 : 0) +
+                         (takes(*form, words.arguments) ? 1 : 0);
+        if (rank <= best_rank) continue;
+        best_rank = rank;
+        action = {kind, form, {}};
     }
     if (action.form == nullptr) {
         return reject(words,
@@ -236,7 +247,8 @@ std::vector<std::string> words_of(const site_action& action) {
 
 decision action_table::add(const site_action& action, const site_label& site) {
     const site_place place = action.form->place;
-    return {place == site_place::arriving   ? arrival_of(site.id())
+    has_local_waits_ = has_local_waits_ || place == site_place::local;
+    return {action.form->waits()            ? arrival_of(site.id())
             : place == site_place::unsynced ? unsynced_of(site.id())
                                             : site.id(),
             add(action)};
@@ -244,7 +256,7 @@ decision action_table::add(const site_action& action, const site_label& site) {
 
 action_id action_table::add(const site_action& action) {
     const action_id id = action_id_of(action.form->verb, words_of(action));
-    names_events_ = names_events_ || action.form->place == site_place::arriving;
+    names_events_ = names_events_ || action.form->waits();
     if (find(id) == nullptr) actions_.emplace_back(id, action);
     return id;
 }

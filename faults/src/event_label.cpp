@@ -42,6 +42,7 @@ void add_words(const event_label& event, Words& words) {
     }
     if (event.is_copy) {
         words.add("copy");
+        if (event.copy_number > 1) words.add(std::to_string(event.copy_number));
         words.add("of");
     }
     if (event.type != nullptr) words.add(event.type->name, event.type->hash);
@@ -56,6 +57,15 @@ event_label label_of_original(const envelope& message) {
 }
 
 }  // namespace
+
+event_label label_of_local(const envelope& message, std::uint64_t ordinal) {
+    const bool fires = is_timer_of_actor(message);
+    return {.kind = fires ? event_kind::fire : event_kind::local,
+            .node = message.destination.node,
+            .channel = fires ? message.channel : channel{},
+            .type = message.type,
+            .ordinal = ordinal};
+}
 
 std::uint64_t word_of(node_id id) {
     if (id.bits() >> 63 != 0) return site_hasher::hash_of(id.name());

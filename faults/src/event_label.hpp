@@ -18,6 +18,9 @@ namespace partita {
             .is_copy = message.is_copy};
 }
 
+/// The label of a timer, of the receipt of a write, or of a message of a node to itself.
+[[nodiscard]] event_label label_of_local(const envelope&, std::uint64_t ordinal = 0);
+
 /// The digest of a node's name as a word of a label.
 [[nodiscard]] std::uint64_t word_of(node_id);
 /// The identity of the label, after the words of `prefix`.

@@ -13,6 +13,10 @@ const fault_plan& no_plan() {
     return none;
 }
 
+bool is_left_out(const fault_plan& plan, const envelope& message) {
+    return message.channel.hash == membership_channel.hash && !plan.membership;
+}
+
 /// Whether the fault halts or ends the program of its node.
 bool halts_program(fault_kind kind) {
     return kind == fault_kind::crash || kind == fault_kind::pause || kind == fault_kind::kill ||
@@ -28,11 +32,12 @@ bool combines(const site_action& first, const site_action& second) {
     return std::pair(first.form->verb, first.kind) < std::pair(second.form->verb, second.kind);
 }
 
-/// Whether an action for `place` applies `here`. Node faults also apply at disk operations.
+/// Whether an action for `place` applies `here`: wherever is_site_of() lets a schedule place it.
 bool applies_at(site_place here, site_place place) {
     const bool at_disk = here == site_place::disk || here == site_place::writing;
     return place == here || (at_disk && place >= site_place::node && place < here) ||
-           (here == site_place::node && place >= here && place <= site_place::moment) ||
+           ((here == site_place::node || here == site_place::moment) && place >= site_place::node &&
+            place <= site_place::moment) ||
            (here == site_place::node && place >= site_place::packet) ||
            (here == site_place::node_end && place == site_place::moment);
 }
@@ -53,7 +58,9 @@ void fault_offers::start(const fault_plan& plan, std::span<const action_id> alte
 
 bool fault_offers::covers(const passing& context, bool at_node) const {
     if (alternatives_.empty()) return false;
-    if (context.message.channel.hash == membership_channel.hash && !plan_->membership) return false;
+    // An envelope without a source stands for the end of an event; see at().
+    if (is_left_out(*plan_, context.message) && context.message.source.node != node_id{})
+        return false;
     if (at_node) return plan_->covers(context.here);
     return plan_->covers(context.message.source.node) ||
            plan_->covers(context.message.destination.node);
@@ -62,18 +69,22 @@ bool fault_offers::covers(const passing& context, bool at_node) const {
 std::span<const action_id> fault_offers::at(const passing& context, site_place here,
                                             std::span<const site_action* const> chosen) {
     permitted_.clear();
+    // The events of an overlay are many, so only an immediate restart is tried after them.
+    const bool restarts_only = is_left_out(*plan_, context.message);
     for (const auto& alternative : alternatives_) {
         const site_action& action = *alternative.second;
         const auto precedes = [&](const site_action* each) { return combines(*each, action); };
         if (!applies_at(here, action.form->place) ||
             (context.is_outside && !row_of(action.kind).needs_program) ||
-            (!allows_restarts_ && action.form->place == site_place::moment) ||
+            (action.form->place == site_place::moment ? !allows_restarts_ : restarts_only) ||
             !std::ranges::all_of(chosen, precedes) ||
             !budget_.permits(action.kind, affected_by(action, context)) ||
             !action.form->fits(action.arguments, context))
             continue;
-        // In the settle phase a partition loses one message, as an omission does.
-        if (!chosen.empty() && context.settling && action.kind == fault_kind::partition) continue;
+        // In the settle phase a partition loses the message of its site, as an omission does.
+        if (context.settling && action.kind == fault_kind::partition &&
+            (!chosen.empty() || here == site_place::moment))
+            continue;
         if (chosen.empty() && is_unobservable(alternative.first, action, context)) {
             ++unobservable_;
         } else {
@@ -101,7 +112,9 @@ bool fault_offers::is_unobservable(action_id id, const site_action& action,
     if (environment_.observable == nullptr || action.arguments.time != duration{0}) return false;
     if (!action.form->at_node())
         return !context.message.is_letter && nodes_.is_crashed(context.message.link_to);
-    if (action.kind != fault_kind::crash || !waits_.empty()) return false;
+    // When the world is quiet also depends on the steps, and on the timers that a handler began.
+    const bool awaits_quiet = action.form->argument == fault_word::own;
+    if (action.kind != fault_kind::crash || awaits_quiet || !waits_.empty()) return false;
     // Sends and disk operations are counted before their site is reached.
     const bool is_counted =
         context.operation != nullptr || (context.is_sent() && context.message.ordinal != 0);

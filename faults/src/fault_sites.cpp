@@ -41,9 +41,10 @@ void asked_sites::add(site_place place) {
     add(asked_sites{
         .messages = place == site_place::leaving,
         .nodes = (place >= site_place::node && place <= site_place::moment) || is_packet,
-        .arrivals = place == site_place::arriving,
+        .arrivals = place == site_place::arriving || place == site_place::local,
         .disks = place >= site_place::node && !is_unsynced && !is_packet,
-        .unsynced = is_unsynced});
+        .unsynced = is_unsynced,
+        .locals = place == site_place::local});
 }
 
 void asked_sites::add(const asked_sites& other) {
@@ -52,14 +53,16 @@ void asked_sites::add(const asked_sites& other) {
     nodes = nodes || other.nodes;
     disks = disks || other.disks;
     unsynced = unsynced || other.unsynced;
+    locals = locals || other.locals;
 }
 
 asked_sites asked_sites::of(std::span<const decision> decisions, const action_table& actions) {
     asked_sites sites;
+    if (actions.has_local_waits()) sites.add(site_place::local);
     for (const decision& each : decisions) {
-        // The table has all actions except the waits that a search chooses.
+        // The table has all actions except the waits that a search chooses, of any message.
         const site_action* const action = actions.find(each.action);
-        sites.add(action == nullptr ? site_place::arriving : action->form->place);
+        sites.add(action == nullptr ? site_place::local : action->form->place);
     }
     return sites;
 }
@@ -110,7 +113,10 @@ void fault_sites::decide(const site& point, passing context, site_place here, di
         const bool possible = here == site_place::unsynced ||
                               nodes_.returns_when_quiet(context.here) ||
                               (at_node ? is_up : !sum.dropped);
-        if (!possible) continue;
+        // A crash at the same site has taken the machine with it.
+        const bool lacks_machine =
+            row_of(action->kind).needs_program && !environment_.control->is_up(context.here);
+        if (!possible || lacks_machine) continue;
         const bool outer = std::exchange(is_acting_, true);
         combine(sum, action->form->act(action->arguments, context, injector_));
         is_acting_ = outer;
@@ -228,7 +234,11 @@ disposition fault_sites::at_message(node_id here, direction way, const envelope&
         // Nothing is offered for a dropped message: each fault would give the same execution.
         decide(point, context_of(here, way, message, point.id), site_place::leaving, sum);
     }
-    if (arrives && !sum.dropped && follows_events()) happened(label_of(message));
+    if (arrives && !sum.dropped && follows_events()) {
+        event_label event = label_of(message);
+        if (message.is_copy) event.copy_number = next_ordinal(event, message_site(message).value);
+        happened(event);
+    }
     if (!sum.dropped && nodes_.any_stalled()) {
         const duration stall_time = nodes_.stalled_for(here);
         if (stall_time > duration{0})
@@ -260,13 +270,26 @@ event_label fault_sites::numbered(event_label event) {
     // A search over orders only counts events.
     if (!asked_sites_.nodes && environment_.arrivals != nullptr && !actions_.names_events())
         return event;
-    const std::uint64_t key = mix_bits(event.node.bits() ^ mix_bits(event.other.bits())) +
+    event.ordinal = next_ordinal(event, 0);
+    return event;
+}
+
+std::uint64_t fault_sites::next_ordinal(const event_label& event, std::uint64_t series) {
+    const std::uint64_t key = series + mix_bits(event.node.bits() ^ mix_bits(event.other.bits())) +
                               (event.type == nullptr ? 0 : event.type->hash) +
                               static_cast<std::uint64_t>(event.kind);
     auto count = std::ranges::lower_bound(ordinals_, key, {}, &event_counts::value_type::first);
     if (count == ordinals_.end() || count->first != key) count = ordinals_.emplace(count, key, 0);
-    event.ordinal = ++count->second;
-    return event;
+    return ++count->second;
+}
+
+bool fault_sites::admits_local(envelope_ptr& message) {
+    if (!asked_sites_.locals) return true;
+    const bool is_receipt = message->type == &message_type_of<written>;
+    if (message->is_timer && !is_receipt && !is_timer_of_actor(*message)) return true;
+    // These are counted apart from the events: a timer that waits may never fire.
+    constexpr std::uint64_t due = name_hash("due");
+    return waits_.admits_local(message, next_ordinal(label_of_local(*message), due));
 }
 
 void fault_sites::happened(const event_label& event, event_id cause) {
@@ -278,8 +301,7 @@ void fault_sites::happened(const event_label& event, event_id cause) {
 
 void fault_sites::at_timer(node_id here, const envelope& timer) {
     if (!follows_events() || !is_timer_of_actor(timer)) return;
-    const event_label event = numbered(
-        {.kind = event_kind::fire, .node = here, .channel = timer.channel, .type = timer.type});
+    const event_label event = numbered(label_of_local(timer));
     if (asked_sites_.nodes) {
         const lazy_site point(id_of(event), event.ordinal, [&] { return to_text(event); });
         decide(point, context_of(here, direction::receive, timer, point.id), site_place::node);
@@ -293,8 +315,7 @@ void fault_sites::before_local(const envelope& message) {
     const node_id here = message.destination.node;
     if (!environment_.wake) at_timer(here, message);
     if (message.is_timer && message.type != &message_type_of<written>) return;
-    happened(numbered({.kind = event_kind::local, .node = here, .type = message.type}),
-             message.cause);
+    happened(numbered(label_of_local(message)), message.cause);
 }
 
 void fault_sites::at_peer(node_id here, node_id peer) {
@@ -323,7 +344,8 @@ void fault_sites::after_event() {
     sent_to_.clear();
     if (!event_) return;
     const event_label event = *std::exchange(event_, std::nullopt);
-    const envelope none{};
+    envelope none{};
+    none.channel = event.channel;  // a plan may leave out the events of the overlay
     const auto choose_at = [&](node_id id) {
         constexpr std::uint64_t after = site_hasher::hash_of("after");
         const lazy_site point(id_of(event, site_hasher{}.hashed(word_of(id)).hashed(after)),

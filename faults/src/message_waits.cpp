@@ -12,24 +12,55 @@
 
 namespace partita {
 
+event_label message_waits::waiting_message::label() const {
+    if (is_local()) return label_of_local(*message, local_ordinal);
+    event_label event = label_of(*message);
+    event.copy_number = copy_number;
+    return event;
+}
+
 bool message_waits::admits(envelope_ptr& message, std::uint64_t lane) {
-    const envelope& content = *message;
-    waiting_message arrival{.message = std::move(message),
-                            .node = content.destination.node,
-                            .id = id_of(label_of(content)),
-                            .lane = lane,
-                            .arrival = ++arrivals_};
+    return admits({.message = std::move(message), .node = {}, .id = {}, .lane = lane}, message);
+}
+
+bool message_waits::admits_local(envelope_ptr& message, std::uint64_t ordinal) {
+    // Timers fire in the order of their deadlines, and writes end in the order of their start.
+    const std::string_view source = is_timer_of_actor(*message) ? "timers"
+                                    : message->is_timer         ? "writes"
+                                                                : "itself";
+    const std::uint64_t lane = name_hash(source) ^ message->channel.hash;
+    return admits({.message = std::move(message),
+                   .node = {},
+                   .id = {},
+                   .lane = lane,
+                   .local_ordinal = ordinal},
+                  message);
+}
+
+bool message_waits::admits(waiting_message&& arrival, envelope_ptr& admitted) {
+    const envelope& content = *arrival.message;
+    const std::uint64_t lane = arrival.lane;
+    arrival.node = content.destination.node;
+    if (content.is_copy) arrival.copy_number = ++copies_.insert(message_site(content).value).value;
+    arrival.id = id_of(arrival.label());
+    arrival.arrival = ++arrivals_;
     const bool is_behind = std::ranges::any_of(waiting_, [&](const waiting_message& each) {
         return !each.alone && each.node == arrival.node && each.lane == lane;
     });
     if (!is_behind && !waits(arrival)) {
         overtake(arrival);
-        message = std::move(arrival.message);
+        admitted = std::move(arrival.message);
         return true;
     }
     environment_.events->record({event_kind::delay, environment_.now(), arrival.node,
                                  content.source, &content, content.cause, "held"});
     arrival.has_waited = true;
+    // This is no event, but it makes the earlier waits last longer.
+    const auto is_earlier = [&](const waiting_message& each) {
+        return each.condition == waits_for::chooser && each.since < environment_.now();
+    };
+    if (delays_allowed_ && std::ranges::any_of(waiting_, is_earlier))
+        arrival.progress = ++progress_;
     if (is_behind) {
         if (environment_.arrivals != nullptr) environment_.arrivals->queued(content);
         queues_[{content.destination.node, lane}].push_back(std::move(arrival));
@@ -54,7 +85,7 @@ envelope_ptr message_waits::take_next(node_id node) {
         // A long wait counts as an active fault, and properties may ask when the last one ended.
         if (each.condition != waits_for::lane &&
             environment_.now() - each.since >= std::chrono::seconds(5)) {
-            const std::string text = "release " + to_text(label_of(*each.message));
+            const std::string text = "release " + to_text(each.label());
             environment_.events->record(
                 {event_kind::fault, environment_.now(), node, {}, nullptr, {}, text});
         }
@@ -65,6 +96,25 @@ envelope_ptr message_waits::take_next(node_id node) {
         return message;
     }
     return nullptr;
+}
+
+void message_waits::cancel(timer_id timer) {
+    if (locals_ == 0) return;
+    const auto is_timer = [&](const waiting_message& each) {
+        return each.is_local() && each.message->timer == timer;
+    };
+    const auto match = std::ranges::find_if(waiting_, is_timer);
+    if (match == waiting_.end()) {
+        for (auto& [lane, queue] : queues_) queue.remove_if(is_timer);
+        return;
+    }
+    if (match->condition == waits_for::count && match->events != 0)
+        name(*match, to_text(match->last_event));
+    const node_id node = match->node;
+    const std::uint64_t lane = match->lane;
+    waiting_.erase(match);
+    advance(node, lane);
+    wake(node);
 }
 
 /// Moves the next queued message to the front of its lane.
@@ -104,12 +154,13 @@ action_id message_waits::choose(waiting_message& entry) {
         (plan_->membership || message.channel.hash != membership_channel.hash)) {
         const bool is_first = entry.condition == waits_for::lane;
         for (const action_id each : {wait_for_event, let_overtake, wait_longer}) {
-            if (is_first != (each == wait_longer) && permits(each)) actions[count++] = each;
+            if (is_first != (each == wait_longer) && permits(entry, each)) actions[count++] = each;
         }
     }
     const std::span alternatives(actions.data(), count);
-    const lazy_site question(arrival_of(entry.id, entry.events), message.ordinal,
-                             [&] { return to_text(label_of(message)); });
+    const lazy_site question(arrival_of(entry.id, entry.events),
+                             entry.is_local() ? entry.local_ordinal : message.ordinal,
+                             [&] { return to_text(entry.label()); });
     const action_id answer = may_begin_ ? chooser_->choose(question, alternatives) : action_id{};
     if (environment_.arrivals != nullptr) {
         environment_.arrivals->ready({.message = message,
@@ -142,7 +193,7 @@ void message_waits::begin(waiting_message& entry, action_id answer) {
         entry.condition = is_past ? waits_for::nothing : waits_for::event;
     }
     entry.since = environment_.now();
-    ++(entry.alone ? reorders_ : holds_);
+    ++(entry.is_local() ? locals_ : entry.alone ? reorders_ : holds_);
 }
 
 void message_waits::happened(const event_label& event) {
@@ -174,6 +225,7 @@ void message_waits::lose(node_id node) {
         if (each.node != node) return false;
         const bool is_unchanged = each.events < each.events_min || each.needs_overtake;
         if (each.condition == waits_for::chooser && is_unchanged) waited_in_vain(node);
+        if (each.is_local()) return true;  // the trace never shows that these are lost
         const envelope& message = *each.message;
         environment_.events->record({event_kind::drop, environment_.now(), node,
                                      message.destination, &message, message.cause, "node crashed"});
@@ -215,8 +267,9 @@ void message_waits::end(waiting_message& entry) {
 
 /// From here on the wait counts as a delay, not as an order.
 void message_waits::pass_timer(waiting_message& entry, node_id cause) {
-    if (entry.condition != waits_for::chooser || std::exchange(entry.passed_timer, true)) return;
-    const bool may_delay = delays_ < bound_of(fault_kind::delay);
+    if (entry.condition != waits_for::chooser || entry.is_local()) return;
+    if (std::exchange(entry.passed_timer, true)) return;
+    const bool may_delay = permits_delay();
     entry.needs_overtake = entry.needs_overtake && may_delay;
     if (entry.alone) return;
     ++delays_;
@@ -227,15 +280,33 @@ std::uint64_t message_waits::bound_of(fault_kind kind) const {
     return plan_ != nullptr && plan_->reverses(kind) ? plan_->most_of(kind) : 0;
 }
 
+/// The waits of local messages beyond the bound of their own kind count as delays.
+std::uint64_t message_waits::local_delays() const {
+    // Without an offer of such waits, they are those of the base schedule.
+    if (plan_ == nullptr || !plan_->includes(fault_kind::local_order)) return 0;
+    return locals_ - std::min(locals_, bound_of(fault_kind::local_order));
+}
+
+bool message_waits::permits_delay() const {
+    return delays_ + local_delays() < bound_of(fault_kind::delay);
+}
+
+bool message_waits::permits(const waiting_message& entry, action_id action) const {
+    if (!entry.is_local() || action == wait_longer) return permits(action);
+    // The kernel of a program runs all its timers from one timer of its actor.
+    if (action == let_overtake || environment_.has_programs) return false;
+    return locals_ < bound_of(fault_kind::local_order) || (permits_delay() && permits(action));
+}
+
 bool message_waits::permits(action_id action) const {
     if (action == let_overtake) return reorders_ < bound_of(fault_kind::reordering);
     return action == wait_longer ||
-           holds_ < bound_of(fault_kind::order) + bound_of(fault_kind::delay);
+           holds_ + local_delays() < bound_of(fault_kind::order) + bound_of(fault_kind::delay);
 }
 
 void message_waits::name(const waiting_message& entry, const std::string& event) {
-    named_.push_back({entry.alone ? "reorder" : "hold",
-                      site_label(to_text(label_of(*entry.message))), words_in("until " + event)});
+    named_.push_back({entry.alone ? "reorder" : "hold", site_label(to_text(entry.label())),
+                      words_in("until " + event)});
 }
 
 void message_waits::waited_in_vain(node_id cause) const {

@@ -36,6 +36,7 @@ void nemesis::offer(const fault_plan& plan, std::span<const action_id> alternati
     offers_.start(plan, alternatives, actions_);
     for (const fault_kind each : {fault_kind::order, fault_kind::delay, fault_kind::reordering})
         if (plan.reverses(each)) sites_.asked().add(site_place::arriving);
+    if (plan.includes(fault_kind::local_order)) sites_.asked().add(site_place::local);
     for (const action_id each : alternatives) sites_.asked().add(actions_.find(each)->form->place);
 }
 

@@ -13,6 +13,10 @@ bool holds(const std::vector<node_id>& nodes, node_id id) {
     return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
 }
 
+bool is_order(fault_kind kind) {
+    return kind == fault_kind::order || kind == fault_kind::local_order;
+}
+
 }  // namespace
 
 std::span<const duration> fault_plan::sizes_of(fault_kind kind) const {
@@ -27,8 +31,12 @@ duration fault_plan::size_of(fault_kind kind) const {
 
 bool fault_plan::reverses(fault_kind kind) const {
     const bool is_late =
-        kind == fault_kind::order || kind == fault_kind::delay || kind == fault_kind::reordering;
+        is_order(kind) || kind == fault_kind::delay || kind == fault_kind::reordering;
     return is_late && allows(kind) && sizes[static_cast<std::size_t>(kind)].empty();
+}
+
+bool fault_plan::includes(fault_kind kind) const {
+    return allows(kind) || (is_order(kind) && reverses(fault_kind::delay));
 }
 
 bool fault_plan::covers(node_id id) const { return nodes.empty() || holds(nodes, id); }
@@ -88,13 +96,13 @@ std::string details_of(const fault_plan& plan, fault_kind kind) {
 
 }  // namespace
 
-std::string in_words(const fault_plan& plan, fault_kind kind) {
+std::string in_words(const fault_plan& plan, fault_kind kind, std::string_view qualifier) {
     const std::uint32_t limit = plan.most_of(kind);
     const std::string plural(row_of(kind).plural);
     if (limit == 0) return plural + " 0";
     return plural +
            (limit == fault_plan::unbounded ? " unbounded" : " <= " + std::to_string(limit)) +
-           details_of(plan, kind);
+           std::string(qualifier) + details_of(plan, kind);
 }
 
 std::string in_words(const fault_plan& plan) {

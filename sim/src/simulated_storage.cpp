@@ -32,6 +32,12 @@ void simulated_storage::sync() {
     dirty_ = false;
 }
 
+void simulated_storage::postpone(const envelope& receipt) {
+    const auto batch =
+        std::ranges::find(pending_, receipt.correlation, &pending_batch::correlation);
+    if (batch != pending_.end()) batch->is_postponed = true;
+}
+
 void simulated_storage::finish(const envelope& receipt) {
     finish_due();
     if (pending_.empty() || pending_.front().correlation != receipt.correlation) return;

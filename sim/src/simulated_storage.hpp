@@ -50,6 +50,8 @@ class simulated_storage final : public storage_port {
     }
     volume_port* volume() override { return &files().volume(); }
     void write(const storage_batch&, envelope_ptr receipt, clock_port&) override;
+    /// Keeps the receipt's batch, and so all later ones, in progress until finish().
+    void postpone(const envelope& receipt);
     /// Makes the receipt's batch durable, unless the node crashes at this site.
     void finish(const envelope& receipt);
 
@@ -63,11 +65,14 @@ class simulated_storage final : public storage_port {
         std::uint64_t ordinal = 0;
         std::uint64_t correlation = 0;  // of its receipt
         storage_batch changes;
+        bool is_postponed = false;
     };
 
     /// Completes overdue batches, whose receipts a pause has held. finish() handles the rest.
     void finish_due() const {
-        while (!pending_.empty() && pending_.front().due < clock_->now()) finish_first();
+        while (!pending_.empty() && !pending_.front().is_postponed &&
+               pending_.front().due < clock_->now())
+            finish_first();
     }
     void finish_first() const;
     void notify_watcher(disk_operation& operation) const {

@@ -17,6 +17,13 @@ namespace partita {
 using detail::pending;
 using detail::pending_kind;
 
+namespace {
+
+/// Whether the message was never on a link.
+bool is_local(const envelope& message) { return message.link_to == node_id{}; }
+
+}  // namespace
+
 workspace::workspace() : workspace(stack_pool::options{}) {}
 
 workspace::workspace(const stack_pool::options& stacks)
@@ -107,7 +114,26 @@ bool world::quiescent() {
     return false;
 }
 
+bool world::admits_local(host& machine, pending& event) {
+    const envelope& message = *event.message;
+    // Hooks queue the remote messages that they delay as timers. For `subject`, see may_fire().
+    if (!is_local(message) || event.subject != 0 || options_.admits_local(event.message))
+        return true;
+    if (message.type == &message_type_of<written>) machine.storage->postpone(message);
+    return false;
+}
+
 // Always inlined: after a fiber switch, the return from each frame is mispredicted.
+[[gnu::always_inline]] inline void world::fire(host& machine, pending&& event) {
+    running_node& instance = *machine.running;
+    if (options_.timer_due && event.message->is_timer && !may_fire(machine, event)) return;
+    if (event.message->type == &message_type_of<written>) [[unlikely]] {
+        machine.storage->finish(*event.message);
+        if (machine.running.get() != &instance) return lose(event, "node down");
+    }
+    instance.deliver_timer(std::move(event.message));
+}
+
 [[gnu::always_inline]] inline void world::handle_at(host& machine, pending&& event) {
     if (!machine.running || (event.incarnation != machine.incarnation &&
                              event.incarnation != detail::any_incarnation)) [[unlikely]] {
@@ -125,14 +151,11 @@ bool world::quiescent() {
                 return lose(event, reason);
             return instance.deliver(std::move(event.message));
         case pending_kind::local:
+            if (options_.admits_local && !admits_local(machine, event)) return;
             return instance.deliver_local(std::move(event.message));
         case pending_kind::timer:
-            if (options_.timer_due && event.message->is_timer && !may_fire(machine, event)) return;
-            if (event.message->type == &message_type_of<written>) [[unlikely]] {
-                machine.storage->finish(*event.message);
-                if (machine.running.get() != &instance) return lose(event, "node down");
-            }
-            return instance.deliver_timer(std::move(event.message));
+            if (options_.admits_local && !admits_local(machine, event)) return;
+            return fire(machine, std::move(event));
         case pending_kind::peer_down:
             return instance.peer_down(node_id::from_bits(event.subject));
         case pending_kind::peer_silent:
@@ -245,7 +268,12 @@ bool world::deliver_next_released(host& machine) {
         --woken_;
         return false;
     }
-    run_event([&] { machine.running->deliver_admitted(std::move(message)); });
+    run_event([&] {
+        if (!is_local(*message)) return machine.running->deliver_admitted(std::move(message));
+        if (!message->is_timer) return machine.running->deliver_local(std::move(message));
+        fire(machine, {pending_kind::timer, host_index(machine.id), machine.incarnation, 0,
+                       std::move(message)});
+    });
     return true;
 }
 
@@ -337,6 +365,7 @@ bool world::may_fire(host& machine, pending& event) {
 void world::cancel_timer(timer_id timer) {
     if (timer.value == 0) return;
     space_.queue_->cancel(timer.value - 1);
+    if (options_.timer_cancelled) options_.timer_cancelled(timer);
     if (stalls_ == 0) return;
     for (host& machine : hosts_) {
         std::erase_if(machine.stalled, [&](const pending& event) {

@@ -87,9 +87,10 @@ deviation drawn_deviation() {
     const std::string site_prefix = drawn_node() + (is_sent ? " at send " : " at receive ");
     const bool of_disk = form.place < site_place::packet &&
                          (form.place >= site_place::disk || (form.at_node() && drawn_coin()));
-    const std::string label = of_disk          ? drawn_node() + " at write db #2"
-                              : form.at_node() ? site_prefix + message
-                                               : message;
+    const std::string label = of_disk                           ? drawn_node() + " at write db #2"
+                              : form.at_node()                  ? site_prefix + message
+                              : form.place == site_place::local ? drawn_node() + " at timer tick #3"
+                                                                : message;
     deviation words{std::string(form.verb), site_label(label), {}};
     if (form.argument == fault_word::none || (!form.required && drawn_coin())) return words;
     words.arguments = {std::string(form.keyword)};
@@ -198,6 +199,8 @@ TEST(fault_table, invalid_deviations_are_refused) {
                              "pause n1 at sync #1",
                              "hold n1 -> n2 a #1 until n2",
                              "hold n1 -> n2 a #1 until n2 at sync #1",
+                             "hold n1 at send n1 -> n2 a #1 past 1",
+                             "reorder n1 at timer a #1 past 1",
                              "crash n1 at read db #1",
                              "keep n1 at sync db #1",
                              "fill n1 at sync db #1",

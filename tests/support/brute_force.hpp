@@ -59,15 +59,12 @@ inline std::string text_of(std::vector<deviation> deviations) {
     return text;
 }
 
-/// Whether a search offers this action at this site. Between events it offers only restarts.
+/// Whether a search offers this action at this site. A restart at the end equals one after the last
+/// event.
 inline bool is_offered_at(const site_form& form, const std::string& label) {
     const std::string node = label.substr(0, label.find(' '));
-    const bool sent_to_it = label.starts_with(node + " at send ") &&
-                            !label.starts_with(node + " at send " + node + " ");
-    const bool between = sent_to_it || label.starts_with(node + " after ");
-    const bool restarts = form.place == site_place::moment;
     if (label.starts_with(node + " at end ")) return form.place == site_place::node_end;
-    return is_site_of(form.place, label) && (!between || restarts);
+    return is_site_of(form.place, label);
 }
 
 /// False for two deviations at one site of which one hides the other.

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <limits>
 
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
@@ -128,10 +128,12 @@ constexpr std::array clock_sites{
               .about = "the node's clock is wrong from this event on",
               .offered =
                   [](const site_offer& offer) {
-                      std::vector<fault_arguments> both(2);
-                      both[0].text = "+" + to_text(offer.plan.size_of(fault_kind::clock));
-                      both[1].text = "-" + to_text(offer.plan.size_of(fault_kind::clock));
-                      return both;
+                      std::vector<fault_arguments> all;
+                      for (const duration each : offer.plan.sizes_of(fault_kind::clock)) {
+                          all.emplace_back().text = "+" + to_text(each);
+                          all.emplace_back().text = "-" + to_text(each);
+                      }
+                      return all;
                   },
               .fits = fits_every_message,
               .act =
@@ -148,6 +150,10 @@ constexpr std::array clock_sites{
 
 constexpr std::array clock_sizes{duration(std::chrono::seconds(3))};
 
+std::vector<search_gap> clock_gaps(const fault_plan&) {
+    return {{gap_subject::argument, "clocks that run fast or slow", "skew"}};
+}
+
 }  // namespace
 
 constinit const fault_row clock_row{
@@ -159,6 +165,7 @@ constinit const fault_row clock_row{
     .sizes = clock_sizes,
     .windows = clock_windows,
     .sites = clock_sites,
+    .gaps = clock_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         const std::string size = to_text(draw.plan.size_of(fault_kind::clock));
         const std::array<std::string, 4> all{"+" + size, "-" + size, "x1.1", "x0.9"};

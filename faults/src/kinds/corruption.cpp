@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 
 namespace partita {
 namespace {
@@ -85,6 +85,11 @@ constexpr std::array corruption_sites{
             },
         .weaker = nothing_weaker}};
 
+std::vector<search_gap> corruption_gaps(const fault_plan&) {
+    return {
+        {gap_subject::argument, "more than one choice of the flipped bit in a message", "corrupt"}};
+}
+
 }  // namespace
 
 constinit const fault_row corruption_row{
@@ -96,6 +101,7 @@ constinit const fault_row corruption_row{
     .sizes = {},
     .windows = corruption_windows,
     .sites = corruption_sites,
+    .gaps = corruption_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return corruption(draw.node.name());
     }};

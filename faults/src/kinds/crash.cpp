@@ -132,6 +132,7 @@ constinit const fault_row crash_row{
     .sizes = crash_sizes,
     .windows = crash_windows,
     .sites = crash_sites,
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return crash(draw.node.name());
     }};

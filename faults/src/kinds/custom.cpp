@@ -1,4 +1,4 @@
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
 
 namespace partita {
@@ -56,6 +56,10 @@ constexpr std::array custom_sites{site_form{
         },
     .weaker = nothing_weaker}};
 
+std::vector<search_gap> custom_gaps(const fault_plan&) {
+    return {{gap_subject::argument, "custom faults with other arguments than a sample", "strike"}};
+}
+
 }  // namespace
 
 constinit const fault_row custom_row{
@@ -67,6 +71,7 @@ constinit const fault_row custom_row{
     .sizes = {},
     .windows = custom_windows,
     .sites = custom_sites,
+    .gaps = custom_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         if (draw.custom.empty()) return std::nullopt;
         return draw.custom[draw.bits % draw.custom.size()];

@@ -57,6 +57,7 @@ constinit const fault_row delay_row{
     .sizes = delay_sizes,
     .windows = delay_windows,
     .sites = delay_sites,
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         const duration delay = draw.plan.size_of(fault_kind::delay);
         return draw.bits % 2 == 0 ? egress_delay(draw.node.name(), {}, delay)

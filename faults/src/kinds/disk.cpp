@@ -95,6 +95,7 @@ constinit const fault_row disk_row{
     .sizes = disk_sizes,
     .windows = disk_windows,
     .sites = disk_sites,
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         const window_form& form = disk_windows[draw.bits % disk_windows.size()];
         return fault_step{std::string(form.name), {draw.node.name()}};

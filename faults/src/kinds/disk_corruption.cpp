@@ -1,8 +1,13 @@
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
 
 namespace partita {
 namespace {
+
+/// A batch of the storage has none: it can be lost, but has no offset and no bits.
+bool has_bytes(const fault_arguments&, const passing& context) {
+    return context.operation->bytes != 0;
+}
 
 constexpr site_form silent_fault(std::string_view verb, std::string_view summary,
                                  disposition (*act)(const fault_arguments&, const passing&,
@@ -16,8 +21,7 @@ constexpr site_form silent_fault(std::string_view verb, std::string_view summary
             .own = nullptr,
             .about = summary,
             .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
-            .fits = [](const fault_arguments&,
-                       const passing& context) { return context.operation->bytes != 0; },
+            .fits = keyword.empty() ? fits_every_message : has_bytes,
             .act = act,
             .weaker = nothing_weaker};
 }
@@ -46,6 +50,11 @@ constexpr std::array disk_corruption_sites{
         },
         "bit")};
 
+std::vector<search_gap> disk_corruption_gaps(const fault_plan&) {
+    return {{gap_subject::argument, "more than one offset of a misdirected write", "misdirect"},
+            {gap_subject::argument, "more than one choice of the rotten bit in a write", "rot"}};
+}
+
 }  // namespace
 
 constinit const fault_row disk_corruption_row{
@@ -57,6 +66,7 @@ constinit const fault_row disk_corruption_row{
     .sizes = {},
     .windows = {},
     .sites = disk_corruption_sites,
+    .gaps = disk_corruption_gaps,
     .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; }};
 
 }  // namespace partita

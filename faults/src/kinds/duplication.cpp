@@ -43,6 +43,7 @@ constinit const fault_row duplication_row{
     .sizes = {},
     .windows = duplication_windows,
     .sites = duplication_sites,
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return duplication(draw.node.name());
     }};

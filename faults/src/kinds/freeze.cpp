@@ -50,6 +50,7 @@ constinit const fault_row freeze_row{
     .sizes = freeze_sizes,
     .windows = freeze_windows,
     .sites = freeze_sites,
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return fault_step{"freeze", {draw.node.name()}};
     }};

@@ -2,7 +2,7 @@
 #include <array>
 
 #include <partita/faults/fault.hpp>
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
 
 namespace partita {
@@ -31,6 +31,10 @@ constexpr std::array heal_sites{site_form{
         },
     .weaker = nothing_weaker}};
 
+std::vector<search_gap> heal_gaps(const fault_plan&) {
+    return {{gap_subject::at_disk, "heals at a disk operation"}};
+}
+
 }  // namespace
 
 constinit const fault_row heal_row{
@@ -42,6 +46,7 @@ constinit const fault_row heal_row{
     .sizes = {},
     .windows = {},
     .sites = heal_sites,
+    .gaps = heal_gaps,
     .draw = [](const fault_draw&) -> std::optional<fault_step> { return heal(); }};
 
 }  // namespace partita

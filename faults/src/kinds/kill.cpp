@@ -57,6 +57,7 @@ constinit const fault_row kill_row{.plural = "kills",
                                    .sizes = kill_sizes,
                                    .windows = kill_windows,
                                    .sites = kill_sites,
+                                   .gaps = no_gaps,
                                    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
                                        return fault_step{"kill", {draw.node.name()}};
                                    }};

@@ -1,4 +1,4 @@
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/text/duration.hpp>
 
 namespace partita {
@@ -45,6 +45,12 @@ constexpr std::array late_copy_sites{
 
 constexpr std::array late_copy_sizes{duration(default_delay)};
 
+std::vector<search_gap> late_copy_gaps(const fault_plan&) {
+    // The copy is in flight on a connection, which the crash closes.
+    return {
+        {gap_subject::no_schedule, "late copies that arrive after a restart of their receiver"}};
+}
+
 }  // namespace
 
 constinit const fault_row late_copy_row{
@@ -56,6 +62,7 @@ constinit const fault_row late_copy_row{
     .sizes = late_copy_sizes,
     .windows = late_copy_windows,
     .sites = late_copy_sites,
+    .gaps = late_copy_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         const duration late = draw.plan.size_of(fault_kind::late_copy);
         return fault_step{"late_copies", {draw.node.name(), to_text(late)}};

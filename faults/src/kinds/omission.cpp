@@ -73,6 +73,7 @@ constinit const fault_row omission_row{
     .sizes = {},
     .windows = omission_windows,
     .sites = omission_sites,
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         const std::string node = draw.node.name();
         return draw.bits % 3 == 0   ? omission(node)

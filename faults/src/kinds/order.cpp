@@ -1,4 +1,4 @@
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 
 #include "waits.hpp"
 
@@ -7,6 +7,14 @@ namespace {
 
 constexpr std::array order_sites =
     waits_of("hold", "holds the message and later ones in its lane until the event");
+
+std::vector<search_gap> order_gaps(const fault_plan& plan) {
+    std::vector<search_gap> gaps = gaps_of_waits();
+    if (plan.reverses(fault_kind::delay)) return gaps;
+    gaps.push_back({gap_subject::past_timer, "a message after a later timer of its node (delay)"});
+    gaps.push_back(gap_of_quiet());
+    return gaps;
+}
 
 }  // namespace
 
@@ -19,6 +27,7 @@ constinit const fault_row order_row{
     .sizes = {},
     .windows = {},
     .sites = order_sites,
+    .gaps = order_gaps,
     .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; }};
 
 }  // namespace partita

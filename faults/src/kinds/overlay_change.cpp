@@ -36,6 +36,7 @@ constinit const fault_row overlay_change_row{
     .sizes = {},
     .windows = overlay_windows,
     .sites = {},
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         std::vector<std::string_view> all;
         for (const overlay_kind each : all_overlays()) {

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
 
 namespace partita {
@@ -124,8 +124,8 @@ partition_ends active_partition_ends(const passing& context) {
     return ends;
 }
 
-/// Whether the partition would block anything that active ones do not. False at disk operations:
-/// partitioning at the next message is equivalent.
+/// Whether the partition would block anything that active ones do not. False at disk operations,
+/// which are many and rarely differ from the next message.
 template <bool sends, bool receives>
 bool cuts_more(const fault_arguments& arguments, const passing& context) {
     if (context.operation != nullptr) return false;
@@ -232,6 +232,12 @@ constexpr std::array partition_sites{
 
 constexpr std::array<duration, 2> partition_sizes{duration{0}, std::chrono::seconds(5)};
 
+std::vector<search_gap> partition_gaps(const fault_plan&) {
+    return {{gap_subject::argument, "cutting off more than 3 nodes, or more than half of them",
+             "isolate"},
+            {gap_subject::at_disk, "partitions that begin at a disk operation"}};
+}
+
 }  // namespace
 
 constinit const fault_row partition_row{
@@ -245,6 +251,7 @@ constinit const fault_row partition_row{
     .sizes = partition_sizes,
     .windows = partition_windows,
     .sites = partition_sites,
+    .gaps = partition_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         if (draw.nodes.size() < 2) return std::nullopt;
         // Isolate the node alone or with a random subset of the others.

@@ -54,6 +54,7 @@ constinit const fault_row pause_row{
     .sizes = pause_sizes,
     .windows = pause_windows,
     .sites = pause_sites,
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return pause(draw.node.name());
     }};

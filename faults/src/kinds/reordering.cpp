@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 
 #include "waits.hpp"
 
@@ -47,6 +47,13 @@ constexpr std::array reordering_sites{
 
 constexpr std::array reordering_sizes{duration(std::chrono::milliseconds(10))};
 
+std::vector<search_gap> reordering_gaps(const fault_plan& plan) {
+    if (!plan.reverses(fault_kind::reordering)) return {};
+    std::vector<search_gap> gaps = gaps_of_waits();
+    if (!plan.reverses(fault_kind::delay)) gaps.push_back(gap_of_quiet());
+    return gaps;
+}
+
 }  // namespace
 
 constinit const fault_row reordering_row{
@@ -58,6 +65,7 @@ constinit const fault_row reordering_row{
     .sizes = reordering_sizes,
     .windows = reordering_windows,
     .sites = reordering_sites,
+    .gaps = reordering_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return reordering(draw.node.name(), draw.plan.size_of(fault_kind::reordering));
     }};

@@ -41,6 +41,7 @@ constinit const fault_row reset_row{
     .sizes = {},
     .windows = reset_windows,
     .sites = reset_sites,
+    .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         const node_id peer = draw.nodes[draw.bits % draw.nodes.size()];
         if (peer == draw.node) return fault_step{"reset", {draw.node.name()}};

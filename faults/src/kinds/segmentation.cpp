@@ -1,3 +1,5 @@
+#include <partita/faults/gaps.hpp>
+
 #include "programs.hpp"
 
 namespace partita {
@@ -32,6 +34,10 @@ constexpr std::array segmentation_sites{
               .act = alter_stream_here<stream_action::join>,
               .weaker = nothing_weaker}};
 
+std::vector<search_gap> segmentation_gaps(const fault_plan&) {
+    return {{gap_subject::argument, "splits at other offsets of a packet", "split"}};
+}
+
 }  // namespace
 
 constinit const fault_row segmentation_row{
@@ -43,6 +49,7 @@ constinit const fault_row segmentation_row{
     .sizes = {},
     .windows = {},
     .sites = segmentation_sites,
+    .gaps = segmentation_gaps,
     .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; }};
 
 }  // namespace partita

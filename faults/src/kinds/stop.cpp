@@ -52,6 +52,7 @@ constinit const fault_row stop_row{.plural = "stops",
                                    .sizes = stop_sizes,
                                    .windows = stop_windows,
                                    .sites = stop_sites,
+                                   .gaps = no_gaps,
                                    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
                                        return fault_step{"stop", {draw.node.name()}};
                                    }};

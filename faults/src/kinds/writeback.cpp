@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/text/number.hpp>
 
@@ -108,6 +108,10 @@ constexpr std::array writeback_sites{site_form{
                                           : std::vector{deviation{"keep", site, {}}};
         }}};
 
+std::vector<search_gap> writeback_gaps(const fault_plan&) {
+    return {{gap_subject::argument, "other sets of sectors that survive a crash", "keep"}};
+}
+
 }  // namespace
 
 constinit const fault_row writeback_row{
@@ -119,6 +123,7 @@ constinit const fault_row writeback_row{
     .sizes = {},
     .windows = writeback_windows,
     .sites = writeback_sites,
+    .gaps = writeback_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return fault_step{"writeback", {draw.node.name()}};
     }};

@@ -117,6 +117,9 @@ schedule_generator::schedule_generator(const application& application,
 }
 
 schedule schedule_generator::draw() {
+    if (is_turn_of_local_waits()) {
+        if (auto draft = draw_local_wait()) return std::move(*draft);
+    }
     if (base_ != nullptr) return draw_around_base();
     // If even an undisturbed command waits for a timeout, as in an election, lasting faults find
     // more bugs than single deviations. Try them first, and more often.
@@ -245,6 +248,7 @@ schedule_generator::kind_list schedule_generator::draw_kinds(bool lasting_only) 
     kind_list allowed;
     for (const fault_kind kind : all_fault_kinds()) {
         if (!plan_.allows(kind) || (lasting_only && kind == fault_kind::order)) continue;
+        if (kind == fault_kind::local_order) continue;  // see draw_local_wait()
         allowed.push_back(kind);
         if (!some_only || random_.chance(1, 3)) subset.push_back(kind);
     }

@@ -13,6 +13,7 @@
 #include <partita/schedules/trial.hpp>
 #include <partita/text/digest_table.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/explore.hpp>
 
 namespace partita::detail {
 
@@ -23,9 +24,6 @@ inline constexpr std::string_view jittering_latency = "uniform:100us..2ms";
 /// node. Draws up to 200 times per fault and keeps at most 16 instances.
 [[nodiscard]] std::vector<fault_step> sample_custom_faults(const application&);
 
-/// Longer than any command. Only the application's background activity happens later.
-inline constexpr duration long_wait = std::chrono::minutes(1);
-inline constexpr std::uint64_t long_wait_events_max = 10'000;
 [[nodiscard]] duration longest_wait(const schedule&);
 
 /// Returns the labels that a message may wait for: messages to and timers at its destination, after
@@ -102,6 +100,8 @@ class schedule_generator {
     [[nodiscard]] schedule draw_any_shape(const kind_list&, bool without_faults);
     [[nodiscard]] schedule draw_fault_free();
     [[nodiscard]] schedule draw_between_events();
+    [[nodiscard]] bool is_turn_of_local_waits();
+    [[nodiscard]] std::optional<schedule> draw_local_wait();
     [[nodiscard]] schedule draw_concurrent();
     [[nodiscard]] schedule draw_split();
     [[nodiscard]] schedule draw_network_faults(const tried_schedule& origin);
@@ -160,6 +160,7 @@ class schedule_generator {
     duration long_wait_ = long_wait;  // the longest wait that is known to make few events
     duration long_wait_max_ = 7 * std::chrono::hours(24);
     std::uint32_t long_wait_trials_ = 0;  // trials that waited for long_wait_
+    std::uint64_t draws_ = 0;
     random_source random_;
 
     // The choices for the schedule that is being drawn.

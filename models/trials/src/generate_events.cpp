@@ -175,6 +175,40 @@ schedule schedule_generator::draw_between_events() {
     return draft;
 }
 
+/// Random latencies, delays and pauses reach most orders of local events too. A plan that has them
+/// therefore spends its first trials on those, and few of the later ones on local waits.
+bool schedule_generator::is_turn_of_local_waits() {
+    constexpr std::uint64_t draws_before = 4'096;
+    constexpr std::uint64_t period = 16;
+    ++draws_;
+    if (!plan_.allows(fault_kind::local_order) || recent_.all.empty()) return false;
+    if (!plan_.allows(fault_kind::delay) && !plan_.allows(fault_kind::pause))
+        return draws_ % 2 == 0;
+    return draws_ > draws_before && draws_ % period == 0;
+}
+
+/// Lets a few later events overtake a local event of an earlier trial without deviations.
+std::optional<schedule> schedule_generator::draw_local_wait() {
+    constexpr std::string_view after = " after ";
+    constexpr std::uint64_t events_max = 4;
+    const tried_schedule& origin = pick(recent_.all, random_);
+    // A message to self is a site of the earlier trial only as `NODE after EVENT`.
+    const auto event_in = [&](std::string_view label) {
+        const std::size_t position = label.find(after);
+        return position == label.npos ? "" : label.substr(position + after.size());
+    };
+    const auto site = draw_label(origin.sites, random_, [&](std::string_view label) {
+        const std::string_view event = event_in(label);
+        return is_site_of(site_place::local, event) && may_affect(event) &&
+               plan_.covers(node_id(event.substr(0, event.find(' '))));
+    });
+    if (!site) return std::nullopt;
+    schedule draft = origin.schedule;
+    const std::string events = std::to_string(1 + random_.below(events_max));
+    draft.deviations.push_back({"hold", site_label(event_in(*site)), {"past", events}});
+    return canonical(std::move(draft));
+}
+
 /// Adds faults to the base schedule. The plan bounds only the added faults, so each step of the
 /// base is replaced with an `await` during restrict_to_plan().
 schedule schedule_generator::draw_around_base() {

@@ -23,8 +23,7 @@ bool misses_kill(const schedule& variant, const trial_report& report,
 
 std::vector<fault_kind> all_fault_kinds(const application& application) {
     std::vector<fault_kind> kinds = all_fault_kinds();
-    if (!application.runs_programs)
-        std::erase_if(kinds, [](fault_kind kind) { return row_of(kind).needs_program; });
+    std::erase_if(kinds, [&](fault_kind kind) { return !check_fault_kind(application, kind); });
     return kinds;
 }
 
@@ -36,8 +35,12 @@ std::vector<fault_kind> usual_fault_kinds(const application& application) {
 }
 
 result<void> check_fault_kind(const application& application, fault_kind kind) {
-    if (!row_of(kind).needs_program || application.runs_programs) return {};
     const std::string name(to_text(kind));
+    if (kind == fault_kind::local_order && application.runs_programs) {
+        return fail(error_code::unknown_name,
+                    name + " holds the timers and messages of actors, not those of programs", name);
+    }
+    if (!row_of(kind).needs_program || application.runs_programs) return {};
     return fail(error_code::unknown_name,
                 name + " is a fault of the programs of a cluster file, not of application " +
                     application.name,

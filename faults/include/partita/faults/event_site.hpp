@@ -70,6 +70,7 @@ struct event_label {
     const message_type* type = nullptr;
     std::uint64_t ordinal = 0;
     bool is_copy = false;
+    std::uint64_t copy_number = 1;  ///< `copy 2 of`: no two sites of a trial have the same label
 };
 
 }  // namespace partita

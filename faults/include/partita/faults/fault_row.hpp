@@ -23,6 +23,7 @@ namespace partita {
 class machine_port;
 class nemesis;
 struct read_fault;
+struct search_gap;
 class node;
 
 /// A typed rewrite that the application offers as a corruption: by name, for one message type.
@@ -137,13 +138,15 @@ struct site_offer {
     const std::vector<fault_step>& custom;  ///< application-defined, without the target node
 };
 
-/// The kinds of site at which the chooser is called.
+/// The sites at which a schedule may place an action. A search offers it at all of them, except
+/// for fault_row::gaps.
 enum class site_place : std::uint8_t {
     leaving,          ///< at `MESSAGE`, as it leaves its node
     arriving,         ///< at `MESSAGE`, as it would reach its actor
-    node,             ///< at `NODE at send|receive MESSAGE` or `NODE at VERB FILE`, just before
+    local,            ///< at `NODE at timer|local TYPE`, as it would reach its actor
+    node,             ///< before a message, timer or file operation; `NODE after EVENT` of any node
     node_end,         ///< as `node`, plus `NODE at sync|command|end` (end: when quiescent)
-    moment,           ///< as `node_end`, `NODE after EVENT` of any node, and sends to NODE
+    moment,           ///< as `node_end`, for an action that takes no time; as a site: `after`
     disk,             ///< at `NODE at VERB FILE` only, where VERB is one of disk_verbs
     writing,          ///< at `NODE at write FILE` only
     unsynced,         ///< at `NODE at VERB FILE`, when the node crashes before it is synced
@@ -175,6 +178,10 @@ struct site_form {
 
     /// Whether the site belongs to a node rather than a message.
     [[nodiscard]] bool at_node() const { return place >= site_place::node; }
+    /// Whether the action makes a message or a local event wait for events.
+    [[nodiscard]] bool waits() const {
+        return place == site_place::arriving || place == site_place::local;
+    }
 };
 
 /// The inputs for drawing a random fault.
@@ -196,6 +203,8 @@ struct fault_row {
     std::span<const duration> sizes;  ///< see fault_plan::sizes
     std::span<const window_form> windows;
     std::span<const site_form> sites;
+    /// What an exhaustive search with this plan leaves out, apart from other sizes; see gaps.hpp.
+    std::vector<search_gap> (*gaps)(const fault_plan&);
     /// Draws a fault step for the target node, or nullopt if this kind has none.
     std::optional<fault_step> (*draw)(const fault_draw&);
 };
@@ -212,6 +221,7 @@ extern const std::span<const window_form> lifting_forms;
                                                      const std::vector<node_id>&);
 [[nodiscard]] std::vector<deviation> nothing_weaker(const fault_arguments&, const site_label&,
                                                     const site_label&);
+[[nodiscard]] std::vector<search_gap> no_gaps(const fault_plan&);
 [[nodiscard]] bool fits_every_message(const fault_arguments&, const passing&);
 /// Returns one set of arguments for each size of `kind` in the plan.
 template <fault_kind kind>
@@ -277,8 +287,12 @@ class action_table {
     /// Whether any action makes a message wait for events.
     [[nodiscard]] bool names_events() const { return names_events_; }
 
+    /// Whether any waits at site_place::local. It can share its id with the wait of a message.
+    [[nodiscard]] bool has_local_waits() const { return has_local_waits_; }
+
    private:
     bool names_events_ = false;
+    bool has_local_waits_ = false;
     std::vector<std::pair<action_id, site_action>> actions_;  // few
 };
 

@@ -19,6 +19,7 @@ struct asked_sites {
     bool arrivals = false;
     bool disks = false;
     bool unsynced = false;
+    bool locals = false;  ///< requires `arrivals`
     /// Returns the kinds of site at which these decisions apply.
     [[nodiscard]] static asked_sites of(std::span<const decision>, const action_table&);
     void add(site_place);
@@ -44,6 +45,7 @@ class fault_sites final : private event_gate {
     void release_held();
     void strike(node_id, const site_action&);
     void at_disk(node_id, disk_operation&);
+    [[nodiscard]] bool admits_local(envelope_ptr&);
     void at_timer(node_id, const envelope&);
     void at_peer(node_id, node_id peer);
     void before_command(std::uint64_t number);
@@ -65,6 +67,7 @@ class fault_sites final : private event_gate {
     }
     /// Assigns the next ordinal for this kind of event.
     [[nodiscard]] event_label numbered(event_label);
+    [[nodiscard]] std::uint64_t next_ordinal(const event_label&, std::uint64_t series);
     void happened(const event_label&, event_id cause = {});
     [[nodiscard]] passing context_of(node_id here, direction, const envelope&, site_id);
     [[nodiscard]] disposition at_message(node_id here, direction, const envelope&);

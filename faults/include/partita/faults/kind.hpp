@@ -33,7 +33,8 @@
     row(stop) \
     row(freeze) \
     row(reset) \
-    row(segmentation)
+    row(segmentation) \
+    row(local_order)
 // clang-format on
 
 namespace partita {

@@ -49,7 +49,8 @@ struct nemesis_environment;
 ///
 /// Each message at the front of its lane is asked whether it waits, and asked again after each
 /// event of its node, in the order of arrival. The first one that does not wait is the next event.
-/// So each order of a node's events has exactly one set of answers.
+/// So each order of a node's events has exactly one set of answers. A node's timers, the receipts of
+/// its writes and its messages to itself are *local* messages, in three lanes of their own.
 class message_waits {
    public:
     /// Both must outlive this.
@@ -59,12 +60,16 @@ class message_waits {
     /// Offers the waits that this plan allows. It must outlive this.
     void offer(const fault_plan& plan) {
         plan_ = &plan;
-        delays_allowed_ = plan.reverses(fault_kind::delay);
+        delays_allowed_ = plan.reverses(fault_kind::delay) || plan.allows(fault_kind::local_order);
     }
 
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
     /// False: the message waits, and was moved here. `lane` differs between the lanes to a node.
     [[nodiscard]] bool admits(envelope_ptr&, std::uint64_t lane);
+    /// The same for a local message, the `ordinal`-th of its type that is due.
+    [[nodiscard]] bool admits_local(envelope_ptr&, std::uint64_t ordinal);
+    /// Drops the timer if it waits.
+    void cancel(timer_id);
     void happened(const event_label&);
     /// The next message for that node whose wait is over, or null.
     [[nodiscard]] envelope_ptr take_next(node_id);
@@ -99,7 +104,9 @@ class message_waits {
         node_id node;
         site_id id;
         std::uint64_t lane = 0;
-        std::uint64_t arrival = 0;  ///< counts all messages
+        std::uint64_t arrival = 0;        ///< counts all messages
+        std::uint64_t local_ordinal = 0;  ///< 0: it is from another node
+        std::uint64_t copy_number = 1;    ///< see event_label
         waits_for condition = waits_for::lane;
         site_id until{};
         time_point since{};
@@ -112,7 +119,11 @@ class message_waits {
         bool has_waited = false;
         bool passed_timer = false;
         bool passed_quiet = false;
+
+        [[nodiscard]] bool is_local() const { return local_ordinal != 0; }
+        [[nodiscard]] event_label label() const;
     };
+    [[nodiscard]] bool admits(waiting_message&&, envelope_ptr& admitted);
     void advance(node_id, std::uint64_t lane);
     [[nodiscard]] bool waits(waiting_message&);
     [[nodiscard]] action_id choose(waiting_message&);
@@ -124,6 +135,9 @@ class message_waits {
     void waited_in_vain(node_id cause) const;
     void wake(node_id) const;
     [[nodiscard]] std::uint64_t bound_of(fault_kind) const;
+    [[nodiscard]] std::uint64_t local_delays() const;
+    [[nodiscard]] bool permits_delay() const;
+    [[nodiscard]] bool permits(const waiting_message&, action_id) const;
 
     const nemesis_environment& environment_;
     const action_table& actions_;
@@ -133,10 +147,12 @@ class message_waits {
     /// Messages blocked by a waiting message, by node and lane.
     std::map<std::pair<node_id, std::uint64_t>, std::list<waiting_message>> queues_;
     std::uint64_t arrivals_ = 0;
-    digest_table<node_id> past_;  // where events happened, if the schedule names any
+    digest_table<node_id> past_;          // where events happened, if the schedule names any
+    digest_table<std::uint64_t> copies_;  // by message: how many have arrived
     std::vector<deviation> named_;
     std::uint64_t progress_ = 0;  // timers and commands of all nodes; with delays, all events
-    std::uint64_t holds_ = 0;     // waits that block their lane
+    std::uint64_t holds_ = 0;     // waits of remote messages that block their lane
+    std::uint64_t locals_ = 0;    // waits of local messages
     std::uint64_t delays_ = 0;    // holds that passed a timer
     std::uint64_t reorders_ = 0;  // waits that can be overtaken
     bool delays_allowed_ = false;

@@ -79,6 +79,9 @@ class nemesis final {
     /// Call before a disk operation of the node, and before one of its timers fires.
     void at_disk(node_id id, disk_operation& operation) { sites_.at_disk(id, operation); }
     void at_timer(node_id id, const envelope& timer) { sites_.at_timer(id, timer); }
+    /// Call when a timer, the receipt of a write or a message of a node to itself is due. False: it
+    /// waits, and message_waits::take_next() returns it later.
+    [[nodiscard]] bool admits_local(envelope_ptr& message) { return sites_.admits_local(message); }
     /// Call before the node learns that a peer came up or went down.
     void at_peer(node_id id, node_id peer) { sites_.at_peer(id, peer); }
     /// Call after all immediate effects of an event are complete.

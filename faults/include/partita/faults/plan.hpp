@@ -45,8 +45,11 @@ struct fault_plan {
     [[nodiscard]] duration size_of(fault_kind) const;
     [[nodiscard]] bool allows(fault_kind kind) const { return most_of(kind) != 0; }
     /// Whether a search holds messages until events of their node instead of for a duration. True
-    /// for order, delay and reordering if the kind is allowed and has no explicit sizes.
+    /// for order, local_order, delay and reordering if the kind is allowed and has no explicit
+    /// sizes.
     [[nodiscard]] bool reverses(fault_kind) const;
+    /// Whether a search tries the kind: it is allowed, or it is an order that delays include.
+    [[nodiscard]] bool includes(fault_kind) const;
     /// Whether faults may affect the node or its messages.
     [[nodiscard]] bool covers(node_id) const;
     fault_plan& allow(fault_kind kind, std::uint32_t count = unbounded) {
@@ -97,8 +100,8 @@ class fault_budget {
 /// `3s`, `permanent`, `until quiet`.
 [[nodiscard]] std::string in_words(duration size);
 
-/// Formats one kind with its bounds: `pauses <= 2 (3s)`.
-[[nodiscard]] std::string in_words(const fault_plan&, fault_kind);
+/// Formats one kind with its bounds: `pauses <= 2 (3s)`. `qualifier` follows the bound.
+[[nodiscard]] std::string in_words(const fault_plan&, fault_kind, std::string_view qualifier = {});
 
 /// Formats the allowed kinds with their sizes and bounds: `omissions <= 12, crashes 0`. Omissions
 /// and crashes are always included.

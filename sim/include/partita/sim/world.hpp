@@ -74,6 +74,11 @@ struct world_options {
     /// Returns the next held message that the node may receive, or null; see world::wake().
     std::function<envelope_ptr(node_id)> take_released;
     observer* listener = nullptr;  ///< notified of every event
+    /// Called when a timer, the receipt of a write or a message of a node to itself is due. False:
+    /// it was taken, and take_released returns it later. A write ends with its receipt. May be empty.
+    std::function<bool(envelope_ptr&)> admits_local;
+    /// Called when a timer is cancelled, which admits_local may have taken. May be empty.
+    std::function<void(timer_id)> timer_cancelled;
 };
 
 /// Why a world has stopped.
@@ -171,6 +176,8 @@ class world final : private clock_port,
     [[nodiscard]] bool is_returning(node_id) const;
     /// False: the node crashed or stalled just before.
     [[nodiscard]] bool may_fire(host&, detail::pending&);
+    [[nodiscard]] bool admits_local(host&, detail::pending&);
+    void fire(host&, detail::pending&&);
     void handle(detail::pending&&);
     template <typename Event>
     void run_event(const Event&);
