@@ -35,6 +35,15 @@ std::uint64_t digest_of_content(const envelope& message) {
     return digest;
 }
 
+/// Whether message `index` is the first of its lane that is not in the bit set `delivered`.
+bool can_be_next(std::size_t index, std::uint32_t delivered, std::span<const std::uint64_t> lanes) {
+    if ((delivered >> index & 1) != 0) return false;
+    for (std::size_t earlier = 0; earlier < index && !lanes.empty(); ++earlier) {
+        if (lanes[earlier] == lanes[index] && (delivered >> earlier & 1) == 0) return false;
+    }
+    return true;
+}
+
 }  // namespace
 
 /// The ports of a node whose actors are copies: records what they do.
@@ -67,7 +76,9 @@ class rehearsal::sandbox final : private clock_port,
     bool commutes(state before, const envelope& message, const competition& rivals) {
         std::uint64_t key =
             mix_bits(before ^ digest_of_content(message)) + (rivals.has_followers ? 1 : 0);
-        for (const envelope* const each : rivals.others) key += mix_bits(digest_of_content(*each));
+        for (const envelope* const each : rivals.others)
+            key = mix_bits(key) ^ digest_of_content(*each);
+        for (const std::uint64_t lane : rivals.lanes) key = mix_bits(key) ^ lane;
         const auto slot = commuting_.insert(mix_bits(key));
         if (slot.fresh) slot.value = commutes_anywhere(before, message, rivals);
         return slot.value;
@@ -104,7 +115,7 @@ class rehearsal::sandbox final : private clock_port,
         return digest;
     }
 
-    /// Checks every state reachable by delivering a subset of `others` in any order.
+    /// Checks every state reachable by delivering a subset of the others in any possible order.
     bool commutes_anywhere(state before, const envelope& message, const competition& rivals) {
         const std::span others = rivals.others;
         constexpr std::size_t others_max = 16;
@@ -120,7 +131,7 @@ class rehearsal::sandbox final : private clock_port,
             if (frontier.size() > positions_max) return false;
             const position origin = frontier[index];
             for (std::size_t bit = 0; bit < others.size(); ++bit) {
-                if ((origin.delivered >> bit & 1) != 0) continue;
+                if (!can_be_next(bit, origin.delivered, rivals.lanes)) continue;
                 if (!commute_in(origin.current, message, *others[bit], rivals.has_followers))
                     return false;
                 const position next{reaction_to(origin.current, *others[bit]).after,

@@ -6,6 +6,15 @@
 #include <partita/text/number.hpp>
 
 namespace partita::detail {
+namespace {
+
+std::size_t met_count_of(const decision_set& set, const trial_report& report) {
+    // In `report.met`, the decisions follow the deviations of the base schedule.
+    const auto count = static_cast<std::ptrdiff_t>(std::min(report.met.size(), set.size()));
+    return static_cast<std::size_t>(std::count(report.met.end() - count, report.met.end(), true));
+}
+
+}  // namespace
 
 // ---- batches -----------------------------------------------------------------------------------
 
@@ -121,6 +130,7 @@ void branching_search::extend(const branch& parent, std::uint32_t offer) {
     set.clear();
     for (const decision_number each : parent.decisions) set.push_back(recorder_.decisions()[each]);
     set.push_back(recorder_.decisions()[parent.offers[offer]]);
+    if (is_wanted_ && !is_wanted_(set)) return batch_.drop();
     const bool is_reduced = symmetry_ && symmetry_filter::applies_to(set);
     if (is_reduced && !symmetry_->is_new(set)) {
         ++recorder_.summary.symmetric;
@@ -146,18 +156,22 @@ void branching_search::run_batch() {
 }
 
 void require_met(const decision_set& set, const trial_report& report) {
-    // In `report.met`, the decisions follow the deviations of the base schedule.
-    const auto count = static_cast<std::ptrdiff_t>(std::min(report.met.size(), set.size()));
-    const auto met_count = std::count(report.met.end() - count, report.met.end(), true);
-    if (static_cast<std::size_t>(met_count) < set.size()) {
-        throw trial_diverged("a trial met " + std::to_string(met_count) + " of the " +
-                             counted(set.size(), "decision") +
-                             " that were offered to it: it is not a function of its schedule");
+    const std::size_t met_count = met_count_of(set, report);
+    if (met_count < set.size()) {
+        throw decision_missed("a trial met " + std::to_string(met_count) + " of the " +
+                                  counted(set.size(), "decision") + " that were offered to it",
+                              set);
     }
 }
 
 void branching_search::take(const pending& trial, const decision_set& set,
                             const trial_report& report) {
+    // A revisit adds the wait of an earlier message. If that wait is the oldest when the world is
+    // quiescent, it ends in vain, and the trial with it, before the later decisions. The offers of
+    // such a trial precede these decisions, so they belong to other branches.
+    const bool ends_early = report.vain && is_wait(set.back()) && !report.met.empty() &&
+                            report.met.back() && met_count_of(set, report) < set.size();
+    if (ends_early) return recorder_.record(set, report);
     if (!trial.is_sample) require_met(set, report);
     if (symmetry_ && symmetry_filter::applies_to(set) && !symmetry_->agrees(set, report)) {
         recorder_.summary.asymmetry = asymmetry_message(trials_.describe({&base_, set}));

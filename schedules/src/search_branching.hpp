@@ -12,8 +12,7 @@
 /// Breadth-first search over decision sets, in batches.
 namespace partita::detail {
 
-/// Throws trial_diverged if the trial missed an offered decision, which means that it is
-/// nondeterministic.
+/// Throws decision_missed if the trial missed an offered decision.
 void require_met(const decision_set&, const trial_report&);
 
 /// The decision sets handed to the runner at once. The sets are reused from batch to batch: after
@@ -73,6 +72,10 @@ class branching_search {
 
     /// Enables symmetry reduction.
     void reduce_by(symmetry_filter filter) { symmetry_.emplace(std::move(filter)); }
+    /// Skips the sets that `is_wanted` rejects, and their extensions.
+    void restrict_to(std::function<bool(const decision_set&)> is_wanted) {
+        is_wanted_ = std::move(is_wanted);
+    }
     /// Runs all sets but the empty one, whose report is `baseline`.
     void run(const trial_report& baseline);
 
@@ -106,6 +109,7 @@ class branching_search {
     search_part part_;
     std::uint64_t distributed_ = 0;            ///< sets distributed among the parts so far
     std::optional<symmetry_filter> symmetry_;  ///< none: all nodes differ
+    std::function<bool(const decision_set&)> is_wanted_;  ///< null: all are
     trial_batch batch_;
     std::vector<level> levels_;     ///< by number of deviations
     std::vector<level> postponed_;  ///< likewise

@@ -1,5 +1,5 @@
 #include <algorithm>
-#include <bit>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -63,33 +63,64 @@ class dynamic_rule {
     std::vector<const possible_wait*> revisits_;
 };
 
-/// Whether a proper subset with at least part_decisions decisions fails. Every part already knows
-/// the smaller ones.
-bool contains_failing(runner& trials, const schedule& base, const decision_set& set) {
-    constexpr std::size_t tried_max = 16;  // decisions; more would need 2^17 trials per set
-    if (set.size() <= detail::part_decisions || set.size() > tried_max) return false;
-    std::vector<decision_set> subsets;
-    for (std::uint32_t mask = 1; mask + 1 < 1U << set.size(); ++mask) {
-        if (static_cast<std::size_t>(std::popcount(mask)) < detail::part_decisions) continue;
-        decision_set& subset = subsets.emplace_back();
-        for (std::size_t index = 0; index < set.size(); ++index) {
-            if ((mask >> index & 1) != 0) subset.push_back(set[index]);
+/// Accepts the sets whose deviations are all in one of some failing sets. The length of a wait does
+/// not matter, as in the recorder's test of minimality.
+class subset_filter {
+   public:
+    explicit subset_filter(const std::vector<failing_trial>& failures) {
+        for (const failing_trial& each : failures) {
+            const decision_set& set = sets_.emplace_back(sorted_deviations(each.decisions));
+            for (const decision& choice : set)
+                containing_.insert(detail::digest_of(choice)).value.push_back(sets_.size() - 1);
         }
     }
-    std::vector<trial_request> requests;
-    requests.reserve(subsets.size());
-    for (const decision_set& each : subsets) requests.push_back({&base, each, wanted::verdict});
-    bool fails = false;
-    trials.run(requests, [&](std::size_t, const trial_report& report) {
-        fails = fails || report.verdict == verdict::violated;
-    });
-    return fails;
-}
 
-/// Removes failing sets that contain a failing set from another part of the search.
-void keep_minimal(runner& trials, const schedule& base, certificate& summary) {
+    /// Requires: the set has a deviation.
+    bool operator()(const decision_set& decisions) const {
+        const decision_set set = sorted_deviations(decisions);
+        const std::vector<std::size_t>* fewest = nullptr;
+        for (const decision& choice : set) {
+            const auto* const indexes = containing_.find(detail::digest_of(choice));
+            if (indexes == nullptr) return false;
+            if (fewest == nullptr || indexes->size() < fewest->size()) fewest = indexes;
+        }
+        return fewest != nullptr && std::ranges::any_of(*fewest, [&](std::size_t index) {
+                   return std::ranges::includes(sets_[index], set);
+               });
+    }
+
+   private:
+    static decision_set sorted_deviations(decision_set set) {
+        std::erase_if(set, [](const decision& each) { return each.action == wait_longer; });
+        std::ranges::sort(set);
+        return set;
+    }
+
+    std::vector<decision_set> sets_;
+    digest_table<std::vector<std::size_t>> containing_;  // by decision: indexes of `sets_`
+};
+
+/// Removes the failures of a part that are not minimal in the whole search. It repeats the whole
+/// search, restricted to the subsets of these failures. That meets the same smaller failures as a
+/// single search, in the same order, so exactly one part keeps each minimal one.
+void keep_minimal(runner& trials, const schedule& base, const trial_report& baseline,
+                  certificate& summary) {
+    const exhaust_options options{.failing_kept_max = SIZE_MAX};
+    const progress_function no_progress;
+    const failing_function no_failure;
+    detail::recorder record(options, no_progress, no_failure);
+    record.record({}, baseline);
+    detail::branching_search search(trials, base, record,
+                                    dynamic_rule(record.decisions(), UINT64_MAX), UINT32_MAX);
+    const subset_filter filter(summary.minimal_failing);
+    search.restrict_to(std::cref(filter));
+    search.run(baseline);
+    if (record.is_cut_by_stop()) throw interrupted();
+    std::set<decision_set> minimal;
+    for (failing_trial& each : record.summary.minimal_failing)
+        minimal.insert(std::move(each.decisions));
     std::erase_if(summary.minimal_failing, [&](const failing_trial& each) {
-        if (!contains_failing(trials, base, each.decisions)) return false;
+        if (minimal.contains(each.decisions)) return false;
         --summary.minimal;
         --summary.minimal_by_decisions[deviations_of(each.decisions)];
         return true;
@@ -101,7 +132,10 @@ void keep_minimal(runner& trials, const schedule& base, certificate& summary) {
 certificate exhaust_dynamic(runner& trials, const schedule& base, const exhaust_options& options,
                             const progress_function& on_progress,
                             const failing_function& on_failure) {
-    detail::recorder record(options, on_progress, on_failure);
+    // A part needs all its candidates to count the minimal ones.
+    exhaust_options bounds = options;
+    if (options.part.count > 1) bounds.failing_kept_max = SIZE_MAX;
+    detail::recorder record(bounds, on_progress, on_failure);
     if (const auto baseline = run_undisturbed(trials, base, record)) {
         const bool sees_all = options.decisions_max == UINT32_MAX && options.part.count == 1;
         const dynamic_rule rule(record.decisions(), sees_all ? baseline->contested : UINT64_MAX);
@@ -115,11 +149,15 @@ certificate exhaust_dynamic(runner& trials, const schedule& base, const exhaust_
             search.reduce_by(std::move(filter));
         }
         search.run(*baseline);
-        if (options.part.count > 1)
-            record.attempt([&] { keep_minimal(trials, base, record.summary); });
+        if (options.part.count > 1) {
+            runner& checks = options.minimality_runner ? *options.minimality_runner : trials;
+            record.attempt([&] { keep_minimal(checks, base, *baseline, record.summary); });
+        }
     }
     certificate summary = record.finish();
     summary.schedules = summary.trials;
+    if (summary.minimal_failing.size() > options.failing_kept_max)
+        summary.minimal_failing.resize(options.failing_kept_max);
     return summary;
 }
 

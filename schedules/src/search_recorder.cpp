@@ -210,8 +210,9 @@ certificate recorder::finish() {
     }
     summary.bound = cut_by_stop_ ? stop_reason() : "";
     if (cut_by_decisions_) {
-        summary.bound += summary.bound.empty() ? "" : ", ";
-        summary.bound += "at most " + counted(options_.decisions_max, "deviation") + " a schedule";
+        const std::string bound =
+            "at most " + counted(options_.decisions_max, "deviation") + " a schedule";
+        summary.bound += cut_by_stop_ ? " (the bound was " + bound + ")" : bound;
     }
     return std::exchange(summary, {});
 }

@@ -37,7 +37,7 @@ std::string asymmetry_message(const schedule& witness) {
 
 symmetry_filter::symmetry_filter(const runner& trials, const std::vector<std::string>& nodes)
     : runner_(trials), names_(nodes) {
-    names_.resize(std::min(names_.size(), names_max));
+    names_.resize(std::min(names_.size(), alike_max));
     std::sort(names_.begin(), names_.end());
     std::vector<std::string> order = names_;
     do {

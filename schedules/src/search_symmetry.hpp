@@ -15,7 +15,7 @@ namespace partita::detail {
 /// example, it tries only one of "drop the commit to n2" and "drop the commit to n3".
 class symmetry_filter {
    public:
-    /// The runner must outlive this. Only the first `names_max` nodes are used.
+    /// The runner must outlive this. Only the first `alike_max` nodes are used.
     symmetry_filter(const runner&, const std::vector<std::string>& nodes);
 
     /// Waits count events in the undisturbed order, which depends on names: they cannot be renamed.
@@ -35,7 +35,6 @@ class symmetry_filter {
                                          const trial_report& baseline) const;
 
    private:
-    static constexpr std::size_t names_max = 6;  // 720 permutations
     [[nodiscard]] const std::vector<std::uint64_t>& renamed(const decision&);
     [[nodiscard]] std::uint64_t key_of(std::span<const decision> set);
 

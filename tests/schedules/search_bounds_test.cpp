@@ -112,7 +112,8 @@ TEST(exhaust_bounds, may_be_a_progress_function_that_ends_the_search) {
 TEST(exhaust_bounds, are_all_reported_when_several_apply) {
     commit_runner trials(protocol::two_phase, 4);
     const certificate found = exhaust_static(trials, {}, {.decisions_max = 3, .trials_max = 10});
-    EXPECT_EQ(found.bound, "stopped after 10 trials, at most 3 deviations a schedule");
+    EXPECT_EQ(found.bound,
+              "stopped after 10 trials (the bound was at most 3 deviations a schedule)");
 }
 
 TEST(exhaust_bounds, of_no_decisions_leave_the_undisturbed_run) {

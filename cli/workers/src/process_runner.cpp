@@ -41,7 +41,10 @@ constexpr unsigned idle_deaths_max = 8;
 /// unreported trials of a dead worker are reassigned.
 struct process_runner::pool {
     pool(const application& application, fault_plan plan, const isolation_options& options)
-        : application_(application), options_(options), local_(application, std::move(plan)) {
+        : application_(application),
+          options_(options),
+          plan_(plan),
+          local_(application, std::move(plan)) {
         if (options.jobs < 1 || options.jobs > jobs_max) {
             throw std::invalid_argument("jobs: expected 1 to 256");
         }
@@ -59,7 +62,8 @@ struct process_runner::pool {
         idle_deaths_ = 0;
         try {
             while (delivered_ < requests_.size()) {
-                if (interruptions::came() != 0) throw interrupted();
+                if (interruptions::came() != 0 || std::chrono::steady_clock::now() >= deadline_)
+                    throw interrupted();
                 dispatch();
                 if (!any_outstanding()) break;  // dispatch has stopped at a leak
                 wait();
@@ -79,9 +83,11 @@ struct process_runner::pool {
 
     const application& application_;
     isolation_options options_;
+    fault_plan plan_;
     local_runner local_;  ///< runs trials in the workers; in the parent it only stores labels
     std::optional<nondeterminism> leak_;
     std::uint64_t casualties_ = 0;
+    std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::time_point::max();
     std::vector<sampled_trial> sample_;
     std::time_t first_sample_time_ = 0;  ///< when the first sample was taken
 
@@ -286,10 +292,22 @@ struct process_runner::pool {
         for (std::size_t left = count; left > 0; --left) {
             if (interruptions::came() != 0) throw interrupted();
             reader.take(report_);
+            refuse_unusable_output();
             sample();
             (*done_)(delivered_, report_);
             ++delivered_;
         }
+    }
+
+    /// A search cannot judge clients that print no history. A candidate of a shrink or a repair
+    /// only does not fail.
+    void refuse_unusable_output() const {
+        const trial_request& request = requests_[delivered_];
+        const bool is_search = request.what == wanted::tally || request.what == wanted::offers ||
+                               !request.decisions.empty();
+        if (is_search && report_.verdict == verdict::inconclusive && report_.violation &&
+            report_.violation->property == output_property)
+            throw std::invalid_argument(report_.violation->explanation);
     }
 
     /// Samples the first trials, then exponentially fewer.
@@ -356,22 +374,46 @@ struct process_runner::pool {
         *found = {whole.first, index - whole.first};
         unreported.push_back({index + 1, whole.first + whole.count - index - 1});
         std::erase_if(unreported, [](const range& each) { return each.count == 0; });
-        ++casualties_;
         idle_deaths_ = 0;
-        trial_report lost =
-            lost_report(requests_[index], violation_of(end, options_.watchdog), trace_hash);
+        const std::optional<trial_report> unreduced = run_without_copies(requests_[index]);
+        payload report;
+        encode(report, unreduced ? *unreduced : report_loss(requests_[index], end, trace_hash));
+        accept(index, 1, report.bytes());
+    }
+
+    /// A handler may have failed in a copy of its actor, in an order that this trial did not have.
+    /// Without the reduction the search tries that order if it can occur. Returns nullopt if the
+    /// trial itself ends its worker.
+    [[nodiscard]] std::optional<trial_report> run_without_copies(const trial_request& request) {
+        if (!plan_.skips_commuting || request.what != wanted::offers) return std::nullopt;
+        using labels = std::vector<std::pair<site_id, std::string>>;
+        auto answer = call_in_worker<std::pair<trial_report, labels>>(
+            [&] {
+                fault_plan plan = plan_;
+                plan.skips_commuting = false;
+                local_runner trials(application_, std::move(plan));
+                trial_report report = trials.run_one(request);
+                return std::pair(std::move(report), trials.words().take_fresh());
+            },
+            options_.watchdog);
+        if (!answer) return std::nullopt;
+        for (auto& [site, label] : answer->second) local_.words().add(site, std::move(label));
+        return std::move(answer->first);
+    }
+
+    [[nodiscard]] trial_report report_loss(const trial_request& request, const worker_end& end,
+                                           std::uint64_t trace_hash) {
+        ++casualties_;
+        trial_report lost = lost_report(request, violation_of(end, options_.watchdog), trace_hash);
         if (application_.excuse) {
             // An excuse needs the trace, which was lost with the worker.
-            const outcome again =
-                run_isolated(application_, local_.describe(requests_[index]), options_);
+            const outcome again = run_isolated(application_, local_.describe(request), options_);
             if (again.lost) {
                 lost.verdict = again.verdict;
                 lost.violation = again.violation;
             }
         }
-        payload report;
-        encode(report, lost);
-        accept(index, 1, report.bytes());
+        return lost;
     }
 
     std::vector<worker_slot> slots_;
@@ -422,6 +464,10 @@ void process_runner::compare_with_twin() {
     if (pool_->leak_) return;
     pool_->leak_ = cli::compare_with_twin(pool_->application_, pool_->sample_,
                                           pool_->first_sample_time_, pool_->options_);
+}
+
+void process_runner::set_deadline(std::chrono::steady_clock::time_point time) {
+    pool_->deadline_ = time;
 }
 
 std::uint64_t process_runner::casualties() const { return pool_->casualties_; }

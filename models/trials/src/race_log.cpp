@@ -9,8 +9,9 @@ namespace partita::detail {
 void race_log::reset(const options& trial) {
     options_ = trial;
     may_overtake_ = trial.plan->reverses(fault_kind::reordering);
-    // A delay also changes the order of events at different nodes, which properties can see.
-    options_.is_opaque = trial.is_opaque || trial.plan->reverses(fault_kind::delay);
+    // Delays and local waits also change the order of events at different nodes, which properties
+    // can see.
+    options_.is_opaque = trial.is_opaque || trial.plan->includes(fault_kind::local_order);
     is_vain_ = false;
     entries_.clear();
     first_undecided_ = 0;
@@ -69,7 +70,9 @@ std::uint32_t race_log::enabler_of(const entry& message) const {
         const entry& each = entries_[index];
         if (each.node != message.node || each.kind == entry_kind::queued) continue;
         if (each.id == message.id) return next_event;
-        if (each.lane == message.lane && !may_overtake_) return index;
+        // A late copy, or a message that is late by a fixed time, follows some that were sent later.
+        if (each.lane == message.lane && !may_overtake_ && each.send_event <= message.send_event)
+            return index;
         if (each.kind != entry_kind::wait) next_event = index;
     }
     return none;
@@ -133,6 +136,14 @@ bool race_log::follows_release(std::uint32_t arrival) const {
     return false;
 }
 
+/// Whether a deviation at this entry, or at the send of its message, could lead to another rival.
+/// After the first rival it would be too late to let the message wait: the search would not return
+/// to the choices in between. Requires: the entry is not in the future of the message.
+bool race_log::may_add_rival(const entry& later) const {
+    return first_rival_ != none &&
+           (future_[later.node] == none || later.send_event > entries_[first_rival_].trace_size);
+}
+
 /// Whether a later entry connects the future of the message with the rest of the trial. If the
 /// entry belongs to that future, adds it to future_.
 bool race_log::interferes(const entry& message, std::uint32_t index) {
@@ -161,6 +172,7 @@ bool race_log::interferes(const entry& message, std::uint32_t index) {
     const bool is_consequence = origin != none && later.send_event > entries_[origin].trace_size;
     if (later.is_opaque || (is_consequence && reached == none && follows_release(index)))
         return true;
+    if (!is_consequence && may_add_rival(later)) return true;
     if (later.kind == entry_kind::queued) return false;
     if (later.kind == entry_kind::wait) return is_consequence || reached != none;
     if (reached == none) {
@@ -172,11 +184,11 @@ bool race_log::interferes(const entry& message, std::uint32_t index) {
     if (is_consequence) return false;
     const bool is_blocked = later.enabler != none && later.enabler >= reached;
     if (later.node != message.node) return !is_blocked;
-    if (later.lane == message.lane && !may_overtake_) {
-        has_followers_ = true;
-        return false;
-    }
-    (is_blocked ? blocked_ : rivals_).push_back(later.content);
+    has_followers_ = has_followers_ || later.lane == message.lane;
+    if (later.lane == message.lane && !may_overtake_) return false;
+    rivals_.push_back(later.content);
+    if (!may_overtake_) rival_lanes_.push_back(later.lane);
+    if (!is_blocked && first_rival_ == none) first_rival_ = index;
     return !is_blocked && (message.content == nullptr || later.content == nullptr);
 }
 
@@ -193,7 +205,8 @@ race_log::finding race_log::examine(std::uint32_t index) {
     future_.assign(options_.nodes.size() + 1, none);
     future_[message.node] = index;
     rivals_.clear();
-    blocked_.clear();
+    rival_lanes_.clear();
+    first_rival_ = none;
     has_responded_ = false;
     has_followers_ = false;
     for (std::uint32_t position = index + 1; position < entries_.size(); ++position) {
@@ -204,9 +217,11 @@ race_log::finding race_log::examine(std::uint32_t index) {
         if (interferes(message, position)) return race_at(position);
         if (entries_[position].kind == entry_kind::vain) break;
     }
-    if (rivals_.empty()) return finding::no_race;
-    rivals_.insert(rivals_.end(), blocked_.begin(), blocked_.end());
-    const rehearsal::competition rivals{.others = rivals_, .has_followers = has_followers_};
+    if (first_rival_ == none) return finding::no_race;
+    // A longer wait holds the followers at no cost. Their own wait would be one more deviation.
+    if (has_followers_ && message.alternatives.front() == wait_longer) return finding::races;
+    const rehearsal::competition rivals{
+        .others = rivals_, .lanes = rival_lanes_, .has_followers = has_followers_};
     const bool commutes = std::ranges::count(rivals_, nullptr) == 0 &&
                           options_.copies->commutes(message.state, *message.content, rivals);
     return commutes ? finding::commutes : finding::races;

@@ -88,6 +88,7 @@ class race_log final : public observer, public arrival_listener {
     [[nodiscard]] bool follows_release(std::uint32_t arrival) const;
     [[nodiscard]] finding examine(std::uint32_t message);
     [[nodiscard]] bool interferes(const entry& message, std::uint32_t later);
+    [[nodiscard]] bool may_add_rival(const entry& later) const;
 
     options options_;
     bool may_overtake_ = false;
@@ -98,9 +99,10 @@ class race_log final : public observer, public arrival_listener {
     std::uint64_t contested_ = 0;         // see trial_report
 
     // The state of examine().
-    std::vector<std::uint32_t> future_;     // by node: its first entry in the future
-    std::vector<const envelope*> rivals_;   // messages that could arrive first
-    std::vector<const envelope*> blocked_;  // the same, but only after a rival
+    std::vector<std::uint32_t> future_;       // by node: its first entry in the future
+    std::vector<const envelope*> rivals_;     // could arrive first, some only after another rival
+    std::vector<std::uint64_t> rival_lanes_;  // empty if messages may overtake in a lane
+    std::uint32_t first_rival_ = none;        // the first entry that can itself overtake
     time_point deadline_;
     bool has_responded_ = false;
     bool has_followers_ = false;  // in the lane of the message

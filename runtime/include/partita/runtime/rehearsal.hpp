@@ -33,7 +33,9 @@ class rehearsal {
     /// The messages that can arrive while one message waits.
     struct competition {
         std::span<const envelope* const> others;  ///< can overtake it
-        bool has_followers = false;               ///< later messages of its lane wait with it
+        /// The lane of each of them; a lane keeps the order of `others`. Empty: none keeps it.
+        std::span<const std::uint64_t> lanes{};
+        bool has_followers = false;  ///< later messages of its lane wait with it
     };
     /// Whether `message` has the same effect at every position in every order of the others, and at
     /// the same time: only the last of all these messages may send, note or start a timer.

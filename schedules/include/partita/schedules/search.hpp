@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <partita/schedules/runner.hpp>
@@ -14,7 +15,8 @@ namespace partita {
 
 /// One shard of a search. Schedules with two decisions are distributed in search order, each with
 /// all its extensions; those with fewer count in the first part. The counts of all parts add up to
-/// those of the whole search, except `executions`: two parts may produce the same trace.
+/// those of the whole search, except `executions`: two parts may produce the same trace. A part
+/// cannot know which nodes are contested in other parts, so it tries waits at all nodes.
 struct search_part {
     std::uint32_t index = 0;
     std::uint32_t count = 1;  ///< Requires: index < count.
@@ -40,6 +42,19 @@ struct exhaust_options {
     /// `dynamic` only: symmetric nodes. Only one of the schedules that differ by a permutation of
     /// these names is tried.
     std::vector<std::string> alike{};
+    /// With `part`: runs the trials that decide which failures are minimal in the whole search.
+    /// Null: the runner of the search does.
+    runner* minimality_runner = nullptr;
+};
+/// Further names in exhaust_options::alike are ignored; these have 720 permutations.
+inline constexpr std::size_t alike_max = 6;
+
+/// A trial did not meet a decision that an earlier trial had offered. Either the application is not
+/// a function of its schedule, or the search has a defect.
+struct decision_missed : trial_diverged {
+    decision_missed(const std::string& text, decision_set set)
+        : trial_diverged(text), decisions(std::move(set)) {}
+    decision_set decisions;  ///< of the trial; the earlier one had all but the last
 };
 
 /// The state of a search, passed periodically to the progress function.
@@ -115,8 +130,7 @@ struct certificate {
                                          const failing_function& = {});
 
 /// Branches on each decision actually offered: every distinct execution once, fewest decisions
-/// first. Throws trial_diverged when a trial does not meet a decision that was offered to it: the
-/// application is then not a function of its schedule.
+/// first. Throws decision_missed.
 [[nodiscard]] certificate exhaust_dynamic(runner&, const schedule& base,
                                           const exhaust_options& = {},
                                           const progress_function& = {},
