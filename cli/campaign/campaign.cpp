@@ -1,11 +1,14 @@
 #include <cli/campaign/campaign.hpp>
 
 #include <algorithm>
+#include <map>
 
 #include <CLI/CLI.hpp>
 
+#include <cli/campaign/working_directory.hpp>
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/searches/input_files.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -64,8 +67,8 @@ exhaustive_search read_exhaust(const session& invocation, const line_arguments& 
     return {std::move(target), plan, args.parts};
 }
 
-regression_search read_regress(const line_arguments& args, const fs::path& directory) {
-    const fs::path path = directory / args.from;
+regression_search read_regress(const line_arguments& args) {
+    const fs::path path = args.from;
     regression_search search{read_schedules(path), {}};
     const bool is_directory = fs::is_directory(path);
     for (const stored_schedule& each : search.schedules) {
@@ -111,11 +114,9 @@ std::string parse_words(std::vector<std::string> words, line_arguments& args) {
     return root.get_subcommands().front()->get_name();
 }
 
-campaign_line read_line(const session& invocation, const word_line& line,
-                        const fs::path& directory) {
+campaign_line read_line(const session& invocation, const word_line& line) {
     line_arguments args;
     const std::string verb = parse_words(line.words, args);
-    if (args.trial.file) args.trial.file = (directory / *args.trial.file).string();
     campaign_line entry{line.number, line.words, regression_search{}, 0};
     if (verb == "explore") {
         random_search search = read_explore(invocation, args);
@@ -125,27 +126,42 @@ campaign_line read_line(const session& invocation, const word_line& line,
         entry.units = args.parts;
         entry.search = read_exhaust(invocation, args);
     } else {
-        regression_search search = read_regress(args, directory);
+        regression_search search = read_regress(args);
         entry.units = search.schedules.size();
         entry.search = std::move(search);
     }
     return entry;
 }
 
-std::string file_text(const subject& target) {
-    return target.app.file ? target.app.file->text : "";
-}
+/// Identifies each system under test once, because that takes a trial.
+class system_identities {
+   public:
+    const std::string& of(const application& app, const schedule& input) {
+        const schedule system{input.application, {}, {}};
+        const auto [entry, is_new] = identities_.try_emplace(to_json(system));
+        if (is_new) entry->second = system_identity(app, input, {});
+        return entry->second;
+    }
+
+   private:
+    std::map<std::string, std::string> identities_;  // by application and parameters
+};
 
 /// Returns the external input that the line depends on.
-std::string external_input(const campaign_line& line) {
+std::string external_input(const session& invocation, const campaign_line& line,
+                           system_identities& systems) {
     if (const auto* const search = std::get_if<exhaustive_search>(&line.search))
-        return to_json(search->target.base) + file_text(search->target);
+        return to_json(search->target.base) + systems.of(search->target.app, search->target.base);
     if (const auto* const search = std::get_if<random_search>(&line.search))
         return (search->target.has_schedule ? to_json(search->target.base) : "") +
-               file_text(search->target);
+               systems.of(search->target.app, search->target.base);
     std::string all;
-    for (const stored_schedule& each : std::get<regression_search>(line.search).schedules)
+    for (stored_schedule each : std::get<regression_search>(line.search).schedules) {
         all += each.finding ? to_text(*each.finding) : to_json(each.schedule) + "\n";
+        // Otherwise the unit reports that it is stale.
+        if (resolve(invocation, each))
+            all += systems.of(*each.app, effective_schedule(*each.app, each));
+    }
     return all;
 }
 
@@ -154,10 +170,13 @@ std::string external_input(const campaign_line& line) {
 campaign parse_campaign(const session& invocation, std::string_view text, const std::string& source,
                         const fs::path& directory) {
     campaign result;
+    result.directory = fs::canonical(directory.empty() ? "." : directory);
+    const working_directory within(result.directory);
+    system_identities systems;
     std::string all;
     for (const word_line& each : value_or_throw(shell_words(text, source))) {
         try {
-            result.lines.push_back(read_line(invocation, each, directory));
+            result.lines.push_back(read_line(invocation, each));
             result.units += result.lines.back().units;
             if (result.units > units_max)
                 throw failure("more than " + grouped(units_max) + " units of work");
@@ -166,7 +185,7 @@ campaign parse_campaign(const session& invocation, std::string_view text, const 
                           one_line(error.what()));
         }
         all += content_digest(shell_line(each.words)) +
-               content_digest(external_input(result.lines.back()));
+               content_digest(external_input(invocation, result.lines.back(), systems));
     }
     if (result.lines.empty()) {
         throw failure(source +

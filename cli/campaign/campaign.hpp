@@ -55,13 +55,15 @@ struct campaign_line {
 
 struct campaign {
     std::vector<campaign_line> lines;
-    /// Covers the lines and the files they read, but not comments or whitespace.
+    std::filesystem::path directory;  ///< absolute; the paths in the lines are relative to it
+    /// Covers the lines, their schedules and their systems (see system_identity), but not comments
+    /// or whitespace.
     std::string digest;
     std::uint64_t units = 0;
 };
 
 /// Reads and validates a campaign. Paths in it are relative to its directory. Throws failure with
-/// the file and line.
+/// the file and line. Runs one trial for each system of programs.
 [[nodiscard]] campaign read_campaign(const session&, const std::filesystem::path&);
 /// Like read_campaign, but parses `text`. `source` names it in errors.
 [[nodiscard]] campaign parse_campaign(const session&, std::string_view text,

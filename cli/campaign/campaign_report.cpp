@@ -4,6 +4,8 @@
 #include <map>
 #include <span>
 
+#include <cli/options/application_files.hpp>
+#include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
@@ -11,6 +13,7 @@
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/signature.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -184,7 +187,16 @@ std::string news_in_words(const session& invocation, const campaign_report& repo
     }
     if (found.size() > shown_max) text += "  and " + grouped(found.size() - shown_max) + " more\n";
     const std::string& file = file_with(report, found.front()->id);
-    return text + replay_line(invocation, shortest_id(file, found.front()->id), file);
+    const std::string id = shortest_id(file, found.front()->id);
+    if (report.all.inputs.empty() || report.directory.empty())
+        return text + replay_line(invocation, id, file);
+    // The programs are found only from the directory of the campaign.
+    const bool is_path = invocation.program.find('/') != std::string::npos;
+    const std::string program =
+        is_path ? std::filesystem::absolute(invocation.program).string() : invocation.program;
+    const std::string corpus_file = as_operand(path_from(report.directory, file));
+    return text + "replay: (" + legible_command({"cd", as_operand(report.directory)}) + " && " +
+           legible_command({program, "replay", id, "--trace", "--corpus", corpus_file}) + ")\n";
 }
 
 std::string json_of(const campaign_report& report) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,6 +16,8 @@ struct campaign_report {
     campaign_results all;  ///< all files merged
     /// Signatures of known failures, which news() omits.
     std::set<std::string> baseline{};
+    /// Of the campaign file, to which the paths in counterexamples are relative. Empty: this one.
+    std::filesystem::path directory{};
 
     /// Returns one new failure per signature: fewest faults first, then lowest id.
     [[nodiscard]] std::vector<const counterexample*> news() const;

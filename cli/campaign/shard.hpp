@@ -10,7 +10,8 @@
 namespace partita::cli {
 
 /// Runs one shard. The results depend only on the campaign and the shard. After a signal (see
-/// interruptions), discards them and throws interrupted.
+/// interruptions), discards them and throws interrupted. Throws failure if a file that the
+/// programs read changes in the meantime.
 [[nodiscard]] campaign_results run_shard(const session&, const campaign&, const campaign_shard&,
                                          const isolation_options&);
 

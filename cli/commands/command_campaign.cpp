@@ -17,6 +17,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/input_files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -69,7 +70,8 @@ bool is_done(const fs::path& file, const campaign& campaign, const campaign_shar
         throw failure(file.string() + ": has " + (names.empty() ? "a whole run" : joined(names)) +
                       "; expected a file for shard " + to_text(shard));
     }
-    return results.campaign == campaign.digest && results.program == program_identity();
+    return results.campaign == campaign.digest && results.program == program_identity() &&
+           !changed_input(results.inputs, campaign.directory);
 }
 
 /// Overwrites only a result file.
@@ -183,7 +185,9 @@ int run_campaign(const session& invocation, const campaign_arguments& args) {
     } else if (!args.json) {
         print(file.string() + " is up to date\n");
     }
-    return print_results(invocation, read_report({file.string()}), args.json);
+    campaign_report report = read_report({file.string()});
+    report.directory = fs::path(args.file).parent_path();
+    return print_results(invocation, report, args.json);
 }
 
 // ---- shard results -----------------------------------------------------------------------------

@@ -11,6 +11,7 @@
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/compression.hpp>
 #include <partita/text/hash.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/workers/frame.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/messages.hpp>
@@ -18,8 +19,8 @@
 namespace partita::cli {
 namespace {
 
-// File format: a header, then compressed blocks. Each block has the new labels, then a
-// record_header and a report per trial.
+// File format: a header, then compressed blocks. Each block has the new input files, the new
+// labels, then a record_header and a report per trial.
 
 struct file_header {
     std::array<char, 16> format{'p', 'a', 'r', 't', 'i', 't', 'a', ' ',
@@ -82,9 +83,11 @@ int open_locked(const std::string& file) {
 }  // namespace
 
 resumable_runner::resumable_runner(process_runner& trials, std::string file,
-                                   const std::string& search)
+                                   const std::string& search, const std::filesystem::path& project)
     : trials_(trials),
       file_(std::move(file)),
+      project_(project),
+      inputs_(project),
       descriptor_(open_locked(file_)),
       position_(sizeof(file_header)),
       written_at_(std::chrono::steady_clock::now()) {
@@ -101,7 +104,7 @@ resumable_runner::resumable_runner(process_runner& trials, std::string file,
     } else if (!read_at(descriptor_, 0, found) || found.format != expected.format) {
         refuse("expected a new file, or one that --resume wrote");
     } else if (found.search != expected.search) {
-        refuse("it belongs to another search, or to another build of the program");
+        refuse("it belongs to another search, or to another version of the program or its files");
     }
 }
 
@@ -150,6 +153,10 @@ bool resumable_runner::read_block() {
         if (bytes == static_cast<ssize_t>(header.bytes) && digest_of(block_) == header.digest) {
             block_ = decompress_block(block_);
             frame_reader values(block_);
+            if (const auto path = changed_input(values.take<input_files>(), project_)) {
+                throw failure("--resume " + file_ + ": " + escaped(*path) +
+                              " has changed since the stored trials read it");
+            }
             for (auto& [site, label] : values.take<std::vector<std::pair<site_id, std::string>>>())
                 trials_.words().add(site, std::move(label));
             labels_written_ = trials_.words().fresh().size();
@@ -185,6 +192,11 @@ void resumable_runner::write_block() {
     if (descriptor_ < 0 || unwritten_.size() == 0) return;
     const auto labels = trials_.words().fresh();
     payload whole;
+    try {
+        encode(whole, inputs_.take_new());
+    } catch (const failure& change) {
+        return stop_saving(change.what());
+    }
     encode(whole, std::vector(labels.begin() + static_cast<std::ptrdiff_t>(labels_written_),
                               labels.end()));
     whole.append(unwritten_.bytes().data(), unwritten_.size());
@@ -199,7 +211,11 @@ void resumable_runner::write_block() {
         position_ = begin + static_cast<std::int64_t>(block.size());
         return;
     }
-    complain("--resume " + file_ + ": " + std::strerror(errno) +
+    stop_saving(std::strerror(errno));
+}
+
+void resumable_runner::stop_saving(const std::string& reason) {
+    complain("--resume " + file_ + ": " + reason +
              "; the search continues, but no longer saves its progress");
     ::close(descriptor_);
     descriptor_ = -1;

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <chrono>
+#include <filesystem>
 #include <string>
 #include <vector>
 
+#include <cli/searches/input_files.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {
@@ -15,13 +17,16 @@ namespace partita::cli {
 /// Only requests for offers are stored. Killing the process loses about a second of work.
 class resumable_runner final : public runner {
    public:
-    /// `search` identifies everything the reports depend on, including the program. Throws failure
-    /// if the file belongs to another search or another process has locked it.
-    resumable_runner(process_runner&, std::string file, const std::string& search);
+    /// `search` identifies everything the reports depend on, except the files that only some trials
+    /// read. Those are stored with the reports, relative to `project`. Throws failure if the file
+    /// belongs to another search or another process has locked it. Requires: `trials` has not run.
+    resumable_runner(process_runner& trials, std::string file, const std::string& search,
+                     const std::filesystem::path& project);
     ~resumable_runner() override;
     resumable_runner(const resumable_runner&) = delete;
     resumable_runner& operator=(const resumable_runner&) = delete;
 
+    /// Throws failure if a file that the stored trials have read has changed.
     void run(std::span<const trial_request>, const sink& done) override;
     [[nodiscard]] decision renamed(const decision& one, const name_map& names) const override {
         return trials_.renamed(one, names);
@@ -40,9 +45,12 @@ class resumable_runner final : public runner {
     [[nodiscard]] bool read_block();
     void append(const trial_request&, const trial_report&);
     void write_block();
+    void stop_saving(const std::string& reason);
 
     process_runner& trials_;
     std::string file_;
+    std::filesystem::path project_;
+    input_recorder inputs_;
     int descriptor_ = -1;        ///< -1 after a write error
     std::int64_t position_ = 0;  ///< end of the last block read or written
     bool is_at_end_ = false;     ///< of the file

@@ -45,6 +45,10 @@ constexpr const char* tables = R"(
         counterexample TEXT NOT NULL,
         PRIMARY KEY (unit, counterexample)
     ) STRICT, WITHOUT ROWID;
+    CREATE TABLE campaign_inputs (
+        path TEXT PRIMARY KEY NOT NULL,
+        digest TEXT NOT NULL
+    ) STRICT, WITHOUT ROWID;
 )";
 
 // ---- writing -----------------------------------------------------------------------------------
@@ -59,6 +63,8 @@ void insert_all(const store::database& file, const campaign_results& results) {
         insert("campaign_searches (line, units) VALUES (?, ?)", {search.line, search.units});
     for (const campaign_shard& shard : results.shards)
         insert("campaign_shards VALUES (?, ?)", {shard.number, shard.count});
+    for (const auto& [path, digest] : results.inputs)
+        insert("campaign_inputs VALUES (?, ?)", {path, digest});
     for (const campaign_unit& unit : results.units) {
         insert("campaign_units VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
                {unit.number, unit.command, unit.trials, unit.failing, unit.inconclusive,
@@ -131,9 +137,13 @@ void link_finding(const store::database& file, std::uint64_t number, const std::
     unit->found.push_back(id);
 }
 
+bool has_table(const store::database& file, const std::string& name) {
+    return file.integer("SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = '" +
+                        name + "'") != 0;
+}
+
 campaign_results read_all(const store::database& file) {
-    if (file.integer(
-            "SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = 'campaign'") == 0)
+    if (!has_table(file, "campaign"))
         file.refuse(error_code::bad_input, "a corpus without campaign results (use corpus merge)");
     const auto select = [&](const std::string& columns, const std::string& table) {
         return store::cursor(file, "SELECT " + columns + " FROM " + table + " ORDER BY number");
@@ -150,6 +160,10 @@ campaign_results read_all(const store::database& file) {
         results.units.push_back(read_unit(row));
     for (store::cursor row(file, store::select_rows("ORDER BY id")); row.next();)
         results.found.push_back(store::read_row(row, file));
+    if (has_table(file, "campaign_inputs")) {  // version 0.1 wrote none
+        for (store::cursor row(file, "SELECT path, digest FROM campaign_inputs"); row.next();)
+            results.inputs.emplace(row.text(0), row.text(1));
+    }
     if (file.integer("SELECT count(*) FROM campaign") != 1)
         file.refuse(error_code::bad_input, "damaged: no campaign");
     check_units(file, results);

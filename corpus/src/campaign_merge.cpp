@@ -4,6 +4,8 @@
 #include <array>
 #include <map>
 
+#include <partita/text/quote.hpp>
+
 #include "rows.hpp"
 
 namespace partita {
@@ -32,6 +34,20 @@ void check_compatible(const named_results& first, const named_results& other) {
         refuse(other, "shard " + to_text(others[0]) + " overlaps " + first.name +
                           ", which is shard " + to_text(shards[0]));
     }
+}
+
+/// Returns the files that any of the shards has read. Fails if two have read different contents.
+std::map<std::string, std::string> joined_inputs(const std::vector<named_results>& shards) {
+    std::map<std::string, std::string> digests;
+    std::map<std::string, const named_results*> readers;
+    for (const named_results& each : shards) {
+        for (const auto& [path, digest] : each.results.inputs) {
+            const named_results* const first = readers.emplace(path, &each).first->second;
+            if (digests.emplace(path, digest).first->second != digest)
+                refuse(each, "tested a different " + escaped(path) + " than " + first->name);
+        }
+    }
+    return digests;
 }
 
 /// Adds units. Fails if a duplicate has a different result.
@@ -127,6 +143,8 @@ result<campaign_results> merged(std::vector<named_results> inputs) {
     });
     const named_results& first = sharded == inputs.end() ? inputs.front() : *sharded;
     return detail::as_result([&] {
+        // First, because a different file also changes the digest of the campaign.
+        auto files = joined_inputs(inputs);
         std::map<std::uint64_t, campaign_unit> units;
         std::map<std::string, counterexample> found;
         for (const named_results& each : inputs) {
@@ -138,6 +156,7 @@ result<campaign_results> merged(std::vector<named_results> inputs) {
         total.shards = joined_shards(inputs);
         total.units = values_of(std::move(units));
         total.found = values_of(std::move(found));
+        total.inputs = std::move(files);
         return total;
     });
 }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,6 +60,8 @@ struct campaign_results {
     std::vector<campaign_shard> shards;
     std::vector<campaign_unit> units;   ///< finished units, sorted
     std::vector<counterexample> found;  ///< in order of id
+    /// The files that the programs under test have read: the digest of each, by its path.
+    std::map<std::string, std::string> inputs{};
     bool operator==(const campaign_results&) const = default;
 };
 
@@ -78,7 +81,8 @@ struct named_results {
     campaign_results results;
 };
 /// Merges results: commutative, associative and idempotent. An error names the file that comes from
-/// another campaign or program, overlaps (has a different shard count), or disagrees about a unit.
+/// another campaign or program, overlaps (has a different shard count), or disagrees about a unit
+/// or an input.
 /// Requires: at least one input.
 [[nodiscard]] result<campaign_results> merged(std::vector<named_results>);
 

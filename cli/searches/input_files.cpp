@@ -1,0 +1,140 @@
+#include <cli/searches/input_files.hpp>
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <fstream>
+#include <span>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include <cli/report/failure.hpp>
+#include <partita/runtime/inputs.hpp>
+#include <partita/runtime/payload.hpp>
+#include <partita/text/hash.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// Changes whenever the file is written or replaced. Much cheaper than a digest.
+std::string stamp_of(const std::string& path) {
+    struct stat status {};
+    if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return "none";
+    return std::to_string(status.st_ino) + " " + std::to_string(status.st_size) + " " +
+           std::to_string(status.st_mtim.tv_sec) + "." + std::to_string(status.st_mtim.tv_nsec);
+}
+
+/// Follows links. Times and owners differ between copies of a project, so they are left out.
+std::string digest_of_file(const std::filesystem::path& path) {
+    constexpr std::size_t block_bytes = 1 << 20;
+    struct stat status {};
+    if (::stat(path.c_str(), &status) != 0) return "missing";
+    if (!S_ISREG(status.st_mode)) return "no regular file";
+    std::ifstream file(path, std::ios::binary);
+    if (!file) return "unreadable";
+    std::uint64_t digest = status.st_mode & S_IXUSR;
+    std::string block(std::min(block_bytes, static_cast<std::size_t>(status.st_size) + 1), '\0');
+    while (file.read(block.data(), std::ssize(block)).gcount() != 0) {
+        const std::span bytes(block.data(), static_cast<std::size_t>(file.gcount()));
+        digest = mix_bits(digest ^ partita::digest_of(std::as_bytes(bytes)));
+    }
+    return to_hex(digest);
+}
+
+/// Requires: both are absolute.
+std::string portable_path(const std::filesystem::path& file,
+                          const std::filesystem::path& directory) {
+    const auto common = std::ranges::mismatch(file, directory).in1;
+    return std::distance(file.begin(), common) > 1 ? file.lexically_relative(directory) : file;
+}
+
+/// Removes the next text and the null byte after it.
+std::string take_field(std::string_view& log) {
+    std::string text(log.substr(0, log.find('\0')));
+    log.remove_prefix(text.size() + 1);
+    return text;
+}
+
+}  // namespace
+
+input_recorder::input_recorder(const std::filesystem::path& directory)
+    : directory_(std::filesystem::canonical(directory)),
+      log_(::memfd_create("partita-inputs", MFD_CLOEXEC)) {
+    if (log_ < 0) throw std::system_error(errno, std::generic_category(), "memfd_create");
+    ::fcntl(log_, F_SETFL, O_APPEND);
+    outer_ = std::exchange(input_listener, [this](std::string_view path) { append(path); });
+}
+
+input_recorder::~input_recorder() {
+    input_listener = std::move(outer_);
+    ::close(log_);
+}
+
+/// An entry is a path and its stamp, each followed by a null byte. One write keeps it in one piece.
+void input_recorder::append(std::string_view path) {
+    if (logged_.contains(path)) return;
+    const std::string& name = *logged_.emplace(path).first;
+    const std::string entry = name + '\0' + stamp_of(name) + '\0';
+    if (::write(log_, entry.data(), entry.size()) != std::ssize(entry))
+        throw std::system_error(errno, std::generic_category(), "recording the inputs of a trial");
+}
+
+input_files input_recorder::take_new() {
+    std::string bytes;
+    std::array<char, 1 << 16> buffer;
+    for (;;) {
+        const ssize_t count =
+            ::pread(log_, buffer.data(), buffer.size(), taken_ + std::ssize(bytes));
+        if (count <= 0) break;
+        bytes.append(buffer.data(), static_cast<std::size_t>(count));
+    }
+    input_files files;
+    std::string_view log = bytes;
+    const auto refuse = [&](const std::string& path) {
+        throw failure(escaped(portable_path(path, directory_)) +
+                      " has changed during the search, so its results belong to neither version");
+    };
+    // A worker may be in the middle of the last entry.
+    for (auto fields = std::ranges::count(bytes, '\0'); fields >= 2; fields -= 2) {
+        const std::string path = take_field(log);
+        const std::string stamp = take_field(log);
+        const auto [entry, is_new] = stamps_.emplace(path, stamp);
+        if (entry->second != stamp) refuse(path);
+        if (is_new) files.emplace(portable_path(path, directory_), digest_of_file(path));
+    }
+    taken_ += std::ssize(bytes) - std::ssize(log);
+    for (const auto& [path, stamp] : stamps_) {
+        if (stamp_of(path) != stamp) refuse(path);
+    }
+    return files;
+}
+
+std::optional<std::string> changed_input(const input_files& files,
+                                         const std::filesystem::path& directory) {
+    for (const auto& [path, digest] : files) {
+        if (digest_of_file(directory / path) != digest) return path;
+    }
+    return std::nullopt;
+}
+
+std::string system_identity(const application& app, const schedule& input,
+                            const isolation_options& isolation) {
+    const std::string description = app.file ? app.file->text : "";
+    if (!app.has_slow_trials) return description;
+    input_recorder recorder(".");
+    (void)run_isolated(app, input, isolation);
+    std::set<std::string> digests;
+    for (const auto& [path, digest] : recorder.take_new()) digests.insert(digest);
+    return description + joined({digests.begin(), digests.end()});
+}
+
+}  // namespace partita::cli
