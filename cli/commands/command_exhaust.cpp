@@ -4,7 +4,7 @@
 
 #include <cli/campaign/engines.hpp>
 #include <cli/campaign/shard.hpp>
-#include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/worklist.hpp>
 
@@ -16,12 +16,16 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/divergence.hpp>
+#include <cli/searches/extension.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/power_loss.hpp>
 #include <cli/searches/resumable_runner.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/host_names.hpp>
+#include <partita/trials/programs.hpp>
 #include <partita/trials/worklist_notes.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/isolation.hpp>
@@ -142,6 +146,7 @@ struct search_result {
     certificate found;
     std::vector<occurrence_report> sometimes;
     std::optional<nondeterminism> leak;
+    std::optional<search_defect> defect;
     std::optional<worklist_counts> variants;
     std::vector<schedule> minimal;
     std::vector<nullable<violation>> violations;  ///< one per minimal schedule
@@ -168,8 +173,8 @@ worklist_counts search_worklist(const exhaust_arguments& args, const subject& ta
 }
 
 search_result run_search(const exhaust_arguments& args, const subject& target,
-                         const fault_plan& plan, runner& trials, const progress_function& show,
-                         const failing_function& failing) {
+                         const exhaust_options& options, runner& trials,
+                         const progress_function& show, const failing_function& failing) {
     search_result result;
     if (args.space == "worklist") {
         result.variants = search_worklist(args, target, trials, show, failing);
@@ -178,7 +183,7 @@ search_result run_search(const exhaust_arguments& args, const subject& target,
         const auto exhaust = args.space == "static"    ? exhaust_static
                              : args.space == "sampled" ? exhaust_sampled
                                                        : exhaust_dynamic;
-        result.found = exhaust(trials, target.base, options_of(args, target, plan), show, failing);
+        result.found = exhaust(trials, target.base, options, show, failing);
     }
     return result;
 }
@@ -187,7 +192,10 @@ search_result run_search(const exhaust_arguments& args, const subject& target,
 std::string identity_of(const exhaust_arguments& args, const subject& target,
                         const fault_plan& plan) {
     const std::string watchdog = args.workers.watchdog ? to_text(*args.workers.watchdog) : "";
-    return joined(std::vector{program_identity(), to_json(target.base), in_words(plan),
+    const std::string system = system_identity(target.app, target.base, isolation_of(args.workers));
+    schedule base = target.base;
+    base.application.parameters.erase(target.app.file_parameter);  // a project may move
+    return joined(std::vector{program_identity(), system, to_json(base), in_words(plan),
                               plan.membership ? std::string("membership") : "",
                               std::string(args.symmetry ? "symmetry" : ""),
                               std::string(args.commuting ? "commuting" : ""),
@@ -197,15 +205,53 @@ std::string identity_of(const exhaust_arguments& args, const subject& target,
                   "\n");
 }
 
+/// The directory of the cluster file, or else the working directory.
+std::filesystem::path project_of(const application& app) {
+    return app.file ? std::filesystem::absolute(app.file->path).parent_path() : ".";
+}
+
+/// Adds the minimal schedules and what else the report says about a finished search.
+void describe_findings(const subject& target, const fault_plan& plan, process_runner& trials,
+                       search_result& result) {
+    certificate& found = result.found;
+    if (plan.allows(fault_kind::crash))
+        result.never_crashed = events_without_crash(trials.words(), found.tried);
+    if (found.lost != 0) {
+        found.complete = false;
+        found.bound += (found.bound.empty() ? "" : "; ") + std::string("nothing tried beyond ") +
+                       counted(found.lost, "trial") + " that ended their process";
+    }
+    const auto declared = static_cast<std::ptrdiff_t>(target.app.occurrences.size());
+    result.sometimes =
+        occurrences_of(target.app, {found.occurred.begin(), found.occurred.begin() + declared});
+    for (const failing_trial& each : found.minimal_failing) {
+        result.violations.push_back({each.report.violation});
+        schedule& one =
+            result.minimal.emplace_back(trials.describe({&target.base, each.decisions}));
+        if (std::ranges::none_of(each.decisions, is_wait) || interruptions::came() != 0) continue;
+        one = with_named_events(one, trials.run_one({&one, {}, wanted::sites}));
+    }
+    if (!result.minimal.empty() && !result.leak) {
+        result.power_loss = power_loss_of(target.app, result.minimal.front(),
+                                          found.minimal_failing.front().report.verdict, trials);
+    }
+}
+
 search_result search(const exhaust_arguments& args, const subject& target, const fault_plan& plan,
                      findings& store) {
     if (args.space == "worklist" && !target.app.annotations) {
         throw failure("--space worklist: application " + target.app.name +
                       " has no protocol annotations (application_builder::annotate)");
     }
-    process_runner trials(target.app, plan_for_search(plan), isolation_of(args.workers));
+    const search_setup setup{target.app, plan_for_search(plan), isolation_of(args.workers),
+                             target.base};
+    process_runner trials(setup.app, setup.plan, setup.isolation);
+    exhaust_options options = options_of(args, target, plan);
+    options.minimality_runner = &trials;  // the --resume file has only the search's own trials
     std::optional<resumable_runner> resumable;
-    if (args.resume) resumable.emplace(trials, *args.resume, identity_of(args, target, plan));
+    if (args.resume)
+        resumable.emplace(trials, *args.resume, identity_of(args, target, plan),
+                          project_of(target.app));
     search_result result;
     progress_bar bar(args.progress);
     const auto describe = [&](const decision_set& set) {
@@ -213,9 +259,12 @@ search_result search(const exhaust_arguments& args, const subject& target, const
     };
     // The reported rate excludes the time spent verifying and storing findings.
     double storing_seconds = 0;
+    divergence_cause cause;
     const auto failing = [&](const failing_trial& each) {
         const double start = bar.seconds();
+        if (store.leak()) return;
         store.add(each, describe);
+        if (store.leak()) cause = cause_of(setup, each, *store.leak());
         storing_seconds += bar.seconds() - start;
     };
     // The budget excludes the time spent reading the --resume file.
@@ -233,42 +282,24 @@ search_result search(const exhaust_arguments& args, const subject& target, const
     try {
         // Which findings of a part are minimal is known only when it ends.
         result =
-            run_search(args, target, plan, resumable ? static_cast<runner&>(*resumable) : trials,
+            run_search(args, target, options, resumable ? static_cast<runner&>(*resumable) : trials,
                        show, args.part ? failing_function{} : failing);
         if (args.part) std::ranges::for_each(result.found.minimal_failing, failing);
     } catch (const trial_diverged& error) {
-        // The search detected nondeterminism before a repeated trial did.
-        if (!trials.leak())
-            result.leak =
-                nondeterminism{target.base, {0, error.what(), "another trial of the search"}};
+        cause = cause_of(setup, trials, error);
     }
+    result.leak = cause.leak;
+    result.defect = cause.defect;
+    result.found.stopped = result.found.stopped || cause.defect;
+    result.found.complete = result.found.complete && !cause.defect;
     result.seconds = std::max(bar.seconds() - storing_seconds, 1e-6);
     if (!result.leak && interruptions::came() == 0) trials.compare_with_twin();
     if (trials.leak()) result.leak = trials.leak();
-    certificate& found = result.found;
+    const certificate& found = result.found;
     if (!found.asymmetry.empty()) throw failure("--symmetry: " + found.asymmetry);
     result.trials_per_second =
         static_cast<double>(found.trials - std::min(trials_read, found.trials)) / result.seconds;
-    if (plan.allows(fault_kind::crash))
-        result.never_crashed = events_without_crash(trials.words(), found.tried);
-    if (found.lost != 0) {
-        found.complete = false;
-        found.bound += (found.bound.empty() ? "" : "; ") + std::string("nothing tried beyond ") +
-                       counted(found.lost, "trial") + " that ended their process";
-    }
-    const auto declared = static_cast<std::ptrdiff_t>(target.app.occurrences.size());
-    result.sometimes =
-        occurrences_of(target.app, {found.occurred.begin(), found.occurred.begin() + declared});
-    for (const failing_trial& each : found.minimal_failing) {
-        result.violations.push_back({each.report.violation});
-        schedule& one = result.minimal.emplace_back(describe(each.decisions));
-        if (std::ranges::none_of(each.decisions, is_wait) || interruptions::came() != 0) continue;
-        one = with_named_events(one, trials.run_one({&one, {}, wanted::sites}));
-    }
-    if (!result.minimal.empty() && !result.leak) {
-        result.power_loss = power_loss_of(target.app, result.minimal.front(),
-                                          found.minimal_failing.front().report.verdict, trials);
-    }
+    describe_findings(target, plan, trials, result);
     return result;
 }
 
@@ -313,7 +344,7 @@ struct exhaust_report : search_result {
 PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part, worklist,
                         minimal_failing, violations, power_loss, sometimes, counterexamples,
                         interrupted, jobs, seconds, trials_per_second, nondeterminism,
-                        not_controlled, first_inconclusive)
+                        not_controlled, first_inconclusive, defect)
 
 std::string text_of(const application& app, const search_result& result,
                     const certificate_frame& frame, const findings& store) {
@@ -352,7 +383,7 @@ std::string model_line(const subject& target, const search_result& result,
 
 int exit_code_for(const search_result& result) {
     if (result.leak) return exit_code::nondeterministic;
-    if (interruptions::came() != 0) return exit_code::inconclusive;
+    if (interruptions::came() != 0 || result.defect) return exit_code::inconclusive;
     if (result.found.failing > 0) return exit_code::violated;
     const bool open = result.found.inconclusive > 0 || result.found.stopped;
     return open ? exit_code::inconclusive : exit_code::holds;
@@ -366,23 +397,39 @@ std::string workload_of(const subject& target) {
            (target.replaces_workload ? " in place of the usual" : "");
 }
 
-/// The usual kinds of fault that the plan does not allow, and the orders that are out of bounds.
-std::string not_tried(const application& app, const fault_plan& plan, const certificate& found) {
-    const bool delays = plan.reverses(fault_kind::delay);
-    const bool passes_timers = delays || plan.reverses(fault_kind::reordering);
-    std::vector<std::string_view> gaps;
-    for (const fault_kind each : usual_fault_kinds(app)) {
-        if (!plan.allows(each) && !(each == fault_kind::order && delays))
-            gaps.push_back(row_of(each).plural);
+/// The gaps that the table of faults has for the plan, and those of this application and search.
+std::vector<std::string> not_tried(const application& app, const fault_plan& plan,
+                                   const certificate& found) {
+    std::vector<fault_kind> kinds = all_fault_kinds(app);
+    if (app.custom_faults.empty()) std::erase(kinds, fault_kind::custom);
+    std::vector<std::string> lines = gap_lines(gaps_of(plan, kinds));
+    if (app.runs_programs) {
+        lines.emplace_back("other orders of the threads and timers within a program");
+        lines.emplace_back("packets of clients that are lost, late or altered");
+    } else if (!plan.includes(fault_kind::local_order) &&
+               (plan.reverses(fault_kind::order) || plan.reverses(fault_kind::reordering))) {
+        lines.emplace_back(
+            "a message before an earlier timer, end of a write or message to self (local_order)");
     }
-    if (!passes_timers && plan.reverses(fault_kind::order))
-        gaps.emplace_back("messages after a later timer of their node");
-    if (passes_timers || plan.reverses(fault_kind::order))
-        gaps.emplace_back(
-            "holding a message until an event of another node, other orders of timers");
     if (found.stopped && found.uncontested != 0)
-        gaps.emplace_back("orders at nodes that have had one sender so far");
-    return joined(gaps);
+        lines.emplace_back("orders at nodes that have had one sender so far");
+    return lines;
+}
+
+/// What must be true of the application for the reductions to lose nothing.
+std::vector<std::string> assumptions_of(const exhaust_arguments& args, const subject& target,
+                                        const certificate& found) {
+    std::vector<std::string> lines;
+    std::vector<std::string> alike = unnamed_nodes(target);
+    alike.resize(std::min(alike.size(), alike_max));
+    for (std::string& each : alike) each = host_name(target.app.host_names, node_id(each));
+    if (args.symmetry && alike.size() > 1)
+        lines.push_back(joined(alike) + " behave alike (--symmetry compared only samples)");
+    if (args.commuting)
+        lines.emplace_back("state() of each actor returns all of its state (--commuting)");
+    if (found.unobservable + found.uncontested != 0)
+        lines.emplace_back("no property reads which messages were dropped (see --all-faults)");
+    return lines;
 }
 
 certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
@@ -403,6 +450,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     if (!together.empty()) frame.faults.push_back(together);
     if (args.space == "static") frame.faults.emplace_back("only at sites of the undisturbed run");
     frame.not_tried = not_tried(target.app, plan, result.found);
+    frame.assumptions = assumptions_of(args, target, result.found);
     frame.settings = shared_settings(trials);
     frame.limits = format_limits(trials.limits);
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +
@@ -431,11 +479,13 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
             if (plan.reverses(each)) plan.sized(each, plan.size_of(each));
     }
     check(args, plan);
-    findings store(target.app, isolation_of(args.workers),
-                   {args.corpus, !args.no_save, args.save_most, args.space, {}});
+    findings store(
+        target.app, isolation_of(args.workers),
+        {args.corpus, !args.no_save, args.save_most, args.space, {}, invocation.extension});
+    if (invocation.extension != nullptr)
+        (void)invocation.extension->prepare(target, isolation_of(args.workers));
     const interruptions signal_guard;
     search_result result = search(args, target, plan, store);
-    if (store.leak() && !result.leak) result.leak = store.leak();
     // The file has reports that another run would contradict.
     if (result.leak && args.resume) std::filesystem::remove(*args.resume);
     const trial_frame scope = frame_of(target, args.plan, workload_of(target));
@@ -445,6 +495,10 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
             result, args, frame, {scope, plan}, store.stored_ids(), uncontrolled_in(target.app)});
     } else if (result.leak) {
         print(target.note + format_nondeterminism(invocation, *result.leak, args.trial.property));
+    } else if (result.defect) {
+        const std::string earlier = store.format(0);
+        print(target.note + in_words(*result.defect) +
+              (earlier.empty() ? "" : "counterexamples until then:\n" + earlier));
     } else {
         print(target.note + text_of(target.app, result, frame, store) +
               format_uncontrolled(target.app, target.base) + model_line(target, result, args) +

@@ -1,6 +1,7 @@
 #include <cli/options/plan_options.hpp>
 
 #include <algorithm>
+#include <array>
 
 #include <cli/report/failure.hpp>
 #include <partita/faults/fault_row.hpp>
@@ -13,6 +14,8 @@
 
 namespace partita::cli {
 namespace {
+
+constexpr std::array kinds_that_end_nodes{fault_kind::crash, fault_kind::kill, fault_kind::stop};
 
 /// Calls allow_kinds(). Throws failure, in which `origin` names the list.
 void allow_or_refuse(fault_plan& plan, const std::string& list, const application& app,
@@ -50,7 +53,7 @@ fault_plan plan_of(const plan_options& options, const subject& target,
     }
     limit(plan, fault_kind::omission, options.omissions);
     limit(plan, fault_kind::crash, options.crashes);
-    for (const fault_kind kind : {fault_kind::crash, fault_kind::kill, fault_kind::stop}) {
+    for (const fault_kind kind : kinds_that_end_nodes) {
         if (plan.most_of(kind) != fault_plan::unbounded)
             plan.tolerance = std::max(plan.tolerance, plan.most_of(kind));
     }
@@ -186,7 +189,17 @@ keyed<kind_bounds> bounds_by_kind(const fault_plan& plan) {
 
 std::vector<std::string> bound_lines(const fault_plan& plan, const std::string& qualifier) {
     std::vector<std::string> lines;
-    for (const fault_kind kind : kinds_of(plan)) lines.push_back(in_words(plan, kind));
+    for (const fault_kind kind : kinds_of(plan)) {
+        // The tolerance decides whether two crashes can be those of two nodes.
+        const std::uint32_t most = plan.most_of(kind);
+        const bool needs_nodes = qualifier.empty() && limits_nodes(plan) && plan.tolerance != 0 &&
+                                 std::ranges::count(kinds_that_end_nodes, kind) != 0 && most > 1 &&
+                                 most != fault_plan::unbounded;
+        const std::uint32_t nodes = std::min(plan.tolerance, most);
+        const std::string spread =
+            nodes == 1 ? ", all of the same node" : ", of up to " + counted(nodes, "node");
+        lines.push_back(in_words(plan, kind, needs_nodes ? spread : ""));
+    }
     if (limits_nodes(plan))
         lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + qualifier);
     return lines;

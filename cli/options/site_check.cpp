@@ -7,6 +7,7 @@
 #include <set>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/runtime/message.hpp>
 #include <partita/runtime/packet_types.hpp>
 #include <partita/schedules/codec.hpp>
 
@@ -118,8 +119,7 @@ result<void> check_message_types(const application& application, const schedule&
         if (index < report.met.size() && report.met[index]) continue;
         // File names cannot be validated, and a site at the end has no message.
         const std::string& label = input.deviations[index].site.text();
-        if (is_site_of(site_place::node_end, label) && label.find(" -> ") == std::string::npos)
-            continue;
+        if (label.find(" -> ") == std::string::npos) continue;
         if (!types) {
             types = types_sent(application, input, trials);
             add_types(report.sites, *types);
@@ -127,9 +127,13 @@ result<void> check_message_types(const application& application, const schedule&
         const std::string type = type_in(label);
         if (types->contains(type)) continue;
         const deviation line = with_host_names(application.host_names, input.deviations[index]);
-        return fail(error_code::unknown_name, "'" + to_text(line) + "': unknown message type '" +
-                                                  type + "': expected one of " +
-                                                  joined({types->begin(), types->end()}));
+        const std::string sent = joined({types->begin(), types->end()});
+        const bool exists = !application.runs_programs && find_message_type(name_hash(type));
+        const std::string problem =
+            exists ? "this workload sends no '" + type + "' between nodes" +
+                         (sent.empty() ? "" : ", only " + sent)
+                   : "unknown message type '" + type + "': expected one of " + sent;
+        return fail(error_code::unknown_name, "'" + to_text(line) + "': " + problem);
     }
     return {};
 }

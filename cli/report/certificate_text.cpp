@@ -77,25 +77,27 @@ std::string next_bound(const certificate& result, const certificate_frame& frame
     return text + (result.stopped ? " (estimate)" : " (estimate; needs higher bounds)");
 }
 
-/// Lists what the reductions skipped.
+/// Lists what the reductions skipped. The search does not know how many schedules would have
+/// extended a skipped one, so these counts are lower bounds.
 std::vector<std::string> left_out(const certificate& result) {
     std::vector<std::string> lines;
     const auto add = [&](std::uint64_t count, const char* noun, const char* reason) {
-        if (count != 0) lines.push_back(counted(count, noun) + reason);
+        if (count != 0) lines.push_back("at least " + counted(count, noun) + reason);
     };
     add(result.symmetric, "schedule", " symmetric to another");
     add(result.commuting, "order", " that made no difference");
     add(result.unobservable, "fault", " without an observable effect");
     add(result.uncontested, "wait", " at nodes with one sender");
-    add(result.vain, "trial", " in which holding a message changed no order");
+    if (result.vain != 0)
+        lines.push_back(counted(result.vain, "trial") +
+                        " in which holding a message changed no order");
     return lines;
 }
 
 std::string longest_trial(const certificate& result) {
     using namespace std::chrono;
     const nanoseconds time = result.virtual_time_max;
-    const bool is_short = time < 10s;
-    return to_text(is_short ? nanoseconds(ceil<milliseconds>(time)) : ceil<seconds>(time)) +
+    return (time < 10s ? to_text(ceil<milliseconds>(time)) : rounded_time(time)) +
            " of virtual time";
 }
 
@@ -123,6 +125,13 @@ std::vector<std::string> events_without_crash(const vocabulary& words,
     return {kinds.begin(), kinds.end()};
 }
 
+std::string rounded_time(std::chrono::nanoseconds time) {
+    constexpr std::chrono::seconds exact_max(1'000);
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(time);
+    if (seconds < exact_max) return to_text(seconds);
+    return "about " + rough_duration(static_cast<double>(seconds.count()));
+}
+
 std::string passed_and_failed(const certificate& result) {
     return std::to_string(result.passed) + " passed, " + std::to_string(result.failed) + " failed";
 }
@@ -141,8 +150,10 @@ std::string format_certificate(const certificate& result, const certificate_fram
     std::string text = fields("searched", {frame.searched});
     text += fields("settings", frame.settings);
     text += fields("faults", frame.faults);
-    text += fields("not tried", {frame.not_tried});
-    text += fields("coverage", {coverage_text(result, frame)});
+    text += fields("not tried", frame.not_tried);
+    std::vector<std::string> coverage{coverage_text(result, frame)};
+    for (const std::string& each : frame.assumptions) coverage.push_back("assuming that " + each);
+    text += fields("coverage", coverage);
     text += fields("next", {next_bound(result, frame)});
     text += fields("left out", left_out(result));
     text += fields("trials", {"up to " + longest_trial(result)});

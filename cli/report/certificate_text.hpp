@@ -5,16 +5,17 @@
 
 #include <cli/report/json_report.hpp>
 #include <partita/schedules/search.hpp>
+#include <partita/text/list.hpp>
 
 namespace partita::cli {
 
 /// The context of a certificate's numbers.
 struct certificate_frame {
-    std::string space = "dynamic";    ///< as `--space` names it
-    std::string searched;             ///< `lampson-2pc, 4 nodes, 1 command`
-    std::vector<std::string> faults;  ///< all bounds, one per line: `crashes <= 2 (permanent)`
-    std::string not_tried;            ///< usual kinds of faults: `pauses, delays`
-    std::string bound;                ///< searched and faults in one line, for JSON
+    std::string space = "dynamic";       ///< as `--space` names it
+    std::string searched;                ///< `lampson-2pc, 4 nodes, 1 command`
+    std::vector<std::string> faults;     ///< all bounds, one per line: `crashes <= 2 (permanent)`
+    std::vector<std::string> not_tried;  ///< see gap_lines()
+    std::string bound;                   ///< searched and faults in one line, for JSON
     std::string decision_name = "omissions";  ///< heading for the number of decisions
     std::string counted = "executions";       ///< heading for the counts
     bool limited = false;                     ///< the plan excludes schedules that its kinds allow
@@ -23,6 +24,7 @@ struct certificate_frame {
     std::vector<std::string> never_crashed;   ///< kinds of events: `receive commit`
     std::vector<std::string> settings;        ///< that all trials share
     std::string limits;                       ///< of each trial
+    std::vector<std::string> assumptions;     ///< on which the reductions rely
 
     /// Whether the search tries schedules in order of their number of deviations.
     [[nodiscard]] bool is_by_deviations() const { return space == "dynamic" || space == "static"; }
@@ -30,7 +32,8 @@ struct certificate_frame {
 
 struct certificate_report : certificate {
     const certificate_frame& frame;
-    std::string not_tried = frame.not_tried;
+    std::string not_tried = joined(frame.not_tried);
+    std::vector<std::string> not_tried_lines = frame.not_tried;
     bool complete = certificate::complete && !frame.limited;
     std::string bound = frame.bound + (certificate::bound.empty() ? "" : "; ") + certificate::bound;
     std::optional<std::uint32_t> deviations_completed =
@@ -39,15 +42,16 @@ struct certificate_report : certificate {
         only_if(frame.is_by_deviations(), certificate::deviations_next);
     duration virtual_time_max_ns = virtual_time_max;
     std::vector<std::string> never_crashed = frame.never_crashed;
+    std::vector<std::string> assumptions = frame.assumptions;
     std::vector<std::uint64_t> by_omissions = by_decisions;
     std::vector<std::uint64_t> failing_by_omissions = failing_by_decisions;
     std::vector<std::uint64_t> minimal_by_omissions = minimal_by_decisions;
 };
 PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, minimal, passed, failed,
                         pruned, inconclusive, symmetric, commuting, unobservable, vain, uncontested,
-                        not_tried, trials, complete, bound, deviations_completed, deviations_next,
-                        virtual_time_max_ns, overlapping_max, never_crashed, by_omissions,
-                        failing_by_omissions, minimal_by_omissions)
+                        not_tried, not_tried_lines, trials, complete, bound, deviations_completed,
+                        deviations_next, virtual_time_max_ns, overlapping_max, never_crashed,
+                        by_omissions, failing_by_omissions, minimal_by_omissions, assumptions)
 
 /// Returns the kinds of events (`receive commit`, `timer retry`) at which a search could have
 /// crashed a node, but never did.
@@ -59,6 +63,8 @@ PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, mini
 /// Formats the scope and coverage of a search in 80 columns, then a table of the counts by number
 /// of decisions.
 [[nodiscard]] std::string format_certificate(const certificate&, const certificate_frame&);
+/// `35s`, rounded up, or `about 7 days`.
+[[nodiscard]] std::string rounded_time(std::chrono::nanoseconds);
 /// `6 passed, 1 failed`.
 [[nodiscard]] std::string passed_and_failed(const certificate&);
 

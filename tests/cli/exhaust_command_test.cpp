@@ -148,10 +148,11 @@ TEST(exhaust_command, reports_all_bounds_and_whether_they_excluded_schedules) {
     const test_directory here;
     const auto one = here.call(words("exhaust lampson-2pc --nodes 3 --kinds crash --no-save"));
     EXPECT_TRUE(contains(one.out, "all explored within the bounds")) << one;
-    EXPECT_TRUE(contains(one.out,
-                         "faults     crashes <= 2 (between any two events of the node; permanent,\n"
-                         "           immediate restart, until quiet)\n"
-                         "           faulty nodes <= 1\n"))
+    EXPECT_TRUE(
+        contains(one.out,
+                 "faults     crashes <= 2, all of the same node (between any two events of the\n"
+                 "           node; permanent, immediate restart, until quiet)\n"
+                 "           faulty nodes <= 1\n"))
         << one;
     const auto all = here.call(
         words("exhaust lampson-2pc --nodes 3 --kinds crash:good --tolerance 3 --json --no-save"));
