@@ -6,7 +6,11 @@ add_custom_command(
     OUTPUT random_calls DEPENDS programs/random_calls.cpp VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -static
             ${CMAKE_CURRENT_SOURCE_DIR}/programs/random_calls.cpp -o random_calls)
-add_custom_target(partita_process_programs ALL DEPENDS random_calls)
+add_custom_command(
+    OUTPUT edited_store DEPENDS programs/edited_store.cpp VERBATIM
+    COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -static-libstdc++ -static-libgcc
+            ${CMAKE_CURRENT_SOURCE_DIR}/programs/edited_store.cpp -o edited_store)
+add_custom_target(partita_process_programs ALL DEPENDS edited_store random_calls)
 
 # Adds a test for each class of check_NAME.py that has test cases.
 function(partita_add_process_tests name)
@@ -26,6 +30,7 @@ function(partita_add_process_tests name)
 endfunction()
 
 partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
+partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
 foreach(name cluster disks faults inputs network recovery sockets tree)
     partita_add_process_tests(${name})
 endforeach()

@@ -131,6 +131,16 @@ void add_reanchored(const application& app, const schedule_points& points, const
         output.emplace_back(stored).deviations[site.index].site = site_label(label);
 }
 
+/// The first events of a kind depend least on what the program did before.
+void add_earlier(const schedule& stored, std::size_t index, std::vector<schedule>& output) {
+    const std::string& label = stored.deviations[index].site.text();
+    for (const char* const ordinal : {" #1", " #2"}) {
+        const site_label site(std::string(stem_of(label)) + ordinal);
+        if (site.text() == label) return;
+        output.emplace_back(stored).deviations[index].site = site;
+    }
+}
+
 // ---- in the middle of the window ---------------------------------------------------------------
 
 /// Returns the duration with the fewest digits from `low` to `high`.
@@ -208,7 +218,9 @@ std::vector<schedule> with_anchored_faults(const application& app, const schedul
         if (each.kind == point::form::gap && each.begins_fault &&
             length_of(each, points.original()) > duration{0})
             add_anchored(app, points, each, run, candidates);
-        if (each.kind == point::form::site) add_reanchored(app, points, each, run, candidates);
+        if (each.kind != point::form::site) continue;
+        add_reanchored(app, points, each, run, candidates);
+        add_earlier(failing, each.index, candidates);
     }
     return candidates;
 }

@@ -155,7 +155,11 @@ void marked_run::add_steps(const schedule& input, const outcome& result) {
             if (is_awaited) time = std::max(time, each.responded.time_since_epoch());
         }
     }
-    if (steps_.size() == input.steps.size()) steps_.push_back(at_time(time));
+    if (steps_.size() < input.steps.size()) return;
+    // The events at the end of a final wait follow from the end of the faults.
+    const bool ends_waiting =
+        !input.steps.empty() && std::holds_alternative<wait_step>(input.steps.back());
+    steps_.push_back(ends_waiting ? before_time(time) : at_time(time));
 }
 
 void marked_run::add_sites(const schedule& input, const outcome& result, const mark_index& labels) {
@@ -165,8 +169,8 @@ void marked_run::add_sites(const schedule& input, const outcome& result, const m
     for (const std::string_view label : result.sites) {
         const auto match = labels.find(event_label_of(label));
         if (match != labels.end()) {
-            sites_.push_back({std::string(label), match->second});
-            last = {marks_[match->second].time, match->second + 1};
+            if (match->second >= last.marks) last = {marks_[match->second].time, match->second + 1};
+            sites_.push_back({std::string(label), match->second, last});
         }
         if (!deviating.contains(label)) continue;
         position here = last;
@@ -199,16 +203,18 @@ position marked_run::at_time(duration time) const {
     return {time, static_cast<std::size_t>(next - marks_.begin())};
 }
 
-std::vector<landmark> marked_run::landmarks(position place, const node_focus& focus,
-                                            bool is_site) const {
+position marked_run::before_time(duration time) const {
+    return {time, at_time(time - duration{1}).marks};
+}
+
+std::vector<landmark> marked_run::landmarks(position place, const node_focus& focus) const {
     constexpr std::size_t latest_count = 4;
     constexpr std::size_t landmarks_max = 10;
     std::vector<landmark> all;  // the last member of each class, the latest first
     std::set<std::uint32_t> digests;
     for (std::size_t index = place.marks; index-- > 0;) {
         const mark& each = marks_[index];
-        const bool is_own = is_site && index + 1 == place.marks;
-        if (!is_in(focus, each) || (each.is_minor && !is_own)) continue;
+        if (!is_in(focus, each) || each.is_minor) continue;
         for (const class_member member : each.classes) {
             if (digests.insert(member.digest).second)
                 all.push_back({member, std::max(place.time - each.time, duration{0})});

@@ -50,6 +50,7 @@ struct landmark {
 struct marked_site {
     std::string label;
     std::size_t mark = 0;
+    position place;  ///< for a site after an event, it follows the effects of that event
 };
 
 /// The nodes whose events matter. Empty: all.
@@ -77,11 +78,13 @@ class marked_run {
     [[nodiscard]] std::optional<position> before_step(std::size_t index) const;
     /// Where a deviation of the schedule met its site. Nullopt if it did not.
     [[nodiscard]] std::optional<position> at_deviation(const site_label&) const;
+    /// The moments after and before all events at that time.
     [[nodiscard]] position at_time(duration) const;
+    [[nodiscard]] position before_time(duration) const;
 
     /// Returns the latest events before the position, and then the rarest ones, which mark the
     /// progress of a program among its heartbeats.
-    [[nodiscard]] std::vector<landmark> landmarks(position, const node_focus&, bool is_site) const;
+    [[nodiscard]] std::vector<landmark> landmarks(position, const node_focus&) const;
     /// Returns the marks of a class, in order.
     [[nodiscard]] std::span<const std::size_t> members(std::uint32_t digest) const;
 

@@ -34,8 +34,8 @@ std::vector<described_point> describe_points(const schedule_points& points, cons
             by_position.insert({{duration::max(), 0}, {index, {}}});
             continue;
         }
-        by_position.insert({{place->time, place->marks},
-                            {index, run.landmarks(*place, each.focus, !each.is_timed())}});
+        by_position.insert(
+            {{place->time, place->marks}, {index, run.landmarks(*place, each.focus)}});
     }
     std::vector<described_point> all;
     all.reserve(by_position.size());
@@ -328,7 +328,11 @@ class neighbourhood_search {
                                                    .focus = subject.focus,
                                                    .landmarks = order_[place].landmarks},
                                                   run);
-        for (duration& each : lengths) each -= start;
+        for (duration& each : lengths) {
+            each -= start;
+            if (each != length_of(subject, values))
+                each = std::chrono::ceil<std::chrono::microseconds>(each);
+        }
         // For a deviation, 0 would mean that its fault never ends.
         if (subject.kind == point::form::length) std::erase(lengths, duration{0});
         return lengths;
@@ -363,10 +367,11 @@ class neighbourhood_search {
                 summary.fits.push_back(fit::unknown);
                 continue;
             }
+            const bool is_instant =
+                here && each.kind == point::form::length && length_of(each, values) <= 1ms;
             const bool is_same =
-                here && is_same_place(order_[place].landmarks,
-                                      run.landmarks(*here, each.focus, !each.is_timed()));
-            summary.fits.push_back(is_same ? fit::same : fit::differs);
+                here && is_same_place(order_[place].landmarks, run.landmarks(*here, each.focus));
+            summary.fits.push_back(is_same || is_instant ? fit::same : fit::differs);
         }
         return summary;
     }

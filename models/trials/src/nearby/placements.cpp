@@ -40,39 +40,44 @@ std::size_t distance_between(std::size_t one, std::size_t other) {
     return std::max(one, other) - std::min(one, other);
 }
 
-/// An event that may correspond to a landmark, and the time that follows from the landmark's age.
-struct estimate {
-    std::size_t mark = 0;
-    duration time{0};
-    int score = 0;
-};
-
 /// Rates how well the events before a position agree with the landmarks. An added request changes
 /// ordinals and an added sleep changes ages, so each counts by itself.
 int agreement(std::span<const landmark> landmarks, position place, const marked_run& probe) {
+    constexpr std::size_t weighty_count = 2;
     int score = 0;
-    for (const landmark& each : landmarks) {
-        const std::span<const std::size_t> members = probe.members(each.event.digest);
+    for (std::size_t index = 0; index < landmarks.size(); ++index) {
+        const auto& [event, stored_age] = landmarks[index];
+        const std::span<const std::size_t> members = probe.members(event.digest);
         const auto count = static_cast<std::size_t>(std::ranges::lower_bound(members, place.marks) -
                                                     members.begin());
         if (count == 0) continue;
         const duration age = place.time - probe.marks()[members[count - 1]].time;
-        score += 2 + (count >= each.event.ordinal ? 1 : 0) + (count == each.event.ordinal ? 1 : 0) +
-                 (is_same_age(each.age, age) ? 2 : 0);
+        const int points = 3 + (count >= event.ordinal ? 4 : 0) + (count == event.ordinal ? 2 : 0) +
+                           (is_same_age(stored_age, age) ? 2 : 0);
+        score += index < weighty_count ? 2 * points : points;
     }
     return score;
 }
 
-/// Returns the estimates from the members of each landmark's class, the best first. In a tie, the
-/// later landmark wins, and then the member nearer to the stored ordinal.
-std::vector<estimate> estimates_of(std::span<const landmark> landmarks, const marked_run& probe) {
+/// Returns the values with the highest scores. In a tie, the earlier entry comes first.
+template <typename Value>
+std::vector<Value> best_of(std::vector<std::pair<int, Value>> scored) {
+    std::ranges::stable_sort(scored, std::greater{}, &std::pair<int, Value>::first);
+    std::vector<Value> values;
+    for (std::size_t index = 0; index < std::min(scored.size(), placements_max); ++index)
+        values.push_back(scored[index].second);
+    return values;
+}
+
+/// Returns the times at which a member of a landmark's class has the landmark's age, the best
+/// first. In a tie, the member nearer to the stored ordinal wins, and then the later landmark.
+std::vector<duration> indicated_times(std::span<const landmark> landmarks,
+                                      const marked_run& probe) {
     constexpr std::size_t shift_max = 200;
-    constexpr std::size_t estimates_max = 60;
-    std::vector<estimate> all;
+    std::vector<std::pair<int, duration>> scored;
     const auto add = [&](const landmark& each, std::size_t index) {
         const duration time = probe.marks()[index].time + each.age;
-        const position place = each.age == 0s ? position{time, index + 1} : probe.at_time(time);
-        all.push_back({index, time, agreement(landmarks, place, probe)});
+        scored.emplace_back(agreement(landmarks, probe.at_time(time), probe), time);
     };
     for (std::size_t shift = 0; shift <= shift_max; ++shift) {
         for (const landmark& each : landmarks) {
@@ -84,16 +89,19 @@ std::vector<estimate> estimates_of(std::span<const landmark> landmarks, const ma
             if (shift > 0 && shift <= stored) add(each, members[stored - shift]);
         }
     }
-    std::ranges::stable_sort(all, std::greater{}, &estimate::score);
-    all.resize(std::min(all.size(), estimates_max));
-    return all;
+    return best_of(std::move(scored));
 }
 
 /// Orders marks so that every class has its first and last member before any has its second.
+/// Messages that their content sets apart from others of their type go first.
 std::size_t turn_of(const mark& event, const marked_run& probe) {
     const class_member member = event.classes.front();
     const std::size_t from_end = probe.members(member.digest).size() - member.ordinal;
-    return std::min(2 * std::size_t{member.ordinal}, 4 * from_end + 3) + (event.is_minor ? 2 : 0);
+    const bool is_distinct =
+        probe.members(member.digest).size() < probe.members(event.classes.back().digest).size();
+    return std::min(2 * std::size_t{member.ordinal}, 4 * from_end + 3) + (event.is_minor ? 3
+                                                                          : is_distinct  ? 0
+                                                                                         : 1);
 }
 
 /// Returns the indexes of the marks that are not minor, from `centre` outwards.
@@ -150,35 +158,30 @@ std::size_t ordinal_in(std::string_view label) {
     return parse_number<std::size_t>(label.substr(label.rfind('#') + 1)).value_or(0);
 }
 
-/// Returns the index of the site nearest to the estimate. With a stem, prefers sites that have it.
-std::size_t nearest_site(const std::vector<marked_site>& sites, const marked_run& probe,
-                         const estimate& target, std::string_view stem) {
-    const auto key = [&](const marked_site& it) {
-        return std::tuple(!stem.empty() && stem_of(it.label) != stem,
-                          std::chrono::abs(probe.marks()[it.mark].time - target.time),
-                          distance_between(it.mark, target.mark));
-    };
-    return static_cast<std::size_t>(std::ranges::min_element(sites, {}, key) - sites.begin());
-}
-
-/// With a smaller buffer, one write becomes several at the same instant. Returns the last.
-std::size_t end_of_burst(const std::vector<marked_site>& sites, const marked_run& probe,
-                         std::size_t first) {
-    const auto time_of = [&](std::size_t index) { return probe.marks()[sites[index].mark].time; };
-    std::size_t last = first;
-    for (std::size_t index = first; index < sites.size() && time_of(index) == time_of(first);
-         ++index) {
-        if (stem_of(sites[index].label) == stem_of(sites[first].label)) last = index;
+/// Returns the indexes of the sites that agree best with the landmarks. Of equal ones, those that
+/// resemble the stored label come first.
+std::vector<std::size_t> indicated_sites(const site_question& question,
+                                         const std::vector<marked_site>& sites,
+                                         const marked_run& probe) {
+    if (question.landmarks.empty()) return {};
+    const std::string& label = question.current.site.text();
+    std::vector<std::pair<int, std::size_t>> scored;
+    scored.reserve(sites.size());
+    for (std::size_t index = 0; index < sites.size(); ++index) {
+        const std::string& other = sites[index].label;
+        const int likeness = (head_of(other) == head_of(label) ? 1 : 0) +
+                             (stem_of(other) == stem_of(label) ? 1 : 0) + (other == label ? 1 : 0);
+        scored.emplace_back(agreement(question.landmarks, sites[index].place, probe) + likeness,
+                            index);
     }
-    return last;
+    return best_of(std::move(scored));
 }
 
 }  // namespace
 
 std::vector<duration> times_for(const time_question& question, const marked_run& probe) {
-    std::vector<duration> indicated;
-    for (const estimate& each : estimates_of(question.landmarks, probe))
-        indicated.push_back(std::clamp(each.time, question.earliest, question.latest));
+    std::vector<duration> indicated = indicated_times(question.landmarks, probe);
+    for (duration& each : indicated) each = std::clamp(each, question.earliest, question.latest);
     const duration centre = indicated.empty() ? question.current : indicated.front();
     std::vector<const mark*> marks;
     for (const mark& each : probe.marks()) {
@@ -225,12 +228,7 @@ std::vector<std::string> sites_for(const site_question& question, const marked_r
     std::erase_if(sites, [&](const marked_site& it) { return it.mark + 1 < question.marks_min; });
     if (sites.empty()) return {};
     const std::string& label = question.current.site.text();
-    std::vector<std::size_t> indicated;
-    for (const estimate& each : estimates_of(question.landmarks, probe)) {
-        const std::size_t similar = nearest_site(sites, probe, each, stem_of(label));
-        indicated.insert(indicated.end(), {similar, end_of_burst(sites, probe, similar),
-                                           nearest_site(sites, probe, each, {})});
-    }
+    const std::vector<std::size_t> indicated = indicated_sites(question, sites, probe);
     std::vector<std::size_t> renumbered;
     std::vector<const mark*> marks;
     for (std::size_t index = 0; index < sites.size(); ++index) {
@@ -245,9 +243,8 @@ std::vector<std::string> sites_for(const site_question& question, const marked_r
                                : !renumbered.empty() ? renumbered.front()
                                                      : 0;
     std::vector<std::string> labels;
-    for (const std::size_t index :
-         in_turns<std::size_t>({indicated, renumbered, indicated, outwards(marks, centre),
-                                by_class(marks, centre, probe)}))
+    for (const std::size_t index : in_turns<std::size_t>(
+             {indicated, renumbered, outwards(marks, centre), by_class(marks, centre, probe)}))
         labels.push_back(sites[index].label);
     return labels;
 }

@@ -28,7 +28,7 @@ schedule_points::schedule_points(const application& app, schedule input)
     for (std::size_t index = 0; index < stored_.deviations.size(); ++index) add_deviation(index);
 }
 
-/// There is a gap wherever the schedule waits, next to each fault step, and after the last step.
+/// There is a gap wherever the schedule waits, next to each fault step, and at both ends.
 void schedule_points::add_gaps(const application& app) {
     const std::vector<step>& steps = stored_.steps;
     const auto is_fault = [&](std::size_t index) {
@@ -41,7 +41,7 @@ void schedule_points::add_gaps(const application& app) {
             length += *time;
             continue;
         }
-        if (first < index || is_fault(index) || (index > 0 && is_fault(index - 1)))
+        if (first < index || index == 0 || is_fault(index) || is_fault(index - 1))
             add_gap({first, index}, length);
         first = index + 1;
         length = {};
@@ -148,7 +148,7 @@ std::optional<position> schedule_points::position_of(const point& place, const v
     const std::optional<deviation>& line = values.deviations[place.index];
     const auto site = line ? run.at_deviation(line->site) : std::nullopt;
     if (!site || place.kind != point::form::length) return site;
-    return run.at_time(site->time + length_of(place, values));
+    return run.before_time(site->time + length_of(place, values));
 }
 
 duration length_of(const point& place, const variant& values) {
