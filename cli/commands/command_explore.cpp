@@ -8,6 +8,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/exploration.hpp>
+#include <cli/searches/extension.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/why/page.hpp>
 #include <partita/text/number.hpp>
@@ -34,7 +35,7 @@ struct explore_arguments {
 };
 
 exploration search(const subject& target, const fault_plan& plan, const explore_arguments& args,
-                   findings& store) {
+                   const search_extension::preparation& setup, findings& store) {
     explore_options options = args.options;
     options.seed = *args.seed;
     if (target.has_schedule) options.base = target.base;
@@ -42,14 +43,34 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
     options.found = [&](const schedule& failing, const trial_report& report) {
         (void)store.add(failing, report);
     };
-    return explore_isolated({.app = target.app,
-                             .reference = target.base.application,
-                             .plan = plan,
-                             .options = options,
-                             .shrinks = !args.no_shrink,
-                             .progress = args.progress,
-                             .budget = args.budget},
-                            isolation_of(args.workers));
+    const isolation_options isolation = isolation_of(args.workers);
+    exploration result = explore_isolated({.app = target.app,
+                                           .reference = target.base.application,
+                                           .plan = plan,
+                                           .options = options,
+                                           .shrinks = !args.no_shrink,
+                                           .progress = args.progress,
+                                           .budget = setup.budget ? setup.budget : args.budget,
+                                           .overrun = setup.overrun},
+                                          isolation);
+    if (!setup.suspect || result.outcome.found || result.leak || interruptions::came() != 0)
+        return result;
+    options.base = setup.suspect;
+    options.trials_max = 1;
+    const exploration last = explore_isolated({.app = target.app,
+                                               .reference = setup.suspect->application,
+                                               .plan = plan,
+                                               .options = options,
+                                               .shrinks = false,
+                                               .progress = args.progress},
+                                              isolation);
+    ++result.outcome.trials;
+    ++result.outcome.executions;
+    result.outcome.found = last.outcome.found;
+    result.outcome.report = last.outcome.report;
+    result.smallest = last.smallest;
+    result.leak = last.leak;
+    return result;
 }
 
 /// The verdict of the whole search.
@@ -90,6 +111,7 @@ struct explore_report {
     bounds_report bounds;
     std::vector<std::string> counterexamples;
     std::optional<cli::nondeterminism> nondeterminism;
+    flattened<extension_report> extension;
     std::string application = target.app.name;
     std::uint64_t seed = *args.seed;
     std::uint64_t trials = result.outcome.trials;
@@ -113,7 +135,7 @@ struct explore_report {
 PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
                         first_inconclusive, interrupted, failing, verdict, finding, power_loss,
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
-                        nondeterminism, not_controlled)
+                        nondeterminism, not_controlled, extension)
 
 std::string workload_of(const subject& target, std::size_t commands_max) {
     if (target.has_schedule) return "the given schedule";
@@ -172,6 +194,14 @@ std::string format_search(const explore_report& report) {
            format_uncontrolled(report.target.app, report.target.base);
 }
 
+std::string format_report(const explore_report& report) {
+    const extension_report extension = report.extension.group.value_or(extension_report{});
+    std::string text = format_result(report);
+    for (const std::string& each : extension.notes) text += wrapped("note: " + each);
+    return text + "\n" + format_search(report) +
+           (extension.statistics ? extension.statistics->text : "");
+}
+
 void write_finding(const explore_report& report, const findings& store) {
     const explore_arguments& args = report.args;
     if (store.all().empty() || report.interrupted)
@@ -192,17 +222,23 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (args.options.commands_max != 0 && (args.trial.file || !args.trial.lines.empty()))
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     const isolation_options isolation = isolation_of(args.workers);
-    findings store(target.app, isolation,
-                   {args.corpus, !args.no_save, 1, "random", std::to_string(*args.seed)});
+    search_extension* const extension = invocation.extension;
+    findings store(
+        target.app, isolation,
+        {args.corpus, !args.no_save, 1, "random", std::to_string(*args.seed), extension});
+    const auto setup = extension != nullptr ? extension->prepare(target, isolation)
+                                            : search_extension::preparation{};
     if (!args.json) print(target.note + "seed: " + std::to_string(*args.seed) + "\n");
     const interruptions signal_guard;
-    const exploration result = search(target, plan, args, store);
+    const exploration result = search(target, plan, args, setup, store);
     const auto leak = leak_in(target.app, result, isolation);
     if (leak) {
         if (!store.all().empty()) store.withdraw();
     } else if (result.smallest) {
         (void)store.replace(result.smallest->smallest, result.smallest->report);
     }
+    flattened<extension_report> additions;
+    if (extension != nullptr) additions.group = extension->conclude(result);
     const std::string workload = workload_of(target, args.options.commands_max);
     const explore_report report{.invocation = invocation,
                                 .args = args,
@@ -210,13 +246,14 @@ int explore_with(const session& invocation, explore_arguments args) {
                                 .result = result,
                                 .bounds = {frame_of(target, args.plan, workload), plan},
                                 .counterexamples = store.stored_ids(),
-                                .nondeterminism = leak};
+                                .nondeterminism = leak,
+                                .extension = additions};
     if (args.json) {
         print_json(report);
     } else if (leak) {
         print(format_nondeterminism(invocation, *leak, args.trial.property));
     } else {
-        print(format_result(report) + "\n" + format_search(report));
+        print(format_report(report));
         if (!store.all().empty()) {
             print(store.replay_of_first(invocation)
                       .value_or(

@@ -8,34 +8,53 @@
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <partita/applications/maelstrom.hpp>
+#include <partita/sim/latency.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 
+#include "maelstrom_extension.hpp"
 #include "program_commands.hpp"
 
 namespace partita::cli {
 namespace {
+
+constexpr std::uint64_t nodes_max = 100;
 
 struct maelstrom_arguments {
     std::string workload = "lin-kv";
     std::vector<std::string> programs;
     std::optional<std::string> first_word;
     std::vector<std::string> program_arguments;
-    std::uint64_t nodes = 3;
+    std::optional<std::uint64_t> node_count;
+    std::optional<std::string> node_names;
+    std::uint64_t nodes = 3;  ///< follows from these two
+    std::uint64_t test_count = 1;
     std::optional<std::uint64_t> time_limit_s;
     std::optional<std::string> rate;
     std::optional<std::string> concurrency;
     std::optional<std::uint64_t> latency_ms;
     std::string latency_distribution;
     std::optional<std::string> nemesis;
+    std::optional<std::string> nemesis_interval;
+    bool log_sent = false;
+    bool log_received = false;
     bool log_stderr = false;
+    bool no_load = false;
     bool exhaust = false;
     std::map<std::string, std::optional<std::string>> parameters;
     // The options of the two searches, by flag.
     std::map<std::string, std::vector<std::string>> values;
     std::map<std::string, bool> toggles;
+    std::vector<std::string> notes;  ///< about options that mean something else here
 
     [[nodiscard]] bool has(const std::string& flag) const { return !values.at(flag).empty(); }
+    /// Returns the value that --set gives to a parameter.
+    [[nodiscard]] std::optional<std::string> setting(const std::string& name) const {
+        for (const std::string& each : values.at("--set")) {
+            if (each.starts_with(name + "=")) return each.substr(name.size() + 1);
+        }
+        return std::nullopt;
+    }
 };
 
 void declare_own_options(declaration& parser, const session& invocation,
@@ -51,11 +70,15 @@ void declare_own_options(declaration& parser, const session& invocation,
                   workloads, args.workload);
     parser.words({"--bin", "FILE", "The program; repeat it for a mixed cluster", true},
                  args.programs);
-    parser.number({"--node-count", "N", "Number of nodes (default: 3)"}, {1, 100}, args.nodes);
+    parser.number({"--node-count", "N", "Number of nodes (default: 3)"}, {1, nodes_max},
+                  args.node_count);
+    parser.word({"--nodes", "LIST", "The nodes by name: n1,n2,... or n0,n1,..."}, args.node_names);
     parser.number(
         {"--time-limit", "SECONDS", "Real time for the search (default: 60 for a random search)"},
         {1, 31'536'000}, args.time_limit_s);
-    parser.word({"--rate", "R", "At most R commands per client and virtual second"}, args.rate);
+    parser.number({"--test-count", "N", "Search for N times the time limit"}, {1, 100},
+                  args.test_count);
+    parser.word({"--rate", "R", "Requests per virtual second; 0: none"}, args.rate);
     parser.word({"--concurrency", "N", "At most N clients at once (default: 3); 2n: two per node"},
                 args.concurrency);
     parser.number({"--latency", "MS", "Mean latency in milliseconds"}, {0, 60'000},
@@ -64,6 +87,8 @@ void declare_own_options(declaration& parser, const session& invocation,
                   {"constant", "uniform", "exponential"}, args.latency_distribution);
     parser.word({"--nemesis", "LIST", "partition (default), none, or any of --kinds"},
                 args.nemesis);
+    parser.word({"--nemesis-interval", "SECONDS", "No effect: the search times the faults"},
+                args.nemesis_interval);
     parser.word({"--topology", "NAME", "broadcast: grid, line, total, tree2, tree3, tree4"},
                 args.parameters["topology"]);
     parser.word({"--consistency-models", "NAME", "Isolation level (default: strict-serializable)"},
@@ -73,6 +98,9 @@ void declare_own_options(declaration& parser, const session& invocation,
     parser.word({"--first-id", "N", "0: programs know n1 as n0, n2 as n1, ..."},
                 args.parameters["first-id"]);
     parser.toggle("--log-stderr", "Show the standard error of the nodes", args.log_stderr);
+    parser.toggle("--log-net-send", "No effect: replay --trace shows messages", args.log_sent);
+    parser.toggle("--log-net-recv", "No effect, likewise", args.log_received);
+    parser.toggle("--no-load", "Skip the trial that measures messages and latencies", args.no_load);
     parser.toggle("--exhaust", "Try every fault within a bound, as exhaust does", args.exhaust);
 }
 
@@ -102,6 +130,68 @@ std::string latency_of(std::uint64_t mean_ms, const std::string& distribution) {
            "ms";
 }
 
+/// As in Maelstrom, --node-count takes precedence over --nodes.
+void translate_nodes(maelstrom_arguments& args) {
+    args.nodes = args.node_count.value_or(args.nodes);
+    if (args.node_count || !args.node_names) return;
+    const std::string& list = *args.node_names;
+    const std::uint64_t first = list.starts_with("n0") ? 0 : 1;
+    args.nodes = 1 + static_cast<std::uint64_t>(std::ranges::count(list, ','));
+    std::string expected;
+    for (std::uint64_t index = 0; index < args.nodes; ++index)
+        expected += (index == 0 ? "n" : ",n") + std::to_string(first + index);
+    if (list != expected || args.nodes > nodes_max) {
+        throw failure("--nodes " + list + ": expected n1,n2,... or n0,n1,..., at most " +
+                      std::to_string(nodes_max));
+    }
+    std::optional<std::string>& first_id = args.parameters["first-id"];
+    if (first == 0 && !first_id) first_id = "0";
+}
+
+/// Replaces an isolation level that has no checker with the strongest one that it implies.
+void translate_level(maelstrom_arguments& args) {
+    std::optional<std::string>& level = args.parameters["consistency"];
+    // The two differ only in predicates, which these workloads lack.
+    if (level == "repeatable-read") level = "serializable";
+    if (level != "read-atomic" && level != "monotonic-atomic-view" && level != "cursor-stability")
+        return;
+    args.notes.push_back(*level +
+                         " has no checker; only read-committed, which it implies, is checked");
+    level = "read-committed";
+}
+
+double rate_of(const maelstrom_arguments& args) {
+    constexpr double rate_usual = 5;
+    constexpr double rate_min = 0.01;
+    if (!args.rate) return rate_usual;
+    const auto rate = parse_number<double>(*args.rate, 0, 1e6);
+    if (!rate || (*rate > 0 && *rate < rate_min))
+        throw failure("--rate " + *args.rate + ": expected 0, or a number from 0.01 to 1000000");
+    return *rate;
+}
+
+void translate_latency(maelstrom_arguments& args) {
+    if (args.latency_ms) {
+        args.parameters["latency"] = latency_of(*args.latency_ms, args.latency_distribution);
+    } else if (!args.latency_distribution.empty()) {
+        throw failure("--latency-dist: expected --latency");
+    }
+    const auto model =
+        parse_latency(args.parameters["latency"].value_or(args.setting("latency").value_or("")));
+    if (model && !std::holds_alternative<constant_latency>(*model) && !args.setting("links"))
+        args.parameters["links"] = "unordered";
+}
+
+void note_ignored_options(maelstrom_arguments& args) {
+    if (const auto& text = args.nemesis_interval) {
+        if (!parse_number<double>(*text, 1e-9, 1e9))
+            throw failure("--nemesis-interval " + *text + ": expected a positive number");
+        args.notes.emplace_back("--nemesis-interval has no effect: the search times the faults");
+    }
+    if (args.log_sent || args.log_received)
+        args.notes.emplace_back("--log-net-* has no effect: replay --trace shows the messages");
+}
+
 void translate_parameters(maelstrom_arguments& args) {
     for (std::string& each : args.programs) {
         if (each.find('/') == std::string::npos && is_file(each)) each.insert(0, "./");
@@ -113,26 +203,23 @@ void translate_parameters(maelstrom_arguments& args) {
         args.parameters["args"] = maelstrom::word_list(args.program_arguments);
     args.parameters["nodes"] = std::to_string(args.nodes);
     if (args.log_stderr) args.parameters["stderr"] = "on";
-    if (args.latency_ms) {
-        args.parameters["latency"] = latency_of(*args.latency_ms, args.latency_distribution);
-    } else if (!args.latency_distribution.empty()) {
-        throw failure("--latency-dist: expected --latency");
-    }
-    if (args.rate) {
-        const auto rate = parse_number<double>(*args.rate, 0.01, 1e6);
-        if (!rate)
-            throw failure("--rate " + *args.rate + ": expected a number from 0.01 to 1000000");
-        args.parameters["pace"] = to_text(std::chrono::microseconds(std::llround(1e6 / *rate)));
-    }
+    if (const double rate = rate_of(args); args.rate && rate > 0)
+        args.parameters["pace"] = to_text(std::chrono::microseconds(std::llround(1e6 / rate)));
     for (const auto& [name, value] : args.parameters) {
         if (!value) continue;
-        for (const std::string& each : args.values["--set"]) {
-            if (each.starts_with(name + "="))
-                throw failure("--set " + each + ": expected only " +
-                              (name == "nodes" ? "--node-count" : "one value for " + name));
+        if (const auto other = args.setting(name)) {
+            throw failure("--set " + name + "=" + *other + ": expected only " +
+                          (name == "nodes" ? "--node-count" : "one value for " + name));
         }
         args.values["--set"].push_back(name + "=" + *value);
     }
+}
+
+/// The real time for the whole search.
+std::optional<std::chrono::seconds> time_limit_of(const maelstrom_arguments& args) {
+    constexpr std::uint64_t limit_usual_s = 60;
+    if (!args.time_limit_s && (args.exhaust || args.has("--trials"))) return std::nullopt;
+    return std::chrono::seconds(args.time_limit_s.value_or(limit_usual_s) * args.test_count);
 }
 
 void translate_search(maelstrom_arguments& args) {
@@ -140,9 +227,9 @@ void translate_search(maelstrom_arguments& args) {
         if (args.has("--kinds")) throw failure("--nemesis: expected no --kinds");
         args.values["--kinds"] = {*args.nemesis == "none" ? "partition=0" : *args.nemesis};
     }
-    if (args.time_limit_s) args.values["--budget"] = {std::to_string(*args.time_limit_s) + "s"};
+    if (const auto limit = time_limit_of(args))
+        args.values["--budget"] = {std::to_string(limit->count()) + "s"};
     if (args.exhaust) return;
-    if (!args.time_limit_s && !args.has("--trials")) args.values["--budget"] = {"60s"};
     if (!args.has("--kinds")) args.values["--kinds"] = {"partition"};
     if (!args.has("--tolerance")) args.values["--tolerance"] = {std::to_string(args.nodes)};
 }
@@ -157,12 +244,46 @@ std::size_t clients_of(const maelstrom_arguments& args) {
     return *count * (per_node ? args.nodes : 1);
 }
 
-int run_maelstrom(const session& invocation, maelstrom_arguments args) {
-    translate_parameters(args);
-    translate_search(args);
+/// The virtual time for which clients send requests in one long trial.
+duration test_time_of(const maelstrom_arguments& args) {
+    constexpr std::uint64_t time_usual_s = 10;
+    constexpr std::uint64_t time_max_s = 600;
+    return std::chrono::seconds(std::min(args.time_limit_s.value_or(time_usual_s), time_max_s));
+}
+
+/// Requires: translate_search() has not added the default faults yet.
+maelstrom_extension::options extension_options_of(const maelstrom_arguments& args) {
+    constexpr double load_requests_max = 2'000;
+    maelstrom_extension::options options;
+    options.may_renumber = args.node_count || !args.node_names;
+    options.counts_nodes = args.node_count.has_value();
+    options.assumes_faults =
+        !args.nemesis && !args.has("--kinds") && !args.has("--omissions") && !args.has("--crashes");
+    options.time_limit = time_limit_of(args);
+    options.notes = args.notes;
+    const double rate = rate_of(args);
+    if (args.exhaust || args.no_load || rate == 0) return options;
+    const std::chrono::milliseconds time_max(std::llround(1'000 * load_requests_max / rate));
+    options.load = std::min<duration>(test_time_of(args), time_max);
+    options.load_rate = args.rate.value_or(std::to_string(std::llround(rate)));
+    options.load_clients = args.concurrency ? clients_of(args) : args.nodes;
+    return options;
+}
+
+application application_for(const session& invocation, const maelstrom_arguments& args) {
     application app = *value_or_throw(
         find_application(invocation, std::string(maelstrom::name_prefix) + args.workload));
     if (args.concurrency) app.clients_most = clients_of(args);
+    if (rate_of(args) == 0) {
+        app.workload = {wait_step{test_time_of(args)}};
+        for (command_definition& each : app.commands) each.arguments = {};
+    }
+    return app;
+}
+
+int run_search(const session& invocation, const maelstrom_arguments& args,
+               const maelstrom_extension::options& options) {
+    const application app = application_for(invocation, args);
     std::vector<std::string> words{args.exhaust ? "exhaust" : "explore", app.name};
     for (const auto& [flag, values] : args.values) {
         for (const std::string& each : values) words.insert(words.end(), {flag, each});
@@ -170,7 +291,32 @@ int run_maelstrom(const session& invocation, maelstrom_arguments args) {
     for (const auto& [flag, is_set] : args.toggles) {
         if (is_set) words.push_back(flag);
     }
-    return run_words({invocation.program, {app}, {}}, words);
+    if (args.exhaust) {
+        for (const std::string& each : options.notes) complain("note: " + each);
+    }
+    maelstrom_extension extension(options);
+    session search{invocation.program, {app}, {}};
+    search.extension = &extension;
+    return run_words(std::move(search), words);
+}
+
+int run_maelstrom(const session& invocation, maelstrom_arguments args) {
+    translate_nodes(args);
+    translate_level(args);
+    translate_latency(args);
+    note_ignored_options(args);
+    translate_parameters(args);
+    maelstrom_extension::options options = extension_options_of(args);
+    translate_search(args);
+    // This ends, because the extension asks only for parameters that are not set.
+    for (;;) {
+        try {
+            return run_search(invocation, args, options);
+        } catch (const needs_parameter& change) {
+            options.notes.push_back(change.note);
+            args.values["--set"].push_back(change.name + "=" + change.value);
+        }
+    }
 }
 
 }  // namespace

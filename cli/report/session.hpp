@@ -20,6 +20,8 @@ class socket_node;
 
 namespace partita::cli {
 
+class search_extension;
+
 /// Makes the node join what a source finds, until the returned handle is destroyed.
 using discovery_starter = std::function<std::shared_ptr<void>(socket_node&)>;
 /// Throws failure if the text names no source.
@@ -35,6 +37,7 @@ struct session {
     discovery_parser discovery = nullptr;  ///< null: the program does not link it
     /// The applications of the files read so far, by absolute path; see application::load.
     mutable std::map<std::string, std::shared_ptr<const application>> loaded{};
+    search_extension* extension = nullptr;  ///< of a command that delegates to a search
 };
 
 /// Returns the named application, or an error that lists the valid names.

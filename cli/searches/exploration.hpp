@@ -34,6 +34,8 @@ struct exploration_request {
     bool compares = true;  ///< check a sample in a twin (twin.hpp); takes up to a second
     /// Real time after which no more trials begin; shrinking is not limited.
     std::optional<std::chrono::nanoseconds> budget{};
+    /// How long after the budget a running trial is abandoned, which interrupts the search.
+    std::optional<std::chrono::nanoseconds> overrun{};
 };
 
 /// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if
@@ -54,9 +56,11 @@ struct coverage_report {
     std::int64_t virtual_ms_max = 0;
     std::uint64_t clients_max = 0;
     std::vector<std::string> not_tried;  ///< allowed by the plan, but in no trial
+    /// By function and outcome, if programs print a history.
+    std::optional<keyed<keyed<std::uint64_t>>> operations{};
 };
 PARTITA_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour, saturated,
-                virtual_ms_max, clients_max, not_tried)
+                virtual_ms_max, clients_max, not_tried, operations)
 
 [[nodiscard]] coverage_report coverage_of(const application&, const fault_plan&,
                                           const explore_outcome&);

@@ -8,6 +8,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/extension.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/host_names.hpp>
 
@@ -43,6 +44,7 @@ void findings::add(const failing_trial& failing, const describe_function& descri
 }
 
 const counterexample& findings::add(schedule input, const trial_report& report) {
+    if (options_.extension != nullptr) options_.extension->screen(input);
     found_.push_back(entry_for(std::move(input), report));
     if (options_.save) store(found_.back());
     return found_.back();

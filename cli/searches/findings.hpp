@@ -19,6 +19,7 @@ struct finding_options {
     std::uint64_t save_most = 100;
     std::string strategy;
     std::string seed;
+    search_extension* extension = nullptr;  ///< screens each finding before it is stored
 };
 
 /// Stores each finding of a search immediately, so that killing the process loses none. Keeps a set

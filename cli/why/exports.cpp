@@ -218,7 +218,8 @@ std::string why_edn(const diagnosis& why) {
             out << ":process " << entry.process << ", :type :" << type
                 << ", :f :" << entry.function;
             if (!convert && !client.key.nothing()) out << ", :key " << edn_of(client.key);
-            out << ", :value " << value << (entry.is_final ? ", :final? true" : "");
+            out << ", :value " << value << (entry.is_final ? ", :final? true" : "")
+                << (entry.is_keyed ? ", :keyed? true" : "");
             lines.emplace(is_printed ? position : event, out.str());
         };
         const auto [invocation, response] = why.run.operation_ends[index];

@@ -7,7 +7,7 @@ add_custom_command(
     COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 ${CMAKE_CURRENT_SOURCE_DIR}/nodes/gossip.cpp -o gossip)
 add_custom_target(partita_maelstrom_nodes ALL DEPENDS gossip)
 
-foreach(group Workloads Findings Faults Options)
+foreach(group Workloads Findings Faults Fidelity Options)
     add_test(NAME maelstrom.${group}
              COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_command.py
                      $<TARGET_FILE:partita_program> ${CMAKE_CURRENT_BINARY_DIR}/gossip ${group})

@@ -168,6 +168,109 @@ class Faults(CommandTest):
                                         "fault one_way {n1} {n2}; n2 echo a"), ['ok "a"'])
 
 
+class Fidelity(CommandTest):
+    """Verdicts, statistics and exports agree with those of Maelstrom."""
+
+    BROADCAST = "-w broadcast --bin defective.py"
+
+    def test_wrong_nodes_fail(self) -> None:
+        for options, kind in [
+                ("-w kafka --node-count 1 polls-nothing", "unseen message"),
+                ("-w kafka --node-count 1 one-offset", "nonmonotonic poll"),
+                ("-w broadcast --node-count 1 drops-zero", "lost element"),
+                ("-w broadcast --latency 100 --latency-dist exponential needs-order",
+                 "lost element")]:
+            with self.subTest(options):
+                report = self.search(
+                    f"--bin defective.py --nemesis none --no-load --no-shrink {options}", 1)
+                self.assertEqual(report["violation"]["kind"], kind)
+
+    def test_only_latencies_that_the_user_made_random_reorder_messages(self) -> None:
+        self.search(f"{self.BROADCAST} needs-order --nemesis none --trials 8")
+        self.trial("broadcast bin=./defective.py args=needs-order load=2s "
+                   "latency=exponential:0ms+100ms", "wait 1ms")
+
+    def test_null_is_an_empty_list(self) -> None:
+        self.assertEqual(self.responses("broadcast nodes=1 bin=./defective.py args=none",
+                                        "n1 read; n1 broadcast 0"), ["ok null", "ok", "ok [0]"])
+
+    def test_a_refused_request_is_no_failure_if_an_update_would_succeed(self) -> None:
+        self.trial("kafka nodes=1 bin=./defective.py args=refuses-empty-logs", "n1 poll 0")
+
+    def test_a_node_that_refuses_all_updates_is_inconclusive(self) -> None:
+        self.assertIn("no update succeeded", self.trial(
+            "broadcast nodes=1 bin=./defective.py args=refuses-updates", "n1 broadcast 1", 4))
+
+    def test_programs_that_rely_on_n0_get_that_numbering(self) -> None:
+        for options in ["greets-n0", "greets-n0 --no-load", "counts-from-0 --node-count 2"]:
+            with self.subTest(options):
+                report = self.search(f"{self.BROADCAST} --nemesis none --trials 2 {options}")
+                self.assertIn("--first-id 0", report["notes"][0])
+                self.assertEqual(report["counterexamples"], [])
+        self.partita(f"maelstrom {self.BROADCAST} greets-n0 --exhaust --node-count 1")
+        self.search(f"{self.BROADCAST} greets-n0 --first-id 1 --no-shrink --no-load", 1)
+
+    def test_equal_clocks_are_not_the_fault_of_a_program(self) -> None:
+        report = self.search("-w unique-ids --bin defective.py none --trials 3")
+        self.assertIn("clocks=offset", report["notes"][0])
+
+    def test_a_fault_that_the_user_did_not_ask_for_is_named(self) -> None:
+        options = f"{self.BROADCAST} --no-shrink --no-load"
+        self.assertIn("--nemesis none", self.search(f"{options} none", 1)["notes"][0])
+        self.assertEqual(self.search(f"{options} none --nemesis partition", 1)["notes"], [])
+        self.assertEqual(self.search(f"{options} drops-zero --node-count 1", 1)["notes"], [])
+
+    def test_statistics_count_messages_between_nodes_and_stale_reads(self) -> None:
+        statistics = self.search(f"{self.BROADCAST} none --node-count 4 --latency 100 --rate 100 "
+                                 "--set load=2s --trials 1")["statistics"]
+        history = json.loads(self.trial(
+            "broadcast nodes=4 bin=./defective.py args=none latency=100ms load=2s load-rate=100",
+            "wait 1ms"))["history"]
+        broadcasts = [each for each in history if each["response"] == "ok"]
+        self.assertEqual((statistics["operations"], statistics["messages"]),
+                         (len(history), 3 * len(broadcasts)))
+        # A value is stale until its one hop ends, and reads are about 20 ms apart.
+        self.assertIn(statistics["stable_latency"]["median_ms"], range(60, 100))
+        self.assertIn(statistics["stable_latency"]["max_ms"], range(90, 100))
+        self.assertEqual(statistics["request_latency"], {"median_ms": 0, "max_ms": 0})
+
+    def test_a_failure_that_needs_the_load_is_saved(self) -> None:
+        report = self.search(f"{self.BROADCAST} forgets --node-count 1 --rate 50 --trials 2", 1)
+        self.assertEqual(report["violation"]["kind"], "lost element")
+        self.assertIn("exact, reproduces", self.partita("regress", 1))
+
+    def test_a_storm_is_named(self) -> None:
+        report = self.search(f"{self.BROADCAST} storms --trials 1 --no-load", 4)
+        reason = report["first_inconclusive"]["reason"]
+        self.assertEqual(reason["kind"], "message storm")
+        self.assertIn("gossip", reason["explanation"])
+
+    def test_exported_histories_have_the_form_of_jepsen(self) -> None:
+        for workload, steps, model, parts in [
+                ("broadcast", "n1 broadcast 0", "broadcast",
+                 [":ok, :f :broadcast, :value 0}", ":ok, :f :read, :value [0], :final? true}"]),
+                ("g-set", "n1 add 4", "set-full", [":f :add, :value 4}", ":value [4],"]),
+                ("pn-counter", "n1 add -2", "pn-counter", [":value -2, :final? true}"]),
+                ("unique-ids", "n1 generate", "unique-ids", [':value {"number" 1}}']),
+                ("lin-kv", "n1 write 0 1; n1 cas 0 1 2", "cas-register",
+                 [":f :cas, :value [0 [1 2]],", ":ok, :f :read, :value [0 2],"]),
+                ("txn-list-append", "n1 txn append 0 1 r 0", "list-append",
+                 [":value [[:append 0 1] [:r 0 nil]]}", ":value [[:append 0 1] [:r 0 [1]]]}"]),
+                ("kafka", "n1 send 0 7", None,
+                 [':value [[:send "0" [0 7]]]}', ':value [[:poll {"0" [[0 7]]}]]}']),
+                ("echo", "n1 echo a", None, [':value {:echo "a"}}'])]:
+            with self.subTest(workload):
+                (self.folder / "trial").write_text(
+                    f"app maelstrom-{workload} nodes=1 bin=./stored.py args={workload},memory\n"
+                    + steps.replace("; ", "\n"))
+                text = self.partita("why trial --format edn")
+                for part in parts:
+                    self.assertIn(part, text)
+                (self.folder / "a.edn").write_text(text)
+                if model:
+                    self.partita(f"check a.edn --model {model}")
+
+
 class Options(CommandTest):
     def test_options_of_maelstrom_become_parameters(self) -> None:
         output = self.partita(
@@ -175,8 +278,20 @@ class Options(CommandTest):
             "--latency 20 --latency-dist exponential --topology line --concurrency 2n --log-stderr "
             "--first-id 0 --nemesis partition --seed 1 -- once --a,b", 1)
         for part in [r"args=once,--a\x2cb", "bin=./gossip.py", "latency=exponential:0ms+20ms",
-                     "pace=100ms", "topology=line", "n2 stderr: neighbours n0"]:
+                     "pace=100ms", "topology=line", "links=unordered",
+                     "n2 stderr: neighbours n0"]:
             self.assertIn(part, output)
+
+    def test_the_rarer_options_of_maelstrom_are_accepted(self) -> None:
+        for options, nodes, has_requests in [
+                ("--nodes n1", 1, True), ("--nodes n0,n1 --rate 0", 2, False),
+                ("--nemesis partition --nemesis-interval 3 --test-count 5 --log-net-send", 3, True),
+                ("-w txn-list-append --consistency-models read-atomic", 3, True)]:
+            with self.subTest(options):
+                report = self.search(
+                    f"--bin stored.py --trials 3 --no-load {options} lin-kv lin-kv")
+                successes = sum(each["ok"] for each in report["tested"]["commands"].values())
+                self.assertEqual((report["bounds"]["nodes"], successes > 0), (nodes, has_requests))
 
     def test_the_time_limit_ends_a_search_that_holds(self) -> None:
         report = self.search("-w broadcast --bin gossip.py --time-limit 1 --trials 1000000000 "
@@ -191,7 +306,8 @@ class Options(CommandTest):
                           self.trial(application, "n1 read", options=""))
 
     def test_bad_input_is_reported_in_one_line(self) -> None:
-        options = ["-w chat", "--bin missing", "--bin gossip.cpp", "--rate 0", "--concurrency n",
+        options = ["-w chat", "--bin missing", "--bin gossip.cpp", "--rate -1", "--concurrency n",
+                   "--nodes a,b", "--nemesis-interval 0", "--set load=long", "--test-count 0",
                    "--nemesis flood", "--topology line", "--availability 2", "--symmetry",
                    "--latency-dist uniform", "--set recovery=soon", "--with 'fault crash lin-kv'",
                    "--with 'n1 write x y'", "--set nodes=2", "--bin orphan"]

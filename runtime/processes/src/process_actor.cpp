@@ -243,7 +243,8 @@ class process_actor::session final : public machine_port {
 
     [[nodiscard]] protocol::run run_record(context& self) const {
         constexpr std::int64_t first_date = 1'700'000'000'000'000'000;  // 2023-11-14 22:13:20 UTC
-        return {clock_->read(), first_date + self.now().time_since_epoch().count()};
+        return {clock_->read(),
+                first_date + (self.now().time_since_epoch() + program_.clock_offset).count()};
     }
 
     void start_kernel(context& self) {

@@ -29,6 +29,20 @@ struct logged {
 };
 PARTITA_MESSAGE(logged, line)
 
+/// A note: the program sent a message to n0, which does not exist.
+struct addressed_n0 {};
+PARTITA_MESSAGE(addressed_n0)
+
+/// A note, made each time that the program has sent `period` more messages.
+struct heavy_traffic {
+    static constexpr std::uint64_t period = 5'000;
+    std::string type;  ///< the most frequent among them
+};
+PARTITA_MESSAGE(heavy_traffic, type)
+
+/// The kind of an inconclusive trial whose programs sent too many messages.
+inline constexpr std::string_view storm_kind = "message storm";
+
 /// Client cK sends its requests to node K modulo the number of nodes, counted from 1.
 [[nodiscard]] std::optional<node_id> node_of_client(const std::string& client,
                                                     const std::vector<node_id>& nodes);
@@ -41,6 +55,7 @@ struct node_setup {
     std::size_t first_id = 1;  ///< the number by which programs know n1
     std::string topology;      ///< empty: no `topology` request
     bool logs_stderr = false;
+    bool is_loaded = false;  ///< the trial has many more requests than those of a search
 };
 [[nodiscard]] std::unique_ptr<behaviour> make_node(node_setup);
 /// Requires: the first argument is one of service_nodes, or client_relay.

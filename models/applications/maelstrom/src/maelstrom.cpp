@@ -3,10 +3,12 @@
 #include <partita/applications/maelstrom.hpp>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <sstream>
 
 #include <partita/applications/program_nodes.hpp>
+#include <partita/runtime/interposition.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/duration.hpp>
@@ -63,7 +65,15 @@ result<void> check_parameters(const settings& config) {
     for (const program& each : programs_of(config)) {
         if (auto status = check_program(each); !status) return status;
     }
-    return {};
+    return check_load_parameters(config);
+}
+
+/// Less than a millisecond, and a different number of microseconds for each node.
+duration clock_offset_of(std::size_t index, const settings& config) {
+    constexpr std::uint64_t spacing_ns = 9'000;
+    constexpr std::uint64_t jitter_ns = 8'000;
+    random_source random(mix_bits(config.number("seed")) + index);
+    return duration(static_cast<std::int64_t>(index * spacing_ns + random.below(jitter_ns)));
 }
 
 std::unique_ptr<behaviour> actor_of(const node& host, const settings& config, bool has_topology) {
@@ -72,13 +82,23 @@ std::unique_ptr<behaviour> actor_of(const node& host, const settings& config, bo
         static_cast<std::size_t>(std::ranges::find(nodes, host.id()) - nodes.begin());
     if (index == nodes.size()) return make_service(host.id(), nodes);
     const std::vector<program> programs = programs_of(config);
-    return make_node({.program = programs[index % programs.size()],
+    program own = programs[index % programs.size()];
+    if (config.is("clocks", "offset")) own.clock_offset = clock_offset_of(index, config);
+    return make_node({.program = std::move(own),
                       .nodes = nodes,
                       .index = index,
                       .incarnation = host.incarnation(),
                       .first_id = config.number("first-id"),
                       .topology = has_topology ? config.value("topology") : "",
-                      .logs_stderr = config.is("stderr", "on")});
+                      .logs_stderr = config.is("stderr", "on"),
+                      .is_loaded = has_load(config)});
+}
+
+/// Gives each message that the node sends its own latency, so that later ones can overtake it.
+void give_up_order(node& host) {
+    host.hooks().install("unordered links", [](direction side, const envelope&) {
+        return disposition{.overtakable = side == direction::send};
+    });
 }
 
 bool has_succeeded(const operation& request) { return request.response.kind == response_kind::ok; }
@@ -110,6 +130,37 @@ void run_final_reads(const workload& definition, live_trial& trial, const settin
     }
 }
 
+/// Repeats the final reads until each update has been returned, for ten times `recovery`.
+void read_until_all_is_seen(const workload& definition, live_trial& trial, const settings& config) {
+    constexpr int rounds_max = 10;
+    for (int round = 0; round < rounds_max && definition.has_unseen(trial.history()); ++round)
+        run_final_reads(definition, trial, config);
+}
+
+/// Whether clients have sent updates, and none has succeeded.
+bool refuses_updates(const workload& definition, const history& commands) {
+    const std::string verb = words_in(definition.spare_update).front();
+    bool has_update = false;
+    for (const operation& each : commands) {
+        if (each.command.name != verb) continue;
+        if (has_succeeded(each)) return false;
+        has_update = true;
+    }
+    return has_update;
+}
+
+bool refuses_all(const history& commands) {
+    return !commands.empty() && std::ranges::none_of(commands, has_succeeded);
+}
+
+/// A short trial may have met only requests that a correct program refuses, such as a poll of a
+/// log that does not exist, or an update before the first election.
+void offer_spare_update(const workload& definition, live_trial& trial, const settings& config) {
+    if (!refuses_all(trial.history()) && !refuses_updates(definition, trial.history())) return;
+    trial.take("wait 10s");
+    trial.take(nodes_of(config).front().name() + " " + definition.spare_update);
+}
+
 std::optional<node_id> first_uninitialised(live_trial& trial, const settings& config) {
     std::vector<node_id> nodes = nodes_of(config);
     for (const auto& each : trial.trace().notes<initialised>()) std::erase(nodes, each.node);
@@ -118,7 +169,6 @@ std::optional<node_id> first_uninitialised(live_trial& trial, const settings& co
 
 /// A program that refuses all requests would satisfy every checker.
 void expect_success(live_trial& trial, const settings& config) {
-    if (trial.is_disturbed() || !trial.trace().notes<protocol_error>().empty()) return;
     if (first_uninitialised(trial, config)) trial.take("wait 10s");
     if (const auto silent = first_uninitialised(trial, config)) {
         throw assertion_failed("not initialised",
@@ -131,12 +181,52 @@ void expect_success(live_trial& trial, const settings& config) {
         return "there was no fault, but '" + to_text(request.command) + "' ended with " +
                to_text(request.response);
     };
-    if (!commands.empty() && std::ranges::none_of(commands, has_succeeded))
+    if (refuses_all(commands))
         throw assertion_failed("no request succeeded", ending(commands.back()));
     for (const operation& each : commands) {
         if (each.response.value == "not-supported" || each.response.value == "malformed-request")
             throw assertion_failed("request refused", ending(each));
     }
+}
+
+void run_epilogue(const workload& definition, live_trial& trial, const settings& config) {
+    const auto is_broken = [&] { return !trial.trace().notes<protocol_error>().empty(); };
+    if (has_load(config)) run_load(definition.load, trial, config);
+    trial.settle();
+    if (!trial.is_disturbed() && !is_broken()) offer_spare_update(definition, trial, config);
+    if (definition.final_reads && !is_broken()) run_final_reads(definition, trial, config);
+    if (definition.has_unseen && !is_broken()) read_until_all_is_seen(definition, trial, config);
+    if (!trial.is_disturbed() && !is_broken()) expect_success(trial, config);
+}
+
+/// Names the messages that have used up a bound of the trial, if there were very many.
+std::optional<violation> storm_behind(const trace& events, const violation& failure) {
+    constexpr std::uint64_t messages_min = 50'000;
+    if (failure.property != "bounds" || failure.kind == storm_kind) return std::nullopt;
+    const auto notes = events.notes<heavy_traffic>();
+    const std::uint64_t messages = notes.size() * heavy_traffic::period;
+    if (messages < messages_min) return std::nullopt;
+    return violation{"bounds", std::string(storm_kind),
+                     "the nodes sent more than " + counted(messages, "message") + ", " +
+                         notes.back().node.name() + " most often " +
+                         shown(notes.back().value.type) + "; then " + failure.explanation};
+}
+
+std::vector<jepsen_operation> history_for_jepsen(const workload& definition,
+                                                 const history& commands) {
+    std::vector<jepsen_operation> operations;
+    std::map<std::string, std::size_t> last_of_node;
+    for (const client_operation& each : clients_of(commands)) {
+        const operation& source = commands[operations.size()];
+        last_of_node[source.command.node] = operations.size();
+        jepsen_operation& target = operations.emplace_back();
+        target.process = each.process;
+        target.function = each.function;
+        definition.for_jepsen(source, target);
+    }
+    for (const auto& [name, index] : last_of_node)
+        operations[index].is_final = definition.is_behind && operations[index].function == "read";
+    return operations;
 }
 
 std::optional<finding> check_protocol(const evidence& facts) {
@@ -146,12 +236,14 @@ std::optional<finding> check_protocol(const evidence& facts) {
 }
 
 /// With --property, nothing else would report programs that fail before any request succeeds.
-property unless_broken(property safety) {
-    safety.check = [check = safety.check](const evidence& facts) {
-        if (std::ranges::none_of(facts.history, has_succeeded) && check_protocol(facts))
-            throw bound_reached{"a program violates the protocol, and no request succeeded"};
-        return check(facts);
-    };
+std::vector<property> unless_broken(std::vector<property> safety) {
+    for (property& each : safety) {
+        each.check = [check = each.check](const evidence& facts) {
+            if (std::ranges::none_of(facts.history, has_succeeded) && check_protocol(facts))
+                throw bound_reached{"a program violates the protocol, and no request succeeded"};
+            return check(facts);
+        };
+    }
     return safety;
 }
 
@@ -174,14 +266,24 @@ application application_of(const workload& definition) {
             .options({{"bin", "", "the programs, separated by commas; nodes take them in turn"},
                       {"args", "", "their arguments, separated by commas"},
                       {"first-id", "1", "0: programs know n1 as n0, n2 as n1, ...", {"0", "1"}},
+                      {"links",
+                       "ordered",
+                       "unordered: random latencies reorder messages",
+                       {"ordered", "unordered"}},
+                      {"clocks",
+                       "equal",
+                       "offset: the dates differ by microseconds",
+                       {"equal", "offset"}},
                       {"pace", "0s", "how long a client waits before each command"},
                       {"recovery", definition.is_behind ? "10s" : "2s",
                        "the time between the last fault and the final reads"},
                       {"availability", "0", "the fraction of requests that must succeed, or total"},
                       {"stderr", "off", "record standard error in the trace", {"off", "on"}}})
+            .options(load_parameters())
             .options(definition.parameters)
             .on_start([has_topology = definition.name == "broadcast"](node& host,
                                                                       const settings& config) {
+                if (config.is("links", "unordered")) give_up_order(host);
                 host.spawn_behaviour(actor_name, actor_of(host, config, has_topology));
             })
             .model(written_values{})
@@ -191,7 +293,7 @@ application application_of(const workload& definition) {
             .clients_most(3)
             .always("protocol", "programs keep running and print only valid messages",
                     check_protocol)
-            .always({unless_broken(definition.safety)})
+            .always(unless_broken(definition.safety))
             .always("availability", "enough requests succeed", check_availability)
             .tells<logged>([](const logged& it) {
                 return "stderr: " + without_controls(it.line, logged_bytes_max);
@@ -204,14 +306,25 @@ application application_of(const workload& definition) {
         return nodes;
     };
     app.epilogue = [definition](live_trial& trial, const settings& config) {
-        trial.settle();
-        if (definition.final_reads && trial.trace().notes<protocol_error>().empty())
-            run_final_reads(definition, trial, config);
-        expect_success(trial, config);
+        run_epilogue(definition, trial, config);
+    };
+    app.incomplete = [definition](const evidence& facts,
+                                  bool is_disturbed) -> std::optional<violation> {
+        if (is_disturbed || !refuses_updates(definition, facts.history)) return std::nullopt;
+        return violation{"bounds", "no update succeeded",
+                         "there was no fault, but every update failed"};
+    };
+    app.for_jepsen = [definition](const history& commands) {
+        return history_for_jepsen(definition, commands);
     };
     app.check_settings = check_parameters;
     app.log_parameter = "stderr";
-    return with_programs(std::move(app));
+    app = with_programs(std::move(app));
+    app.excuse = [gap = app.excuse](const trace& events, const violation& failure) {
+        const auto storm = storm_behind(events, failure);
+        return storm ? storm : gap(events, failure);
+    };
+    return app;
 }
 
 }  // namespace

@@ -4,7 +4,9 @@
 #include <deque>
 #include <map>
 
+#include <partita/runtime/node.hpp>
 #include <partita/runtime/text_message.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
@@ -25,10 +27,61 @@ bool are_neighbours(std::string_view topology, std::size_t low, std::size_t high
     return high == low + side || (high == low + 1 && high % side != 0);
 }
 
+/// Recognises a program that sends more messages than any workload explains.
+class storm_watch {
+   public:
+    explicit storm_watch(std::size_t burst_max) : burst_max_(burst_max) {}
+
+    /// Call for each message. Throws bound_reached in a storm.
+    void count(context& self, const std::string& type) {
+        ++types_[type];
+        if (++total_ % heavy_traffic::period == 0) {
+            self.note(heavy_traffic{commonest_type()});
+            types_ = {{type, 1}};
+        }
+        if (self.now() - window_start_ >= window) {
+            window_start_ = self.now();
+            in_window_ = 0;
+            at_window_start_ = 0;
+        }
+        ++in_window_;
+        if (self.now() == window_start_) ++at_window_start_;
+        // A node that was paused answers its whole backlog in the first instant.
+        constexpr std::size_t backlog_factor = 10;
+        if (in_window_ - at_window_start_ > burst_max_ || in_window_ > backlog_factor * burst_max_)
+            end_trial();
+    }
+
+    /// Requires: count() was called.
+    [[noreturn]] void end_trial() {
+        reason_ = std::string(storm_kind) + ": sent " + counted(in_window_, "message") +
+                  " within " + to_text(window) + ", most often " + shown(commonest_type());
+        throw bound_reached{reason_};
+    }
+
+    [[nodiscard]] bool has_counted() const { return total_ != 0; }
+
+   private:
+    static constexpr duration window = std::chrono::milliseconds(100);
+
+    [[nodiscard]] std::string commonest_type() const {
+        return std::ranges::max_element(types_, {}, [](const auto& it) { return it.second; })
+            ->first;
+    }
+
+    std::size_t burst_max_;
+    std::map<std::string, std::uint64_t> types_;  // since the last note
+    std::uint64_t total_ = 0;
+    time_point window_start_;
+    std::size_t in_window_ = 0;
+    std::size_t at_window_start_ = 0;
+    std::string reason_;  // must outlive the exception
+};
+
 class program_node final : public process_actor {
    public:
     explicit program_node(node_setup setup)
-        : process_actor(setup.program), setup_(std::move(setup)) {
+        : process_actor(setup.program), setup_(std::move(setup)), storm_(burst_max()) {
         for (std::size_t index = 0; index < setup_.nodes.size(); ++index)
             ids_.push_back('n' + std::to_string(index + setup_.first_id));
     }
@@ -62,6 +115,9 @@ class program_node final : public process_actor {
     /// Keeps the reply to an earlier incarnation from matching a request.
     static constexpr std::uint64_t ids_per_incarnation = 1'000'000;
 
+    /// The most lines of standard output in one turn.
+    [[nodiscard]] std::size_t burst_max() const { return 1'000 + 100 * setup_.nodes.size(); }
+
     /// Stops a program that prints in an endless loop, long before the watchdog would.
     void take_turn(context& self, const std::function<void()>& action) {
         if (is_stopped_) return;
@@ -72,6 +128,9 @@ class program_node final : public process_actor {
         } catch (const protocol_error& error) {
             is_stopped_ = true;
             self.note(error);
+        } catch (const bound_reached&) {
+            is_stopped_ = true;
+            throw;
         }
     }
 
@@ -167,16 +226,21 @@ class program_node final : public process_actor {
             if (*home == self.node()) return answer_client(self, output);
             target = client_relay;
         } else if (std::ranges::count(service_nodes, target) == 0) {
+            if (output.destination == "n0") self.note(addressed_n0{});
             line["dest"].expected("a client, a service or " + ids_.front() + " to " + ids_.back() +
                                   (output.destination == "n0" ? " (see --first-id)" : ""));
         }
         send_message(self, target, std::move(output));
+        storm_.count(self, line["body"]["type"].text());
     }
 
     void on_line(context& self, output_stream stream, std::string_view line) override {
         constexpr std::size_t bytes_max = 200;
         const bool is_log = stream == output_stream::standard_error;
-        const std::size_t lines_max = is_log ? 20'000 : 1'000 + 100 * ids_.size();
+        const std::size_t lines_max = is_log ? 20'000 : burst_max();
+        // Under load, a correct program may repeat this many values at once.
+        if (!is_log && setup_.is_loaded && lines_in_turn_ == lines_max && storm_.has_counted())
+            storm_.end_trial();
         if (++(is_log ? log_lines_ : lines_in_turn_) > lines_max)
             throw protocol_error{"flood", "printed more than " + counted(lines_max, "line") +
                                               (is_log ? " in one second" : " without waiting") +
@@ -200,6 +264,7 @@ class program_node final : public process_actor {
     }
 
     node_setup setup_;
+    storm_watch storm_;
     std::vector<std::string> ids_;
     std::deque<std::string> setup_requests_;                // not yet acknowledged
     std::vector<std::pair<caller, std::string>> requests_;  // not yet written

@@ -66,6 +66,18 @@ std::string json_text(const json_value& value, key_order order) {
     return '{' + joined(parts, ",") + '}';
 }
 
+std::string edn_text(const json_value& value) {
+    if (const auto* items = std::get_if<json_value::list>(&value.is))
+        return '[' + joined_names(*items, edn_text, " ") + ']';
+    if (const auto* members = std::get_if<json_value::object>(&value.is)) {
+        const auto entry = [](const json_member& it) {
+            return json_quoted(it.key) + " " + edn_text(it.value);
+        };
+        return '{' + joined_names(*members, entry) + '}';
+    }
+    return std::holds_alternative<std::monostate>(value.is) ? "nil" : json_text(value);
+}
+
 json_object body_of_type(std::string_view type) { return json_object().text("type", type); }
 
 void send_message(context& self, node_id target, message output) {

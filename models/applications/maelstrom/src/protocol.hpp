@@ -40,6 +40,8 @@ struct message {
 [[nodiscard]] json_value json_of(std::string_view text);
 enum class key_order : std::uint8_t { original, sorted };
 [[nodiscard]] std::string json_text(const json_value&, key_order = key_order::original);
+/// The keys of objects stay strings.
+[[nodiscard]] std::string edn_text(const json_value&);
 [[nodiscard]] json_object body_of_type(std::string_view type);
 
 /// Sends with the `type` of the body as the message type. Throws json_refusal if there is none.

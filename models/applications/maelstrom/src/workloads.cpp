@@ -1,6 +1,7 @@
 #include "workloads.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include <partita/runtime/node.hpp>
@@ -51,6 +52,13 @@ command_definition with_unique(command_definition definition, words (*values_of)
     return definition;
 }
 
+/// Exports a command whose only argument, if it has one, is a number.
+void export_plain(const operation& source, jepsen_operation& target) {
+    const words& arguments = source.command.arguments;
+    target.argument = arguments.empty() ? "nil" : std::to_string(source.command.number(0));
+    target.result = arguments.empty() ? result_as_edn(source) : target.argument;
+}
+
 workload echo() {
     const auto run = [](client& node, const command& request) {
         return json_text(
@@ -71,7 +79,14 @@ workload echo() {
                           .run = with_client(run),
                           .arguments = one_integer(1, 99)}},
             .steps = {"n1 echo hello"},
-            .safety = {"echo", "each reply has the text of its request", check}};
+            .spare_update = "echo again",
+            .load = [](const load_turn& turn) { return "echo " + std::to_string(turn.number); },
+            .for_jepsen =
+                [](const operation& source, jepsen_operation& target) {
+                    target.argument = json_quoted(source.command.arguments[0]);
+                    target.result = "{:echo " + result_as_edn(source) + "}";
+                },
+            .safety = {{"echo", "each reply has the text of its request", check}}};
 }
 
 workload unique_ids() {
@@ -81,7 +96,10 @@ workload unique_ids() {
                           .run = request_with({}, "id"),
                           .arguments = no_arguments()}},
             .steps = {"n1 generate", "n2 generate", "n1 generate"},
-            .safety = checked_as("unique-ids", "unique", "no identifier is returned twice")};
+            .spare_update = "generate",
+            .load = [](const load_turn&) { return "generate"; },
+            .for_jepsen = export_plain,
+            .safety = {checked_as("unique-ids", "unique", "no identifier is returned twice")}};
 }
 
 // ---- eventually consistent objects ----
@@ -89,22 +107,29 @@ workload unique_ids() {
 /// Checks the reads of one node against all updates. Returns nullopt if its last read failed.
 std::optional<result<check_outcome>> check_replica(const std::string& model,
                                                    const history& commands, node_id replica) {
-    client_history operations;
+    history relevant;
+    std::ranges::copy_if(commands, std::back_inserter(relevant), [&](const operation& it) {
+        return it.command.name != "read" || node_id(it.command.node) == replica;
+    });
+    client_history operations = operations_of(relevant);
     bool has_read = false;
-    auto source = commands.begin();
-    for (client_operation& each : operations_of(commands)) {
-        const bool is_local = node_id((source++)->command.node) == replica;
-        if (each.function == "read" && !is_local) continue;
+    for (client_operation& each : operations) {
         has_read = each.function == "read" && each.outcome == response_kind::ok;
         each.process = 0;
         each.argument = std::exchange(each.key, {});
-        operations.push_back(std::move(each));
     }
     return has_read ? std::optional(check_as(model, "eventual", operations)) : std::nullopt;
 }
 
-workload replicated(const std::string& name, const char* summary,
-                    const command_definition& update) {
+/// A load has as many reads as updates. `argument` returns that of the update with this number.
+workload replicated(const std::string& name, const char* summary, const command_definition& update,
+                    std::function<std::int64_t(std::int64_t, random_source&)> argument) {
+    const std::string verb = words_in(update.usage).front();
+    const auto load = [verb, argument = std::move(argument),
+                       updates = std::int64_t{0}](const load_turn& turn) mutable {
+        if (turn.random.chance(1, 2)) return std::string("read");
+        return verb + " " + std::to_string(argument(updates++, turn.random));
+    };
     const std::string model = name == "g-set" ? "set-full" : name;
     const auto check = [model](const evidence& facts) -> std::optional<finding> {
         bool is_complete = true;
@@ -124,8 +149,11 @@ workload replicated(const std::string& name, const char* summary,
                          {.usage = "read",
                           .run = request_with({}, name == "broadcast" ? "messages" : "value"),
                           .arguments = no_arguments()}},
-            .steps = {"n1 " + words_in(update.usage).front() + " 1"},
-            .safety = {"convergence", "each node ends with all acknowledged updates", check},
+            .steps = {"n1 " + verb + " 1"},
+            .spare_update = verb + " 1000000000",
+            .load = load,
+            .for_jepsen = export_plain,
+            .safety = {{"convergence", "each node ends with all acknowledged updates", check}},
             .final_reads = [](const history&) { return words{"read"}; },
             .is_behind =
                 [model](const history& commands, node_id replica) {
@@ -134,11 +162,14 @@ workload replicated(const std::string& name, const char* summary,
                 }};
 }
 
+std::int64_t next_element(std::int64_t number, random_source&) { return number; }
+
 workload broadcast() {
     workload definition = replicated("broadcast", "spreads values to all nodes",
                                      with_unique_value({.usage = "broadcast NUMBER",
                                                         .run = request_with({"message"}),
-                                                        .arguments = one_integer(1, 99)}));
+                                                        .arguments = one_integer(0, 99)}),
+                                     next_element);
     definition.parameters = {
         {.name = "topology",
          .usual = "grid",
@@ -151,17 +182,55 @@ workload grow_only_set() {
     return replicated("g-set", "replicates a set that only grows",
                       with_unique_value({.usage = "add NUMBER",
                                          .run = request_with({"element"}),
-                                         .arguments = one_integer(1, 99)}));
+                                         .arguments = one_integer(0, 99)}),
+                      next_element);
 }
 
 workload counter(const std::string& name, const char* summary, int delta_min) {
-    return replicated(name, summary,
-                      {.usage = "add DELTA",
-                       .run = request_with({"delta"}),
-                       .arguments = one_integer(delta_min, 5)});
+    constexpr int delta_max = 5;
+    return replicated(
+        name, summary,
+        {.usage = "add DELTA",
+         .run = request_with({"delta"}),
+         .arguments = one_integer(delta_min, delta_max)},
+        [=](std::int64_t, random_source& random) { return random.between(delta_min, delta_max); });
 }
 
 // ---- registers and transactions ----
+
+/// A load moves on to another key after this many commands, which keeps the checks short.
+constexpr std::uint64_t commands_per_key = 32;
+
+std::string register_load(const load_turn& turn) {
+    constexpr std::uint64_t values = 5;
+    constexpr std::array verbs{"read", "write", "cas"};  // by their number of values
+    const std::uint64_t count = turn.random.below(verbs.size());
+    std::string line = verbs[count] + (" " + std::to_string(turn.number / commands_per_key));
+    for (std::uint64_t index = 0; index < count; ++index)
+        line += " " + std::to_string(turn.random.below(values));
+    return line;
+}
+
+void export_register(const operation& source, jepsen_operation& target) {
+    const command& request = source.command;
+    const auto number = [&](std::size_t index) { return std::to_string(request.number(index)); };
+    const auto with_key = [&](const std::string& it) { return "[" + number(0) + " " + it + "]"; };
+    target.is_keyed = true;
+    if (request.name == "read") {
+        target.argument = with_key("nil");
+        target.result = with_key(result_as_edn(source));
+        return;
+    }
+    target.argument =
+        with_key(request.name == "write" ? number(1) : "[" + number(1) + " " + number(2) + "]");
+    target.result = target.argument;
+}
+
+words reads_of_all_keys(const history& commands) {
+    std::set<std::string> lines;
+    for (const operation& each : commands) lines.insert("read " + each.command.arguments[0]);
+    return {lines.begin(), lines.end()};
+}
 
 workload linearizable_keys() {
     const auto read = [](client& node, const command& request) -> std::string {
@@ -176,18 +245,22 @@ workload linearizable_keys() {
     };
     const argument_generator key = one_of({"0", "0", "0", "1"});
     const argument_generator value = one_of({"0", "1", "2", "3", "4"});
-    return {.name = "lin-kv",
-            .summary = "is a linearizable key-value store",
-            .commands = {{.usage = "read KEY", .run = with_client(read), .arguments = key},
-                         {.usage = "write KEY VALUE",
-                          .run = request_with({"key", "value"}),
-                          .arguments = each_of(key, value)},
-                         {.usage = "cas KEY FROM TO",
-                          .run = request_with({"key", "from", "to"}),
-                          .arguments = each_of(key, value, value)}},
-            .steps = {"n1 write 0 1", "n2 cas 0 1 2"},
-            .safety = checked_as("cas-register", "linearizable", "each key is an atomic register"),
-            .final_reads = for_each_key("read")};
+    return {
+        .name = "lin-kv",
+        .summary = "is a linearizable key-value store",
+        .commands = {{.usage = "read KEY", .run = with_client(read), .arguments = key},
+                     {.usage = "write KEY VALUE",
+                      .run = request_with({"key", "value"}),
+                      .arguments = each_of(key, value)},
+                     {.usage = "cas KEY FROM TO",
+                      .run = request_with({"key", "from", "to"}),
+                      .arguments = each_of(key, value, value)}},
+        .steps = {"n1 write 0 1", "n2 cas 0 1 2"},
+        .spare_update = "write 0 5",
+        .load = register_load,
+        .for_jepsen = export_register,
+        .safety = {checked_as("cas-register", "linearizable", "each key is an atomic register")},
+        .final_reads = reads_of_all_keys};
 }
 
 /// `txn r 1 w 1 6` is `[["r",1,null],["w",1,6]]`.
@@ -227,6 +300,37 @@ argument_generator random_transaction(const std::string& update) {
     return each_of(micro({"r", update}), optional, optional, optional);
 }
 
+load_generator transaction_load(const std::string& update) {
+    return [update, value = 0](const load_turn& turn) mutable {
+        constexpr std::uint64_t length_max = 4;
+        constexpr std::uint64_t keys_in_use = 3;
+        std::string line = "txn";
+        for (std::uint64_t left = 1 + turn.random.below(length_max); left > 0; --left) {
+            const std::string key =
+                std::to_string(turn.number / commands_per_key + turn.random.below(keys_in_use));
+            line += turn.random.chance(1, 2)
+                        ? " r " + key
+                        : " " + update + " " + key + " " + std::to_string(++value);
+        }
+        return line;
+    };
+}
+
+/// `[["r",1,null]]` is `[[:r 1 nil]]`. Other shapes are kept.
+std::string micro_operations_as_edn(const json_value& transaction) {
+    const auto* const steps = std::get_if<json_value::list>(&transaction.is);
+    if (steps == nullptr) return edn_text(transaction);
+    const auto converted = [](const json_value& step) {
+        const auto* const parts = std::get_if<json_value::list>(&step.is);
+        if (parts == nullptr || parts->size() != 3) return edn_text(step);
+        const auto* const verb = std::get_if<std::string>(&parts->front().is);
+        if (verb == nullptr || (*verb != "r" && *verb != "w" && *verb != "append"))
+            return edn_text(step);
+        return "[:" + *verb + " " + edn_text((*parts)[1]) + " " + edn_text((*parts)[2]) + "]";
+    };
+    return "[" + joined_names(*steps, converted, " ") + "]";
+}
+
 workload transactions(const std::string& model, const char* summary, const std::string& update) {
     const auto run = [update](client& node, const command& request) {
         return json_text(
@@ -243,6 +347,12 @@ workload transactions(const std::string& model, const char* summary, const std::
         }
         return finding_of(check_as(model, facts.settings.value("consistency"), operations));
     };
+    const auto for_jepsen = [update](const operation& source, jepsen_operation& target) {
+        target.argument =
+            micro_operations_as_edn(json_of(micro_operations(source.command, update)));
+        if (source.response.kind == response_kind::ok)
+            target.result = micro_operations_as_edn(json_of(source.response.value));
+    };
     parameter level{"consistency", "strict-serializable", "the isolation level"};
     for (const history_checker& each : history_checkers()) {
         if (each.model == model) level.choices.push_back(each.consistency);
@@ -255,7 +365,10 @@ workload transactions(const std::string& model, const char* summary, const std::
                                       .arguments = random_transaction(update)},
                                      values_in_transaction)},
             .steps = {"n1 txn " + update + " 0 1", "n2 txn r 0 " + update + " 0 2"},
-            .safety = {"isolation", "no anomaly that the isolation level forbids", check},
+            .spare_update = "txn " + update + " 0 1000000000",
+            .load = transaction_load(update),
+            .for_jepsen = for_jepsen,
+            .safety = {{"isolation", "no anomaly that the isolation level forbids", check}},
             .final_reads = [](const history&) { return words{"txn r 0 r 1 r 2"}; },
             .parameters = {level}};
 }
@@ -267,12 +380,10 @@ command_definition with_unique_value(command_definition definition) {
                        [](const command& it) { return words{it.arguments.back()}; });
 }
 
-std::function<words(const history&)> for_each_key(std::string verb) {
-    return [verb = std::move(verb)](const history& commands) {
-        std::set<std::string> lines;
-        for (const operation& each : commands) lines.insert(verb + " " + each.command.arguments[0]);
-        return words(lines.begin(), lines.end());
-    };
+std::string result_as_edn(const operation& source) {
+    const bool has_result =
+        source.response.kind == response_kind::ok && !source.response.value.empty();
+    return has_result ? edn_text(json_of(source.response.value)) : "nil";
 }
 
 std::vector<workload> workloads() {

@@ -46,6 +46,9 @@ class process_runner final : public runner {
     [[nodiscard]] decision renamed(const decision&, const name_map&) const override;
     [[nodiscard]] std::size_t batch_size() const override;
 
+    /// From this time on, run() abandons its trials and throws interrupted.
+    void set_deadline(std::chrono::steady_clock::time_point);
+
     /// The first nondeterministic trial detected, if any.
     [[nodiscard]] const std::optional<nondeterminism>& leak() const;
     /// Repeats a sample of the trials in a twin process (see twin.hpp). A difference sets leak().

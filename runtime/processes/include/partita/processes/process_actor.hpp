@@ -35,6 +35,7 @@ struct program {
     std::string user{};
     disk_model disk = disk_model::ext4;
     bool notes_limits = false;  ///< note each harmless difference from Linux as a program_limit
+    duration clock_offset{0};   ///< how far the date on this machine is ahead of virtual time
 };
 
 /// Returns an error if the executable or the user is missing, or this machine cannot simulate it.
