@@ -191,12 +191,10 @@ std::string news_in_words(const session& invocation, const campaign_report& repo
     if (report.all.inputs.empty() || report.directory.empty())
         return text + replay_line(invocation, id, file);
     // The programs are found only from the directory of the campaign.
-    const bool is_path = invocation.program.find('/') != std::string::npos;
-    const std::string program =
-        is_path ? std::filesystem::absolute(invocation.program).string() : invocation.program;
     const std::string corpus_file = as_operand(path_from(report.directory, file));
     return text + "replay: (" + legible_command({"cd", as_operand(report.directory)}) + " && " +
-           legible_command({program, "replay", id, "--trace", "--corpus", corpus_file}) + ")\n";
+           legible_command({invocation.program, "replay", id, "--trace", "--corpus", corpus_file}) +
+           ")\n";
 }
 
 std::string json_of(const campaign_report& report) {

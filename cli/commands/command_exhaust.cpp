@@ -2,11 +2,8 @@
 #include <chrono>
 #include <filesystem>
 
-#include <cli/campaign/engines.hpp>
-#include <cli/campaign/shard.hpp>
 #include <partita/faults/gaps.hpp>
 #include <partita/schedules/codec.hpp>
-#include <partita/schedules/worklist.hpp>
 
 #include <cli/options/plan_options.hpp>
 #include <cli/options/reproduction.hpp>
@@ -14,48 +11,23 @@
 #include <cli/report/certificate_text.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
-#include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/divergence.hpp>
 #include <cli/searches/extension.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/power_loss.hpp>
-#include <cli/searches/resumable_runner.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
-#include <partita/trials/worklist_notes.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/isolation.hpp>
 #include "commands.hpp"
+#include "exhaust_search.hpp"
 
 namespace partita::cli {
 namespace {
-
-struct exhaust_arguments {
-    trial_options trial;
-    plan_options plan;
-    worker_options workers;
-    std::string space = "dynamic";
-    std::optional<std::uint64_t> trials;
-    std::optional<std::uint64_t> deviations;
-    std::optional<std::chrono::nanoseconds> budget;
-    std::optional<std::string> part;
-    std::optional<std::string> resume;
-    bool stop_at_first = false;
-    bool reduce = false;
-    bool original = false;
-    bool symmetry = false;
-    bool commuting = false;
-    bool all_faults = false;
-    bool no_save = false;
-    std::uint64_t save_most = 100;
-    std::string corpus;
-    std::string progress;
-    bool json = false;
-};
 
 /// Rejects meaningless combinations of flags.
 void check(const exhaust_arguments& args, const fault_plan& plan) {
@@ -99,208 +71,6 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
             "--space static: expected one kind of fault, or several without a bound; "
             "--space dynamic bounds each");
     }
-}
-
-/// Returns the nodes that the workload does not name. They are interchangeable unless the
-/// application distinguishes them.
-std::vector<std::string> unnamed_nodes(const subject& target) {
-    std::vector<std::string> names;
-    for (const node_id each : nodes_of(target.config())) names.push_back(each.name());
-    const schedule work{{}, target.base.steps, target.base.deviations};
-    for (const std::string& word : words_in(to_text(work))) std::erase(names, word);
-    return names;
-}
-
-exhaust_options options_of(const exhaust_arguments& args, const subject& target,
-                           const fault_plan& plan) {
-    exhaust_options options;
-    options.decisions_max = decisions_most(plan);
-    if (args.deviations && *args.deviations < options.decisions_max)
-        options.decisions_max = static_cast<std::uint32_t>(*args.deviations);
-    if (args.trials) options.trials_max = *args.trials;
-    if (!args.trials && args.space == "sampled") options.trials_max = 10'000;
-    options.stop_at_first = args.stop_at_first;
-    options.reduce = args.reduce;
-    options.failing_kept_max = 10'000;
-    if (args.symmetry) options.alike = unnamed_nodes(target);
-    if (args.part) {
-        const campaign_shard part = parse_shard("--part", *args.part);
-        options.part = {static_cast<std::uint32_t>(part.number - 1),
-                        static_cast<std::uint32_t>(part.count)};
-    }
-    return options;
-}
-
-struct worklist_certificate : certificate {};
-PARTITA_PARTIAL_MESSAGE(worklist_certificate, schedules, passed, failed, pruned)
-
-/// Worklist results with the corrected and the original causality check; see worklist_options.
-struct worklist_counts {
-    worklist_certificate corrected;
-    worklist_certificate original;
-};
-PARTITA_MESSAGE(worklist_counts, corrected, original)
-
-/// The result of a search in any space.
-struct search_result {
-    certificate found;
-    std::vector<occurrence_report> sometimes;
-    std::optional<nondeterminism> leak;
-    std::optional<search_defect> defect;
-    std::optional<worklist_counts> variants;
-    std::vector<schedule> minimal;
-    std::vector<nullable<violation>> violations;  ///< one per minimal schedule
-    std::vector<std::string> never_crashed;
-    flattened<power_loss_report> power_loss;  ///< of the first minimal schedule
-    double seconds = 0;
-    double trials_per_second = 0;
-};
-
-worklist_counts search_worklist(const exhaust_arguments& args, const subject& target,
-                                runner& trials, const progress_function& show,
-                                const failing_function& failing) {
-    worklist_protocol protocol = target.app.annotations->protocol;
-    protocol.background = target.app.annotations->background;
-    const auto count = [&](bool original) {
-        worklist_options options;
-        options.original_causality = original;
-        options.stop_at_first = args.stop_at_first;
-        if (args.trials) options.trials_max = *args.trials;
-        return exhaust_worklist(trials, target.base, protocol, options, show,
-                                original == args.original ? failing : nullptr);
-    };
-    return {.corrected = {count(false)}, .original = {count(true)}};
-}
-
-search_result run_search(const exhaust_arguments& args, const subject& target,
-                         const exhaust_options& options, runner& trials,
-                         const progress_function& show, const failing_function& failing) {
-    search_result result;
-    if (args.space == "worklist") {
-        result.variants = search_worklist(args, target, trials, show, failing);
-        result.found = args.original ? result.variants->original : result.variants->corrected;
-    } else {
-        const auto exhaust = args.space == "static"    ? exhaust_static
-                             : args.space == "sampled" ? exhaust_sampled
-                                                       : exhaust_dynamic;
-        result.found = exhaust(trials, target.base, options, show, failing);
-    }
-    return result;
-}
-
-/// Everything that determines the trial reports of a search and their order.
-std::string identity_of(const exhaust_arguments& args, const subject& target,
-                        const fault_plan& plan) {
-    const std::string watchdog = args.workers.watchdog ? to_text(*args.workers.watchdog) : "";
-    const std::string system = system_identity(target.app, target.base, isolation_of(args.workers));
-    schedule base = target.base;
-    base.application.parameters.erase(target.app.file_parameter);  // a project may move
-    return joined(std::vector{program_identity(), system, to_json(base), in_words(plan),
-                              plan.membership ? std::string("membership") : "",
-                              std::string(args.symmetry ? "symmetry" : ""),
-                              std::string(args.commuting ? "commuting" : ""),
-                              std::string(args.all_faults ? "all faults" : ""),
-                              std::to_string(options_of(args, target, plan).decisions_max),
-                              args.part.value_or(""), args.trial.property.value_or(""), watchdog},
-                  "\n");
-}
-
-/// The directory of the cluster file, or else the working directory.
-std::filesystem::path project_of(const application& app) {
-    return app.file ? std::filesystem::absolute(app.file->path).parent_path() : ".";
-}
-
-/// Adds the minimal schedules and what else the report says about a finished search.
-void describe_findings(const subject& target, const fault_plan& plan, process_runner& trials,
-                       search_result& result) {
-    certificate& found = result.found;
-    if (plan.allows(fault_kind::crash))
-        result.never_crashed = events_without_crash(trials.words(), found.tried);
-    if (found.lost != 0) {
-        found.complete = false;
-        found.bound += (found.bound.empty() ? "" : "; ") + std::string("nothing tried beyond ") +
-                       counted(found.lost, "trial") + " that ended their process";
-    }
-    const auto declared = static_cast<std::ptrdiff_t>(target.app.occurrences.size());
-    result.sometimes =
-        occurrences_of(target.app, {found.occurred.begin(), found.occurred.begin() + declared});
-    for (const failing_trial& each : found.minimal_failing) {
-        result.violations.push_back({each.report.violation});
-        schedule& one =
-            result.minimal.emplace_back(trials.describe({&target.base, each.decisions}));
-        if (std::ranges::none_of(each.decisions, is_wait) || interruptions::came() != 0) continue;
-        one = with_named_events(one, trials.run_one({&one, {}, wanted::sites}));
-    }
-    if (!result.minimal.empty() && !result.leak) {
-        result.power_loss = power_loss_of(target.app, result.minimal.front(),
-                                          found.minimal_failing.front().report.verdict, trials);
-    }
-}
-
-search_result search(const exhaust_arguments& args, const subject& target, const fault_plan& plan,
-                     findings& store) {
-    if (args.space == "worklist" && !target.app.annotations) {
-        throw failure("--space worklist: application " + target.app.name +
-                      " has no protocol annotations (application_builder::annotate)");
-    }
-    const search_setup setup{target.app, plan_for_search(plan), isolation_of(args.workers),
-                             target.base};
-    process_runner trials(setup.app, setup.plan, setup.isolation);
-    exhaust_options options = options_of(args, target, plan);
-    options.minimality_runner = &trials;  // the --resume file has only the search's own trials
-    std::optional<resumable_runner> resumable;
-    if (args.resume)
-        resumable.emplace(trials, *args.resume, identity_of(args, target, plan),
-                          project_of(target.app));
-    search_result result;
-    progress_bar bar(args.progress);
-    const auto describe = [&](const decision_set& set) {
-        return trials.describe({&target.base, set});
-    };
-    // The reported rate excludes the time spent verifying and storing findings.
-    double storing_seconds = 0;
-    divergence_cause cause;
-    const auto failing = [&](const failing_trial& each) {
-        const double start = bar.seconds();
-        if (store.leak()) return;
-        store.add(each, describe);
-        if (store.leak()) cause = cause_of(setup, each, *store.leak());
-        storing_seconds += bar.seconds() - start;
-    };
-    // The budget excludes the time spent reading the --resume file.
-    double reading_seconds = 0;
-    std::uint64_t trials_read = 0;
-    const auto show = [&](const progress& status) {
-        bar.show(status);
-        if (resumable && resumable->is_reading()) {
-            reading_seconds = bar.seconds();
-            trials_read = status.trials;
-        } else if (args.budget && bar.seconds() - reading_seconds >=
-                                      std::chrono::duration<double>(*args.budget).count())
-            throw interrupted("out of time");
-    };
-    try {
-        // Which findings of a part are minimal is known only when it ends.
-        result =
-            run_search(args, target, options, resumable ? static_cast<runner&>(*resumable) : trials,
-                       show, args.part ? failing_function{} : failing);
-        if (args.part) std::ranges::for_each(result.found.minimal_failing, failing);
-    } catch (const trial_diverged& error) {
-        cause = cause_of(setup, trials, error);
-    }
-    result.leak = cause.leak;
-    result.defect = cause.defect;
-    result.found.stopped = result.found.stopped || cause.defect;
-    result.found.complete = result.found.complete && !cause.defect;
-    result.seconds = std::max(bar.seconds() - storing_seconds, 1e-6);
-    if (!result.leak && interruptions::came() == 0) trials.compare_with_twin();
-    if (trials.leak()) result.leak = trials.leak();
-    const certificate& found = result.found;
-    if (!found.asymmetry.empty()) throw failure("--symmetry: " + found.asymmetry);
-    result.trials_per_second =
-        static_cast<double>(found.trials - std::min(trials_read, found.trials)) / result.seconds;
-    describe_findings(target, plan, trials, result);
-    return result;
 }
 
 /// Returns the plan for the certificate. In a complete static search of one kind, the number of
@@ -485,7 +255,7 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
     if (invocation.extension != nullptr)
         (void)invocation.extension->prepare(target, isolation_of(args.workers));
     const interruptions signal_guard;
-    search_result result = search(args, target, plan, store);
+    search_result result = search_exhaustively(args, target, plan, store);
     // The file has reports that another run would contradict.
     if (result.leak && args.resume) std::filesystem::remove(*args.resume);
     const trial_frame scope = frame_of(target, args.plan, workload_of(target));

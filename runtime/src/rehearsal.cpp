@@ -143,8 +143,8 @@ class rehearsal::sandbox final : private clock_port,
         return true;
     }
 
-    /// The search keeps the order in which `one` comes first, so that order must be able to continue
-    /// as the other does. Equal states and effects are not enough for this:
+    /// The search keeps the order in which `one` comes first, so that order must be able to
+    /// continue as the other does. Equal states and effects are not enough for this:
     /// - An effect of the first message would happen earlier than in the other order. A timer, a
     ///   message to self or an answer could then come before the second message, and stay there.
     /// - The followers of `one` are released with it, before an event that it causes at its own
