@@ -21,6 +21,10 @@ constexpr const char* tables = R"(
         id TEXT PRIMARY KEY NOT NULL,
         program TEXT NOT NULL
     ) STRICT, WITHOUT ROWID;
+    CREATE TABLE campaign_inputs (
+        path TEXT PRIMARY KEY NOT NULL,
+        digest TEXT NOT NULL
+    ) STRICT, WITHOUT ROWID;
     CREATE TABLE campaign_searches (
         number INTEGER PRIMARY KEY,
         line TEXT NOT NULL,
@@ -44,10 +48,6 @@ constexpr const char* tables = R"(
         unit INTEGER NOT NULL,
         counterexample TEXT NOT NULL,
         PRIMARY KEY (unit, counterexample)
-    ) STRICT, WITHOUT ROWID;
-    CREATE TABLE campaign_inputs (
-        path TEXT PRIMARY KEY NOT NULL,
-        digest TEXT NOT NULL
     ) STRICT, WITHOUT ROWID;
 )";
 
