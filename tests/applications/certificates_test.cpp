@@ -19,7 +19,7 @@ fault_plan every_kind() {
     fault_plan plan;
     for (const fault_kind each : all_fault_kinds()) {
         if (row_of(each).needs_program) continue;
-        if (!row_of(each).sites.empty() && each != fault_kind::order) plan.allow(each);
+        if (!std::ranges::all_of(row_of(each).sites, &site_form::waits)) plan.allow(each);
     }
     plan.sized(fault_kind::delay, 3s).sized(fault_kind::reordering, 10ms);
     plan.tolerance = fault_plan::unbounded;
@@ -81,8 +81,8 @@ TEST(certificate, includes_a_restart_where_heartbeats_never_stop) {
     plan.skips_unobservable = true;
     local_runner trials(target, plan);
     const certificate result = exhaust_dynamic(trials, undisturbed(target));
-    EXPECT_EQ(result.schedules, 113U);
-    EXPECT_EQ(result.executions, 113U);
+    EXPECT_EQ(result.schedules, 214U);
+    EXPECT_EQ(result.executions, 210U);
 }
 
 /// Without an overlay, `membership` sends nothing.

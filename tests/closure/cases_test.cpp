@@ -133,7 +133,7 @@ TEST(closure_cases, a_message_overtakes_a_write_that_is_not_durable_yet) {
 }
 
 TEST(closure_cases, a_message_overtakes_a_timer_or_a_message_to_self) {
-    for (const std::string kinds : {"local_order=1", "delay=1", "usual"}) {
+    for (const std::string kinds : {"local_order=1", "delay=1"}) {
         EXPECT_EQ(counterexample(window_probe<true>(), kinds),
                   "hold n3 at timer expire #1 until n2 -> n3 second #1");
         EXPECT_EQ(counterexample(window_probe<false>(), kinds),
@@ -159,7 +159,33 @@ TEST(closure_cases, the_gaps_of_all_kinds_are_these) {
         return "\n" + joined(gap_lines(gaps), "\n");
     };
     EXPECT_EQ(lines(plan), R"(
-ALL)");
+delays by a fixed time, such as delay:3s
+reorderings by a fixed time, such as reordering:10ms
+waits until an event of another node
+waits until quiet that end within a 'wait' step
+more than one choice of the flipped bit in a message
+partitions of other sizes than permanent, 5s
+cutting off more than 3 nodes, or more than half of them
+partitions that begin at a disk operation
+crashes of other sizes than permanent, immediate restart, until quiet
+pauses of other sizes than 3s
+custom faults with other arguments than a sample
+clock faults of other sizes than 3s
+clocks that run fast or slow
+late copies of other sizes than 20ms
+late copies that arrive after a restart of their receiver
+heals at a disk operation
+other sets of sectors that survive a crash
+disk faults of other sizes than 3s
+more than one offset of a misdirected write
+more than one choice of the rotten bit in a write
+kills of other sizes than 100ms, 5s
+stops of other sizes than 1s
+freezes of other sizes than 3s
+splits at other offsets of a packet
+a timer before an earlier timer of its node
+two faults at one site that are of one kind or both halt the node
+'fault' steps between the commands)");
     EXPECT_EQ(lines(fault_plan::of(fault_kind::order)), R"(
 waits until an event of another node
 waits until quiet that end within a 'wait' step

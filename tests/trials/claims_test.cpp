@@ -165,8 +165,8 @@ TEST(claims, an_exhaustive_search_tries_the_faults_of_the_application) {
     const schedule base = undisturbed(app);
     std::vector<std::string> tried;
     const certificate observed = exhaust_dynamic(trials, base, {});
-    // Two messages, each with two ends, and two variants of the fault.
-    EXPECT_EQ(observed.schedules, 9U);
+    // Two variants of the fault: at both ends of two messages, and on two nodes after three events.
+    EXPECT_EQ(observed.schedules, 21U);
     const outcome deaf = run(
         app,
         schedule_of(

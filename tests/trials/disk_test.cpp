@@ -158,8 +158,8 @@ TEST(disk, an_exhaustive_search_also_crashes_a_node_at_the_end) {
     const auto& events = observed.trace.events();
     EXPECT_EQ(events.back().kind, event_kind::restart);
     local_runner trials(app, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
-    EXPECT_EQ(exhaust_dynamic(trials, schedule_of("app notebook\nn1 keys"), {}).executions, 3U)
-        << "it does nothing to its disk, and crashes before the command or in the end";
+    EXPECT_EQ(exhaust_dynamic(trials, schedule_of("app notebook\nn1 keys"), {}).executions, 4U)
+        << "it does nothing to its disk, and crashes before or after the command, or in the end";
 }
 
 TEST(disk, any_subset_of_unsynced_changes_may_survive_a_crash) {

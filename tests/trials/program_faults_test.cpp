@@ -168,10 +168,10 @@ TEST_F(program_faults, only_they_are_offered_at_the_packets_of_clients) {
         local_runner trials(app, fault_plan::of(kind, 1));
         return exhaust_dynamic(trials, undisturbed(app), {}).trials - 1;
     };
-    EXPECT_EQ(trials_with(fault_kind::pause), 0U);
+    EXPECT_EQ(trials_with(fault_kind::pause), 4U) << "on two nodes, after two events";
     EXPECT_EQ(trials_with(fault_kind::omission), 0U);
-    EXPECT_EQ(trials_with(fault_kind::freeze), 6U)
-        << "two packets, and four sites while n1 is idle";
+    EXPECT_EQ(trials_with(fault_kind::freeze), 10U)
+        << "the same, at two packets, and at four sites while n1 is idle";
     EXPECT_EQ(trials_with(fault_kind::reset), 2U);
     EXPECT_EQ(trials_with(fault_kind::segmentation), 6U) << "three at n1, three at the client";
 }

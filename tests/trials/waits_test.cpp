@@ -162,7 +162,7 @@ TEST(waits, are_followed_by_sites_for_crashes) {
 }
 TEST(waits, outlast_the_settle_phase_while_nothing_happens) {
     EXPECT_EQ(search("n2 send t\nn2 send a", fault_plan::of(fault_kind::delay)),
-              (orders{"ta", "tTa"}));
+              (orders{"ta", "tTa", "taT"}));
     EXPECT_EQ(symbols_of(schedule_of("n2 send a\ndelay n2 -> n1 symbol #1 by 6m")), "a");
 }
 TEST(waits, last_until_other_nodes_are_done) {
