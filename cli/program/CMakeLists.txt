@@ -9,7 +9,8 @@ target_link_libraries(partita_program PRIVATE partita::cli partita::process_clus
 if(TARGET partita::libraft)
     target_link_libraries(partita_program PRIVATE partita::libraft)
 endif()
-target_link_libraries(partita_program PRIVATE partita::commands partita::maelstrom)
+target_link_libraries(partita_program PRIVATE partita::commands partita::maelstrom
+                                              partita::searches)
 partita_set_build_options(partita_program STRICT)
 add_dependencies(partita_product partita_program)
 if(PARTITA_INSTALL AND NOT CMAKE_CROSSCOMPILING)

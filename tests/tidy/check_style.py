@@ -57,7 +57,8 @@ USES = {
     | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",
        "applications", "studies"},
     "cli/program": TRIALS
-    | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"},
+    | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"}
+    | {"searches"},
 }
 LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 

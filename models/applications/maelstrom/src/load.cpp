@@ -104,7 +104,7 @@ std::optional<latency_summary> summary_of(std::vector<duration> times) {
 /// read that returns it if that is earlier, to the start of the last read that lacks it.
 std::vector<duration> stable_latencies(const history& commands) {
     struct value_times {
-        time_point known = time_point::max();
+        time_point confirmed = time_point::max();
         time_point last_absent;
         const operation* last_present = nullptr;
     };
@@ -113,7 +113,7 @@ std::vector<duration> stable_latencies(const history& commands) {
         if (each.command.name == "read") continue;
         value_times& times = values[each.command.number(0)];
         if (each.response.kind == response_kind::ok)
-            times.known = std::min(times.known, each.responded);
+            times.confirmed = std::min(times.confirmed, each.responded);
     }
     const operation* last_read = nullptr;
     for (const operation& read : commands) {
@@ -123,7 +123,7 @@ std::vector<duration> stable_latencies(const history& commands) {
         for (const history_value& each : result.list() ? *result.list() : history_values{}) {
             const auto match = each.number() ? values.find(*each.number()) : values.end();
             if (match == values.end()) continue;
-            match->second.known = std::min(match->second.known, read.responded);
+            match->second.confirmed = std::min(match->second.confirmed, read.responded);
             match->second.last_present = &read;
         }
         for (auto& [value, times] : values) {
@@ -133,7 +133,7 @@ std::vector<duration> stable_latencies(const history& commands) {
     std::vector<duration> latencies;
     for (const auto& [value, times] : values) {
         if (last_read != nullptr && times.last_present == last_read)
-            latencies.push_back(std::max(times.last_absent - times.known, duration{0}));
+            latencies.push_back(std::max(times.last_absent - times.confirmed, duration{0}));
     }
     return latencies;
 }
