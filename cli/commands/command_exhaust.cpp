@@ -167,20 +167,12 @@ std::string workload_of(const subject& target) {
            (target.replaces_workload ? " in place of the usual" : "");
 }
 
-/// The gaps that the table of faults has for the plan, and those of this application and search.
+/// The gaps that the table of faults has for the plan, and those of this search.
 std::vector<std::string> not_tried(const application& app, const fault_plan& plan,
                                    const certificate& found) {
     std::vector<fault_kind> kinds = all_fault_kinds(app);
     if (app.custom_faults.empty()) std::erase(kinds, fault_kind::custom);
     std::vector<std::string> lines = gap_lines(gaps_of(plan, kinds));
-    if (app.runs_programs) {
-        lines.emplace_back("other orders of the threads and timers within a program");
-        lines.emplace_back("packets of clients that are lost, late or altered");
-    } else if (!plan.includes(fault_kind::local_order) &&
-               (plan.reverses(fault_kind::order) || plan.reverses(fault_kind::reordering))) {
-        lines.emplace_back(
-            "a message before an earlier timer, end of a write or message to self (local_order)");
-    }
     if (found.stopped && found.uncontested != 0)
         lines.emplace_back("orders at nodes that have had one sender so far");
     return lines;

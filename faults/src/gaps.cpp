@@ -24,6 +24,17 @@ std::vector<search_gap> gaps_of_sizes(const fault_plan& plan, fault_kind kind) {
     return gaps;
 }
 
+/// The gaps at the edge of a cluster of programs. Packets of clients are sites only for the faults
+/// of programs.
+std::vector<search_gap> gaps_at_clients(fault_kind kind) {
+    const fault_row& row = row_of(kind);
+    const auto applies_to_packets = [](const site_form& form) {
+        return form.place <= site_place::moment;
+    };
+    if (row.needs_program || std::ranges::none_of(row.sites, applies_to_packets)) return {};
+    return {{gap_subject::at_client, std::string(row.plural) + " at the packets of clients"}};
+}
+
 /// Whether the plan allows two faults that a schedule can place at one site.
 bool allows_two_at_one_site(const fault_plan& plan) {
     std::uint64_t count = 0;
@@ -43,14 +54,27 @@ std::vector<search_gap> gaps_of(const fault_plan& plan, std::span<const fault_ki
         if (!plan.includes(kind))
             gaps.push_back({gap_subject::kind, std::string(row_of(kind).plural), {}, kind});
     }
+    const bool has_programs =
+        std::ranges::any_of(applicable, [](fault_kind kind) { return row_of(kind).needs_program; });
     bool has_steps = false;
     for (const fault_kind kind : applicable) {
         if (!plan.includes(kind)) continue;
         const std::size_t first = gaps.size();
         std::ranges::move(gaps_of_sizes(plan, kind), std::back_inserter(gaps));
         std::ranges::move(row_of(kind).gaps(plan), std::back_inserter(gaps));
+        if (has_programs) std::ranges::move(gaps_at_clients(kind), std::back_inserter(gaps));
         for (search_gap& each : std::span(gaps).subspan(first)) each.kind = kind;
         has_steps = has_steps || !row_of(kind).windows.empty();
+    }
+    if (has_programs) {
+        gaps.push_back(
+            {gap_subject::no_schedule, "other orders of the threads and timers within a program"});
+    } else if (!plan.includes(fault_kind::local_order) &&
+               (plan.reverses(fault_kind::order) || plan.reverses(fault_kind::reordering))) {
+        gaps.push_back({.subject = gap_subject::local_races,
+                        .text = "a message before an earlier timer, end of a write or message to "
+                                "self (local_order)",
+                        .kind = fault_kind::local_order});
     }
     if (allows_two_at_one_site(plan)) {
         gaps.push_back({gap_subject::same_site,

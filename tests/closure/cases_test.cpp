@@ -151,14 +151,13 @@ TEST(closure_cases, a_timer_that_is_cancelled_while_it_waits_never_fires) {
 
 /// The closure test excuses whatever these lines name, so a new one must be a decision.
 TEST(closure_cases, the_gaps_of_all_kinds_are_these) {
-    fault_plan plan;
-    for (const fault_kind kind : all_fault_kinds()) plan.allow(kind);
-    const auto lines = [](const fault_plan& allowed) {
-        std::vector<search_gap> gaps = gaps_of(allowed, all_fault_kinds());
+    application app = probe<leader>();
+    const auto lines = [&](const std::string& kinds) {
+        std::vector<search_gap> gaps = gaps_of(plan_of(kinds, app), all_fault_kinds(app));
         std::erase_if(gaps, [](const search_gap& it) { return it.subject == gap_subject::kind; });
         return "\n" + joined(gap_lines(gaps), "\n");
     };
-    EXPECT_EQ(lines(plan), R"(
+    EXPECT_EQ(lines("all"), R"(
 delays by a fixed time, such as delay:3s
 reorderings by a fixed time, such as reordering:10ms
 waits until an event of another node
@@ -179,18 +178,27 @@ other sets of sectors that survive a crash
 disk faults of other sizes than 3s
 more than one offset of a misdirected write
 more than one choice of the rotten bit in a write
+a timer before an earlier timer of its node
+two faults at one site that are of one kind or both halt the node
+'fault' steps between the commands)");
+    EXPECT_EQ(lines("order"), R"(
+waits until an event of another node
+waits until quiet that end within a 'wait' step
+a message after a later timer of its node (delay)
+a message after all events of the other nodes (delay)
+a message before an earlier timer, end of a write or message to self (local_order))");
+    app.runs_programs = true;
+    EXPECT_EQ(lines("omission,crash:1ms,kill,stop,freeze,reset,segmentation"), R"(
+omissions at the packets of clients
+crashes of other sizes than 1ms
+crashes at the packets of clients
 kills of other sizes than 100ms, 5s
 stops of other sizes than 1s
 freezes of other sizes than 3s
 splits at other offsets of a packet
-a timer before an earlier timer of its node
+other orders of the threads and timers within a program
 two faults at one site that are of one kind or both halt the node
 'fault' steps between the commands)");
-    EXPECT_EQ(lines(fault_plan::of(fault_kind::order)), R"(
-waits until an event of another node
-waits until quiet that end within a 'wait' step
-a message after a later timer of its node (delay)
-a message after all events of the other nodes (delay))");
 }
 
 }  // namespace cases_test

@@ -38,7 +38,9 @@ class outcome_digest final : public observer {
         std::uint64_t digest = name_hash(event.text);
         if (const envelope* const message = event.message; message && message->type != nullptr)
             digest += message->type->hash + digest_of(message->payload.bytes());
-        const auto node = static_cast<std::size_t>(event.node.name().back() - '1');
+        const auto node = event.node == node_id("c1")
+                              ? client
+                              : static_cast<std::size_t>(event.node.name().back() - '1');
         if (event.kind == event_kind::respond) {
             // In any order: when the client of a crashed node gives up is no event of that node.
             responses_.at(node) += mix_bits(digest);
@@ -54,13 +56,16 @@ class outcome_digest final : public observer {
         for (std::size_t node = 0; node < nodes.size(); ++node)
             nodes.at(node) += responses_.at(node);
         if (used == reduction::symmetry && nodes[1] > nodes[2]) std::swap(nodes[1], nodes[2]);
-        return mix_bits(mix_bits(mix_bits(nodes[0]) ^ nodes[1]) ^ nodes[2]);
+        std::uint64_t digest = 0;
+        for (const std::uint64_t each : nodes) digest = mix_bits(digest + 1) ^ each;
+        return digest;
     }
 
    private:
-    std::array<std::uint64_t, 3> events_{};
-    std::array<std::uint64_t, 3> notes_{};
-    std::array<std::uint64_t, 3> responses_{};
+    static constexpr std::size_t client = 3;  // after the three nodes
+    std::array<std::uint64_t, client + 1> events_{};
+    std::array<std::uint64_t, client + 1> notes_{};
+    std::array<std::uint64_t, client + 1> responses_{};
 };
 
 /// Runs the trials of a search, and keeps their outcomes.

@@ -117,6 +117,7 @@ struct written_line {
     const auto size = size_of(action);
     switch (gap.subject) {
         case gap_subject::kind:
+        case gap_subject::local_races:
             return true;
         case gap_subject::size:
             return size && std::ranges::count(offer.plan.sizes_of(gap.kind), *size) == 0;
@@ -130,6 +131,9 @@ struct written_line {
             });
         case gap_subject::at_disk:
             return is_site_of(site_place::disk, line.words.site.text());
+        case gap_subject::at_client:
+            return event_after(line.words.site.text()).empty() &&
+                   std::ranges::count(words_in(line.words.site.text()), "c1") != 0;
         case gap_subject::other_node:
             return action.form->waits() && depends_on_other_node(line.words);
         case gap_subject::past_timer:  // see excludes_wait()

@@ -46,7 +46,7 @@ enum class family : std::uint8_t {
     general,    ///< each node has its own random table
     collector,  ///< a node counts votes and declares its state, for --commuting
     alike,      ///< n1 broadcasts to two nodes with one table, for --symmetry
-    programs,   ///< like `general`, with the faults of programs
+    programs,   ///< like `general`, with the faults of programs and a client c1
 };
 inline constexpr std::uint64_t families = 4;
 
@@ -202,6 +202,7 @@ class reactor {
     [[nodiscard]] std::vector<node_id> peers(context& self, bool first) const {
         std::vector<node_id> others = self.members();
         std::erase(others, self.node());
+        std::erase(others, node_id("c1"));
         if (shape_.kind() != family::alike) return {first ? others.front() : others.back()};
         if (self.node() != self.members().front()) others.resize(1);
         return others;
@@ -301,6 +302,7 @@ struct collector {
         const bool is_alike = shape.kind() == family::alike;
         std::string line = is_alike ? "n1" : node();
         line += random.chance(1, 2) ? " send " : " call ";
+        if (shape.kind() == family::programs && random.chance(1, 2)) line = "request ";
         line += is_alike ? "n1" : node();
         line += " " + std::to_string(random.below(1'000));
         steps.push_back(line + (random.chance(1, 2) ? " &" : ""));
@@ -339,12 +341,15 @@ inline void start_machine(machine_shape shape, node& here) {
             .on_start([shape](node& here, const settings&) { start_machine(shape, here); })
             .command({.usage = "send TARGET VALUE", .run = run_send})
             .command({.usage = "call TARGET VALUE", .run = run_call})
+            .command({.usage = "request TARGET VALUE", .run = run_call, .on_node = false})
             .rewrite<item>("no", [](item& it) { it.value += 7; })
             .custom_fault({.usage = "forget NODE WHAT", .strike = forget, .words = one_of({"key"})})
             .clients_most(2)
             .workload(workload_of(shape, nodes))
             .bounds({.command_max = 1h, .settle_max = 1h});
     machine.runs_programs = shape.kind() == family::programs;
+    if (machine.runs_programs)
+        machine.outside_nodes = [](const settings&) { return std::vector{node_id("c1")}; };
     return machine;
 }
 

@@ -28,6 +28,7 @@ struct fault_class {
 std::vector<fault_class> fault_classes() {
     std::vector<fault_class> all;
     for (const fault_kind kind : usual_fault_kinds()) {
+        if (kind == fault_kind::local_order) continue;  // the class `delay` includes it
         fault_plan plan = fault_plan::of(kind);
         if (kind == fault_kind::crash) (void)plan.sized(kind, duration{0});
         all.push_back({std::string(to_text(kind)), std::move(plan)});

@@ -18,6 +18,8 @@ enum class gap_subject : std::uint8_t {
     events,         ///< a message waits for events, and the search has fixed times
     argument,       ///< the word after the keyword is none that the search offers
     at_disk,        ///< the site is a disk operation
+    at_client,      ///< the site is a packet from or to a client of programs
+    local_races,    ///< the races that `order` leaves to `local_order`
     other_node,     ///< the wait ends with an event of another node
     past_timer,     ///< the wait lasts beyond a timer of its node
     quiet,          ///< the wait lasts until no other event is pending
