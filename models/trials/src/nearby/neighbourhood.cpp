@@ -79,11 +79,7 @@ std::vector<described_point> decode_points(const std::string& text, std::size_t 
 
 /// Whether the same events preceded a point, by about the same time.
 bool is_same_place(std::span<const landmark> one, std::span<const landmark> other) {
-    constexpr std::size_t compared_max = 3;
-    const auto latest = [&](std::span<const landmark> all) {
-        return all.first(std::min(all.size(), compared_max));
-    };
-    return std::ranges::equal(latest(one), latest(other), {}, &landmark::event, &landmark::event) &&
+    return std::ranges::equal(one, other, {}, &landmark::event, &landmark::event) &&
            (one.empty() || is_same_age(one[0].age, other[0].age));
 }
 
@@ -177,9 +173,8 @@ class neighbourhood_search {
         std::shared_ptr<const variant> parent;
         std::size_t place = 0;
         std::size_t rank = 0;
-        std::uint64_t weight = 1;
-
-        [[nodiscard]] std::uint64_t cost() const { return weight * (rank + 1); }
+        std::uint64_t weight = 1;  ///< the cost of each further rank
+        std::uint64_t cost = 1;
     };
     static constexpr std::size_t seed_place = SIZE_MAX;
     /// How far a probe looks beyond the stored time of a point.
@@ -218,31 +213,43 @@ class neighbourhood_search {
         extend(points_.original(), summary, 0, 1);
         // An edit can change which random numbers a program draws, and thus its leader.
         const bool has_seed = stored.application.parameters.contains("seed");
-        if (has_seed || app_.has_slow_trials) add({nullptr, seed_place, 0, has_seed ? 2U : 4U});
+        const std::uint64_t weight = has_seed ? 4 : 10;
+        if (has_seed || app_.has_slow_trials) add({nullptr, seed_place, 0, weight, weight});
     }
 
-    void add(task next) { tasks_.emplace(next.cost(), std::move(next)); }
+    void add(task next) { tasks_.emplace(next.cost, std::move(next)); }
+
+    void add_next_rank(task next) {
+        ++next.rank;
+        next.cost = next.weight * (next.rank + 1);
+        add(std::move(next));
+    }
+
+    /// Where a fault begins matters most, and a time that the schedule does not use least.
+    [[nodiscard]] std::uint64_t weight_of(const point& place, const variant& values) const {
+        const bool is_idle = place.is_timed() && length_of(place, values) <= 1ms;
+        const bool is_spare = place.kind == point::form::gap && !place.begins_fault &&
+                              fault_count(points_.stored()) == points_.stored().deviations.size() &&
+                              !points_.stored().deviations.empty();
+        const std::uint64_t weight = place.begins_fault ? 1 : is_spare ? 6 : 3;
+        return is_idle ? 2 * weight : weight;
+    }
 
     /// Adds a task for each point from `first` on.
     void extend(const variant& values, const run_summary& summary, std::size_t first,
                 std::uint64_t cost) {
         const auto parent = std::make_shared<const variant>(values);
+        const std::uint64_t base = cost > 1 ? 3 * cost : 1;
         bool follows_difference = false;
         for (std::size_t place = first; place < order_.size(); ++place) {
             const point& each = point_at(place);
             if (!each.is_timed() && !app_.has_slow_trials) continue;
-            const bool is_idle = each.is_timed() && length_of(each, values) <= 1ms;
-            const bool is_spare =
-                each.kind == point::form::gap && !each.begins_fault && !each.ends_fault && is_idle;
+            const std::uint64_t weight =
+                base * weight_of(each, values) * (follows_difference ? 3 : 1);
             // The first difference explains the later ones, so it is corrected first.
             const bool is_urgent = summary.fits[place] == fit::differs && !follows_difference;
-            const std::uint64_t factor = is_urgent            ? 1
-                                         : follows_difference ? 6
-                                         : is_spare           ? 6
-                                         : is_idle            ? 4
-                                                              : 2;
             follows_difference = follows_difference || is_urgent;
-            add({parent, place, 0, cost * factor * (cost > 1 ? 2 : 1)});
+            add({parent, place, 0, weight, is_urgent ? base : 2 * weight});
         }
     }
 
@@ -253,9 +260,8 @@ class neighbourhood_search {
         const auto& parameters = points_.stored().application.parameters;
         const bool is_stored = parameters.contains("seed") && parameters.at("seed") == *values.seed;
         if (summary.shape == first_shape_ && !is_stored) return;  // the seed does not matter
-        extend(values, summary, 0, next.cost());
-        ++next.rank;
-        add(std::move(next));
+        extend(values, summary, 0, next.cost);
+        add_next_rank(std::move(next));
     }
 
     void try_move(task next) {
@@ -263,9 +269,8 @@ class neighbourhood_search {
         if (next.rank >= places.size() || result_.failing || budget_.is_spent()) return;
         const variant values = moved(*next.parent, point_at(next.place), places[next.rank]);
         const run_summary summary = visit(values);
-        extend(values, summary, next.place + 1, next.cost());
-        ++next.rank;
-        add(std::move(next));
+        extend(values, summary, next.place + 1, next.cost);
+        add_next_rank(std::move(next));
     }
 
     [[nodiscard]] static variant moved(variant values, const point& place, const placement& to) {

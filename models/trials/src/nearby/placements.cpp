@@ -40,33 +40,51 @@ std::size_t distance_between(std::size_t one, std::size_t other) {
     return std::max(one, other) - std::min(one, other);
 }
 
-/// Rates how well the events before a position agree with the landmarks. An added request changes
-/// ordinals and an added sleep changes ages, so each counts by itself.
-int agreement(std::span<const landmark> landmarks, position place, const marked_run& probe) {
-    constexpr std::size_t weighty_count = 2;
+/// How well the events before a position agree with the landmarks.
+struct agreement {
     int score = 0;
+    bool is_complete = true;  ///< all landmarks have happened that ever do
+};
+
+/// An added request changes ordinals and an added sleep changes ages, so each counts by itself.
+agreement agreement_at(position place, std::span<const landmark> landmarks,
+                       const marked_run& probe) {
+    constexpr std::size_t weighty_count = 2;
+    agreement result;
     for (std::size_t index = 0; index < landmarks.size(); ++index) {
         const auto& [event, stored_age] = landmarks[index];
         const std::span<const std::size_t> members = probe.members(event.digest);
         const auto count = static_cast<std::size_t>(std::ranges::lower_bound(members, place.marks) -
                                                     members.begin());
+        if (count < event.ordinal && members.size() >= event.ordinal) result.is_complete = false;
         if (count == 0) continue;
         const duration age = place.time - probe.marks()[members[count - 1]].time;
         const int points = 3 + (count >= event.ordinal ? 4 : 0) + (count == event.ordinal ? 2 : 0) +
                            (is_same_age(stored_age, age) ? 2 : 0);
-        score += index < weighty_count ? 2 * points : points;
+        result.score += index < weighty_count ? 2 * points : points;
     }
-    return score;
+    return result;
 }
 
-/// Returns the values with the highest scores. In a tie, the earlier entry comes first.
 template <typename Value>
-std::vector<Value> best_of(std::vector<std::pair<int, Value>> scored) {
-    std::ranges::stable_sort(scored, std::greater{}, &std::pair<int, Value>::first);
-    std::vector<Value> values;
-    for (std::size_t index = 0; index < std::min(scored.size(), placements_max); ++index)
-        values.push_back(scored[index].second);
-    return values;
+struct rated {
+    Value value;
+    agreement rating;
+};
+
+/// Returns the values by their scores; in a tie, the earlier entry first. If only one client is
+/// delayed, most landmarks stay where they were, so the complete places take every other turn.
+template <typename Value>
+std::vector<Value> best_of(std::vector<rated<Value>> entries) {
+    std::ranges::stable_sort(entries, std::greater{},
+                             [](const rated<Value>& it) { return it.rating.score; });
+    std::vector<Value> complete;
+    std::vector<Value> all;
+    for (const rated<Value>& each : entries) {
+        if (each.rating.is_complete) complete.push_back(each.value);
+        all.push_back(each.value);
+    }
+    return in_turns<Value>({complete, all});
 }
 
 /// Returns the times at which a member of a landmark's class has the landmark's age, the best
@@ -74,10 +92,10 @@ std::vector<Value> best_of(std::vector<std::pair<int, Value>> scored) {
 std::vector<duration> indicated_times(std::span<const landmark> landmarks,
                                       const marked_run& probe) {
     constexpr std::size_t shift_max = 200;
-    std::vector<std::pair<int, duration>> scored;
+    std::vector<rated<duration>> scored;
     const auto add = [&](const landmark& each, std::size_t index) {
         const duration time = probe.marks()[index].time + each.age;
-        scored.emplace_back(agreement(landmarks, probe.at_time(time), probe), time);
+        scored.push_back({time, agreement_at(probe.at_time(time), landmarks, probe)});
     };
     for (std::size_t shift = 0; shift <= shift_max; ++shift) {
         for (const landmark& each : landmarks) {
@@ -89,7 +107,13 @@ std::vector<duration> indicated_times(std::span<const landmark> landmarks,
             if (shift > 0 && shift <= stored) add(each, members[stored - shift]);
         }
     }
-    return best_of(std::move(scored));
+    // Times between the same two events are equivalent.
+    std::vector<duration> times;
+    std::set<std::size_t> intervals;
+    for (const duration each : best_of(std::move(scored))) {
+        if (intervals.insert(probe.at_time(each).marks).second) times.push_back(each);
+    }
+    return times;
 }
 
 /// Orders marks so that every class has its first and last member before any has its second.
@@ -165,14 +189,14 @@ std::vector<std::size_t> indicated_sites(const site_question& question,
                                          const marked_run& probe) {
     if (question.landmarks.empty()) return {};
     const std::string& label = question.current.site.text();
-    std::vector<std::pair<int, std::size_t>> scored;
+    std::vector<rated<std::size_t>> scored;
     scored.reserve(sites.size());
     for (std::size_t index = 0; index < sites.size(); ++index) {
         const std::string& other = sites[index].label;
         const int likeness = (head_of(other) == head_of(label) ? 1 : 0) +
                              (stem_of(other) == stem_of(label) ? 1 : 0) + (other == label ? 1 : 0);
-        scored.emplace_back(agreement(question.landmarks, sites[index].place, probe) + likeness,
-                            index);
+        scored.push_back({index, agreement_at(sites[index].place, question.landmarks, probe)});
+        scored.back().rating.score += likeness;
     }
     return best_of(std::move(scored));
 }
@@ -235,16 +259,18 @@ std::vector<std::string> sites_for(const site_question& question, const marked_r
         marks.push_back(&probe.marks()[sites[index].mark]);
         if (stem_of(sites[index].label) == stem_of(label)) renumbered.push_back(index);
     }
-    std::ranges::reverse(renumbered);  // in a tie, the larger ordinal comes first
+    // Edits add events more often than they remove them.
     std::ranges::stable_sort(renumbered, {}, [&](std::size_t it) {
-        return distance_between(ordinal_in(sites[it].label), ordinal_in(label));
+        const std::size_t ordinal = ordinal_in(sites[it].label);
+        return distance_between(ordinal, ordinal_in(label)) * (ordinal < ordinal_in(label) ? 5 : 2);
     });
     const std::size_t centre = !indicated.empty()    ? indicated.front()
                                : !renumbered.empty() ? renumbered.front()
                                                      : 0;
     std::vector<std::string> labels;
-    for (const std::size_t index : in_turns<std::size_t>(
-             {indicated, renumbered, outwards(marks, centre), by_class(marks, centre, probe)}))
+    for (const std::size_t index :
+         in_turns<std::size_t>({indicated, renumbered, by_class(marks, centre, probe), renumbered,
+                                outwards(marks, centre)}))
         labels.push_back(sites[index].label);
     return labels;
 }
