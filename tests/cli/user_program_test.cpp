@@ -283,7 +283,7 @@ TEST(user_program, regress_passes_after_a_fix_and_fails_after_a_regression) {
     EXPECT_EQ(call(here, loses, "regress").code, 1);
     const auto fixed = call(here, well_behaved, "regress --junit report.xml");
     EXPECT_EQ(fixed.code, 0) << fixed;
-    EXPECT_TRUE(contains(fixed.out, "exact, fixed")) << fixed;
+    EXPECT_TRUE(contains(fixed.out, "trace changed, fixed")) << fixed;
     EXPECT_TRUE(contains(text_of(here / "report.xml"), "failures=\"0\"")) << fixed;
     EXPECT_EQ(call(here, well_behaved, "corpus list --json").json()[0]["status"], "fixed");
     const auto relapse = call(here, loses, "regress");
@@ -316,7 +316,7 @@ TEST(user_program, a_bug_hidden_by_an_added_message_is_not_reported_as_fixed) {
     const reaction always = [](context& self, const ping&) { self.note(ping{1}); };
     const auto fixed = call(here, pings<early_pinger>(always), "regress");
     EXPECT_EQ(fixed.code, 0) << fixed;
-    EXPECT_TRUE(contains(fixed.out, "exact, fixed")) << fixed;
+    EXPECT_TRUE(contains(fixed.out, "trace changed, fixed")) << fixed;
     EXPECT_TRUE(contains(fixed.out, "tried 1 neighbouring schedule:")) << fixed;
 }
 
