@@ -150,8 +150,8 @@ struct server {
         if (is_primary) sleep_ms(edited("start"));
         recover();
         const int listener = socket(AF_INET, SOCK_STREAM, 0);
-        const int on = 1;
-        setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+        const int enabled = 1;
+        setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
         const sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(7)};
         if (bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
             std::abort();

@@ -14,7 +14,8 @@
 namespace partita {
 
 /// For shrink_options::weaken: moves a fault that begins after a wait, at a timer or at an
-/// acknowledgement to a nearby message or disk operation of its node, and then to one of the first of these. Runs trials in this process.
+/// acknowledgement to a nearby message or disk operation of its node, and then to one of the first
+/// of these. Runs trials in this process.
 [[nodiscard]] std::vector<schedule> with_anchored_faults(const application&, const schedule&,
                                                          const outcome&);
 
