@@ -156,11 +156,11 @@ TEST(exhaust_command, reports_all_bounds_and_whether_they_excluded_schedules) {
         << one;
     const auto all = here.call(
         words("exhaust lampson-2pc --nodes 3 --kinds crash:good --tolerance 3 --json --no-save"));
-    EXPECT_EQ(all.json()["schedules"], 152) << all;
+    EXPECT_EQ(all.json()["schedules"], 1375) << all;
     const auto unreduced =
         here.call(words("exhaust lampson-2pc --nodes 3 --kinds crash:good "
                         "--tolerance 3 --all-faults --json --no-save"));
-    EXPECT_EQ(unreduced.json()["schedules"], 276) << unreduced;
+    EXPECT_EQ(unreduced.json()["schedules"], 4025) << unreduced;
     EXPECT_EQ(all.json()["complete"], true) << all;
     EXPECT_EQ(all.json()["bounds"]["tolerance"], 3) << all;
     EXPECT_EQ(all.json()["bounds"]["kinds"]["crash"]["sizes"], (json{"permanent"})) << all;
@@ -176,7 +176,7 @@ TEST(exhaust_command, finds_state_lost_in_a_restart) {
         here.call(words("exhaust atomic-commit --set bug=vote-in-memory --kinds crash=1 "
                         "--stop-at-first --no-save"));
     EXPECT_EQ(run.code, 1) << run;
-    EXPECT_TRUE(contains(run.out, "restart n2 after n1 -> n2 vote_request #1")) << run;
+    EXPECT_TRUE(contains(run.out, "crash n2 after n1 -> n2 vote_request #1 until quiet")) << run;
 }
 
 TEST(exhaust_command, excludes_overlay_messages_and_reports_it) {
@@ -276,7 +276,8 @@ json without_times(json found) {
 
 TEST(exhaust_command, a_search_that_was_killed_continues_with_the_same_numbers) {
     const test_directory here;
-    const std::string line = "exhaust skeen-3pc --kinds omission,crash=1 --deviations 2 --json ";
+    const std::string line =
+        "exhaust skeen-3pc --kinds omission,crash=1:once --deviations 2 --json ";
     const json whole = without_times(here.call(words(line + "--corpus whole.db")).json());
     std::mt19937 random(1);
     for (int killed = 0; killed < 6; ++killed) {

@@ -5,6 +5,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/explore.hpp>
 #include <partita/trials/kind_list.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/run.hpp>
@@ -141,6 +142,15 @@ TEST(closure_cases, a_message_overtakes_a_timer_or_a_message_to_self) {
     }
 }
 
+TEST(closure_cases, a_random_search_lets_local_events_wait) {
+    const application app = probe<leader>();
+    const explore_outcome search =
+        explore(app, {app.name, {}}, fault_plan::of(fault_kind::local_order),
+                {.seed = 1, .trials_max = 200});
+    ASSERT_TRUE(search.found);
+    EXPECT_EQ(search.found->deviations.at(0).site.text(), "n1 at local written #1");
+}
+
 TEST(closure_cases, a_timer_that_is_cancelled_while_it_waits_never_fires) {
     const application app = window_probe<true>();
     schedule late = undisturbed(app, {});
@@ -149,7 +159,7 @@ TEST(closure_cases, a_timer_that_is_cancelled_while_it_waits_never_fires) {
     EXPECT_EQ(std::ranges::count(trial.trace.events(), event_kind::fire, &traced_event::kind), 0);
 }
 
-/// The closure test excuses whatever these lines name, so a new one must be a decision.
+/// The closure test excuses all that these lines name, so a new one must be a decision.
 TEST(closure_cases, the_gaps_of_all_kinds_are_these) {
     application app = probe<leader>();
     const auto lines = [&](const std::string& kinds) {

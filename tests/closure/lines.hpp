@@ -108,7 +108,7 @@ struct written_line {
     return shift ? std::optional(*shift) : std::nullopt;
 }
 
-/// Whether the gap excludes the line, whatever happens in its trial.
+/// Whether the gap excludes the line, regardless of its trial.
 [[nodiscard]] inline bool excludes(const search_gap& gap, const written_line& line,
                                    const site_offer& offer) {
     const site_action& action = line.action;

@@ -117,9 +117,7 @@ schedule_generator::schedule_generator(const application& application,
 }
 
 schedule schedule_generator::draw() {
-    if (is_turn_of_local_waits()) {
-        if (auto draft = draw_local_wait()) return std::move(*draft);
-    }
+    if (auto draft = draw_local_wait()) return std::move(*draft);
     if (base_ != nullptr) return draw_around_base();
     // If even an undisturbed command waits for a timeout, as in an election, lasting faults find
     // more bugs than single deviations. Try them first, and more often.

@@ -187,10 +187,12 @@ bool schedule_generator::is_turn_of_local_waits() {
     return draws_ > draws_before && draws_ % period == 0;
 }
 
-/// Lets a few later events overtake a local event of an earlier trial without deviations.
+/// Lets a few later events overtake a local event of an earlier trial without deviations. Returns
+/// nullopt in the turns of other shapes.
 std::optional<schedule> schedule_generator::draw_local_wait() {
     constexpr std::string_view after = " after ";
     constexpr std::uint64_t events_max = 4;
+    if (!is_turn_of_local_waits()) return std::nullopt;
     const tried_schedule& origin = pick(recent_.all, random_);
     // A message to self is a site of the earlier trial only as `NODE after EVENT`.
     const auto event_in = [&](std::string_view label) {

@@ -70,7 +70,7 @@ std::uint32_t race_log::enabler_of(const entry& message) const {
         const entry& each = entries_[index];
         if (each.node != message.node || each.kind == entry_kind::queued) continue;
         if (each.id == message.id) return next_event;
-        // A late copy, or a message that is late by a fixed time, follows some that were sent later.
+        // A late copy, or a message that is late by a fixed time, can follow one sent later.
         if (each.lane == message.lane && !may_overtake_ && each.send_event <= message.send_event)
             return index;
         if (each.kind != entry_kind::wait) next_event = index;

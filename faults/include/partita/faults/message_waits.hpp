@@ -49,8 +49,8 @@ struct nemesis_environment;
 ///
 /// Each message at the front of its lane is asked whether it waits, and asked again after each
 /// event of its node, in the order of arrival. The first one that does not wait is the next event.
-/// So each order of a node's events has exactly one set of answers. A node's timers, the receipts of
-/// its writes and its messages to itself are *local* messages, in three lanes of their own.
+/// So each order of a node's events has exactly one set of answers. A node's timers, the receipts
+/// of its writes and its messages to itself are *local* messages, in three lanes of their own.
 class message_waits {
    public:
     /// Both must outlive this.

@@ -75,7 +75,7 @@ struct world_options {
     std::function<envelope_ptr(node_id)> take_released;
     observer* listener = nullptr;  ///< notified of every event
     /// Called when a timer, the receipt of a write or a message of a node to itself is due. False:
-    /// it was taken, and take_released returns it later. A write ends with its receipt. May be empty.
+    /// it was taken, and take_released returns it later; a write lasts until then. May be empty.
     std::function<bool(envelope_ptr&)> admits_local;
     /// Called when a timer is cancelled, which admits_local may have taken. May be empty.
     std::function<void(timer_id)> timer_cancelled;
