@@ -323,6 +323,7 @@ class Storing(ClusterCase):
         exported = self.report("corpus", "export", entry, "--out=out")["files"][0]
         self.partita("corpus", "import", exported, "--corpus=copy.db")
         copy = self.report("corpus", "show", entry, "--corpus=copy.db")
+        self.assertTrue(copy["inputs"].pop("landmarks"))
         self.assertEqual(copy["inputs"], {"cluster": file.read_text(), "disk": "ext4"})
         self.assertNotIn("has changed", self.text("replay", entry, code=1))
         write(str(file), "app processes", "node: cat")
@@ -335,7 +336,7 @@ class Storing(ClusterCase):
         self.servers("if time.time() > 1700000001: sys.exit(1)")
         entry = self.stored(write("a", "app processes cluster=a.cluster", *POWER_LOSS))
         self.servers(SYNCED_FILE)
-        self.partita("replay", entry)
+        self.partita("regress", entry, "--neighbours=2")
         with closing(sqlite3.connect("partita.db")) as corpus:
             corpus.execute("DROP TABLE inputs")
         report = self.report("replay", entry, code=1)
