@@ -159,6 +159,20 @@ TEST(closure_cases, a_timer_that_is_cancelled_while_it_waits_never_fires) {
     EXPECT_EQ(std::ranges::count(trial.trace.events(), event_kind::fire, &traced_event::kind), 0);
 }
 
+TEST(closure_cases, a_timer_that_waits_does_not_use_up_the_bound_of_its_command) {
+    const auto nap = [](fiber_context& self, const command&) {
+        self.sleep(1s);
+        self.sleep(1s);
+        return response::ok();
+    };
+    const application app = define_application("naps").command({.usage = "nap", .run = nap});
+    const auto late =
+        parse_schedule("app naps\nn1 nap &\nwait 1h\nhold n1 at timer wake #1 past 1");
+    const outcome trial = run(app, late.value());
+    EXPECT_EQ(trial.met, std::vector{true});
+    EXPECT_EQ(trial.verdict, verdict::holds);
+}
+
 /// The closure test excuses all that these lines name, so a new one must be a decision.
 TEST(closure_cases, the_gaps_of_all_kinds_are_these) {
     application app = probe<leader>();

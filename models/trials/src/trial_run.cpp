@@ -496,10 +496,13 @@ class trial_run final : private venue, private trial_control {
         if (caller.responded()) return caller.record;
         // With heartbeats, a held message must not use up the command's time bound.
         time_point start = caller.record.invoked;
+        // Nor must one that has waited through the steps, and is released at quiescence.
+        bool had_waits = !nemesis_.waits().empty();
         while (
             !world_.run_until([&] { return caller.answer || host_crashed(caller); },
                               deadline(later(start, schedule_.application->bounds.command_max))) &&
-            !player_ && !world_.end() && nemesis_.waits().end_all())
+            !player_ && !world_.end() &&
+            (nemesis_.waits().end_all() || std::exchange(had_waits, false)))
             start = world_.now();
         if (caller.responded()) return caller.record;
         if (host_crashed(caller)) caller.answer = response::unknown("node down");
