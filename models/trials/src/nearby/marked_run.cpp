@@ -209,22 +209,26 @@ position marked_run::before_time(duration time) const {
 
 std::vector<landmark> marked_run::landmarks(position place, const node_focus& focus) const {
     constexpr std::size_t latest_count = 4;
-    constexpr std::size_t landmarks_max = 10;
-    std::vector<landmark> all;  // the last member of each class, the latest first
+    constexpr std::size_t of_clients_count = 4;
+    constexpr std::size_t landmarks_max = 12;
+    std::vector<landmark> chosen;  // like `others`: the last member of a class, the latest first
+    std::vector<landmark> others;
     std::set<std::uint32_t> digests;
     for (std::size_t index = place.marks; index-- > 0;) {
         const mark& each = marks_[index];
         if (!is_in(focus, each) || each.is_minor) continue;
         for (const class_member member : each.classes) {
-            if (digests.insert(member.digest).second)
-                all.push_back({member, std::max(place.time - each.time, duration{0})});
+            if (!digests.insert(member.digest).second) continue;
+            const bool is_chosen =
+                chosen.size() < latest_count + (each.is_outside ? of_clients_count : 0);
+            (is_chosen ? chosen : others)
+                .push_back({member, std::max(place.time - each.time, duration{0})});
         }
     }
-    if (all.size() <= landmarks_max) return all;
-    std::ranges::stable_sort(all.begin() + latest_count, all.end(), {},
-                             [](const landmark& it) { return it.event.ordinal; });
-    all.resize(landmarks_max);
-    return all;
+    std::ranges::stable_sort(others, {}, [](const landmark& it) { return it.event.ordinal; });
+    others.resize(std::min(others.size(), landmarks_max - chosen.size()));
+    chosen.insert(chosen.end(), others.begin(), others.end());
+    return chosen;
 }
 
 std::span<const std::size_t> marked_run::members(std::uint32_t digest) const {

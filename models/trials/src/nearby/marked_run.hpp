@@ -82,8 +82,8 @@ class marked_run {
     [[nodiscard]] position at_time(duration) const;
     [[nodiscard]] position before_time(duration) const;
 
-    /// Returns the latest events before the position, and then the rarest ones, which mark the
-    /// progress of a program among its heartbeats.
+    /// Returns the latest events before the position, then the latest messages of clients and the
+    /// rarest events, which mark the progress of a program among its heartbeats.
     [[nodiscard]] std::vector<landmark> landmarks(position, const node_focus&) const;
     /// Returns the marks of a class, in order.
     [[nodiscard]] std::span<const std::size_t> members(std::uint32_t digest) const;
