@@ -10,14 +10,14 @@
 namespace partita::detail {
 
 enum class time_role : std::uint8_t {
-    none,
+    unrelated,
     instant,  ///< of an event: `time_ms`, `ts`
     start,    ///< of an operation: `start_ms`, `invokedAt`, `t0`
     end       ///< of an operation: `end_ms`, `response_time`, `t1`
 };
 
 struct time_name {
-    time_role role = time_role::none;
+    time_role role = time_role::unrelated;
     std::int64_t unit_ns = 0;    ///< 0: the name has no unit
     bool mentions_time = false;  ///< `start_tick`, `commit_time`, `interval`
     bool is_duration = false;    ///< `latency_ms`
