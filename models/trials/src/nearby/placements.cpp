@@ -47,8 +47,9 @@ struct agreement {
 };
 
 /// An added request changes ordinals and an added sleep changes ages, so each counts by itself.
-agreement agreement_at(position place, std::span<const landmark> landmarks,
-                       const marked_run& probe) {
+/// Events from `latest` on are out of reach, so no place is incomplete for lack of them.
+agreement agreement_at(position place, std::span<const landmark> landmarks, const marked_run& probe,
+                       duration latest = duration::max()) {
     constexpr std::size_t weighty_count = 2;
     agreement result;
     for (std::size_t index = 0; index < landmarks.size(); ++index) {
@@ -56,7 +57,9 @@ agreement agreement_at(position place, std::span<const landmark> landmarks,
         const std::span<const std::size_t> members = probe.members(event.digest);
         const auto count = static_cast<std::size_t>(std::ranges::lower_bound(members, place.marks) -
                                                     members.begin());
-        if (count < event.ordinal && members.size() >= event.ordinal) result.is_complete = false;
+        if (count < event.ordinal && members.size() >= event.ordinal &&
+            probe.marks()[members[event.ordinal - 1]].time + stored_age < latest)
+            result.is_complete = false;
         if (count == 0) continue;
         const duration age = place.time - probe.marks()[members[count - 1]].time;
         const int points = 3 + (count >= event.ordinal ? 4 : 0) + (count == event.ordinal ? 2 : 0) +
@@ -84,18 +87,22 @@ std::vector<Value> best_of(std::vector<rated<Value>> entries) {
         if (each.rating.is_complete) complete.push_back(each.value);
         all.push_back(each.value);
     }
+    // Among later places, the phase of the heartbeats would decide.
+    if (!complete.empty() && !entries.front().rating.is_complete)
+        complete.insert(complete.begin(), std::ranges::min(complete));
     return in_turns<Value>({complete, all});
 }
 
 /// Returns the times at which a member of a landmark's class has the landmark's age, the best
 /// first. In a tie, the member nearer to the stored ordinal wins, and then the later landmark.
-std::vector<duration> indicated_times(std::span<const landmark> landmarks,
-                                      const marked_run& probe) {
+std::vector<duration> indicated_times(std::span<const landmark> landmarks, const marked_run& probe,
+                                      duration latest) {
     constexpr std::size_t shift_max = 200;
     std::vector<rated<duration>> scored;
     const auto add = [&](const landmark& each, std::size_t index) {
         const duration time = probe.marks()[index].time + each.age;
-        scored.push_back({time, agreement_at(probe.at_time(time), landmarks, probe)});
+        if (time < latest)
+            scored.push_back({time, agreement_at(probe.at_time(time), landmarks, probe, latest)});
     };
     for (std::size_t shift = 0; shift <= shift_max; ++shift) {
         for (const landmark& each : landmarks) {
@@ -204,8 +211,8 @@ std::vector<std::size_t> indicated_sites(const site_question& question,
 }  // namespace
 
 std::vector<duration> times_for(const time_question& question, const marked_run& probe) {
-    std::vector<duration> indicated = indicated_times(question.landmarks, probe);
-    for (duration& each : indicated) each = std::clamp(each, question.earliest, question.latest);
+    std::vector<duration> indicated = indicated_times(question.landmarks, probe, question.latest);
+    for (duration& each : indicated) each = std::max(each, question.earliest);
     const duration centre = indicated.empty() ? question.current : indicated.front();
     std::vector<const mark*> marks;
     for (const mark& each : probe.marks()) {
