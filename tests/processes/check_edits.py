@@ -72,8 +72,8 @@ class Neighbours(EditCase):
         self.store_at_edge()
         file = self.export()
         lines = file.read_text().splitlines()
-        for landmarks in [], ["# input landmarks: 7 x"]:
-            file.write_text("\n".join([it for it in lines if "landmarks" not in it] + landmarks))
+        for landmarks in "", "# input landmarks: 7 x":
+            file.write_text("\n".join([it for it in lines if "landmarks" not in it] + [landmarks]))
             self.expect_failure_after("sleep 1", "start 9000", options=("--from", "stored"))
 
     def test_faults_that_depend_on_each_other_move_together(self) -> None:
