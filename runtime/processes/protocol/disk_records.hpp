@@ -58,6 +58,13 @@ struct file_content {
     std::uint64_t offset = 0;
 };
 
+/// Precedes the reply to a request that takes time. The calling thread waits that long.
+struct disk_time {
+    static constexpr record_kind kind = disk_record(21);
+    std::int64_t nanoseconds = 0;
+    std::uint64_t sync = 0;  ///< unless 0, a sync that takes effect at its `finish_sync`
+};
+
 // ---- requests that are not sites and cannot fail ----
 
 /// Puts a file or directory of the real machine on the disk, before its first change. It is durable
@@ -102,6 +109,11 @@ struct close_file {
 struct release_inode {
     static constexpr record_kind kind = disk_record(11);
     std::uint64_t inode = 0;
+};
+
+struct finish_sync {
+    static constexpr record_kind kind = disk_record(22);
+    std::uint64_t sync = 0;
 };
 
 // ---- requests that are sites. `time` is the new time of the changed file or directory. ----

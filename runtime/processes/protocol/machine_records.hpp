@@ -18,8 +18,10 @@ struct configure {
     std::uint32_t real_user = 0;  ///< who runs Partita
     std::uint8_t traces_calls = 0;
     std::uint8_t reports_limits = 0;
-    std::uint8_t is_snapshot = 0;  ///< trials will be forks of this process
-    std::uint8_t unused = 0;
+    std::uint8_t is_snapshot = 0;  ///< it sends `snapshot` when it first needs the simulator
+    std::uint8_t is_shared = 0;    ///< trials will be forks of that snapshot
+    std::uint32_t processors = 1;
+    std::uint32_t hang_ms = 0;  ///< of real processor time without a system call
 };
 
 /// One for each host, in the order of their addresses. Data: its name.
@@ -46,6 +48,7 @@ struct start_job {
     static constexpr record_kind kind = machine_record(5);
     std::uint32_t job = 0;
     std::uint32_t arguments = 0;
+    std::uint32_t is_program = 0;  ///< only the threads of the node's program have sites
 };
 
 struct signal_job {
@@ -134,21 +137,12 @@ struct call_ended {
     std::int64_t result = 0;
     std::uint32_t thread = 0;
     std::uint32_t digest = 0;
+    std::uint64_t thread_number = 0;  ///< in the node's program
 };
 
 /// The guest kernel cannot continue. Data: `KIND: DETAILS`.
 struct limit_reached {
     static constexpr record_kind kind = machine_record(18);
-};
-
-/// Data: the name of the program and what the thread waits on, each followed by a null byte.
-struct thread_wait {
-    static constexpr record_kind kind = machine_record(20);
-    std::int64_t call = 0;   ///< -1 if it is not blocked in a call
-    std::int64_t since = 0;  ///< when the call blocked, on the monotonic clock
-    std::int32_t process = 0;
-    std::int32_t thread = 0;
-    std::uint64_t has_timeout = 0;
 };
 
 /// The programs depend on a file of the real machine. Data: its absolute path.

@@ -13,6 +13,7 @@
 #include "../net/network.hpp"
 #include "../proc/generated.hpp"
 #include "../proc/waits.hpp"
+#include "../sites/visits.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
 #include "dispatch.hpp"
@@ -120,6 +121,7 @@ void start_job(const protocol::start_job& header, std::string_view words) {
     join_job(first, header.job);
     open_standard_streams(first);
     thread& main_thread = add_thread(first);
+    number_thread(main_thread, header.is_program != 0);
     main_thread.next_image = unprepared_program(request_in(header, words));
     wake(main_thread);
 }
@@ -136,6 +138,8 @@ void configure_machine(const protocol::configure& settings, std::string_view hom
     machine().user = settings.user;
     machine().group = settings.group;
     machine().real_user = settings.real_user;
+    machine().processors = settings.processors;
+    machine().hang_time = settings.hang_ms * millisecond;
     machine().traces_calls = settings.traces_calls != 0;
     machine().reports_limits = settings.reports_limits != 0;
 }
@@ -181,6 +185,7 @@ extern "C" [[noreturn]] void start_kernel() {
     start_file_tree();
     mount_generated_files();
     start_network();
+    start_sites();
     receive_configuration();
     start_trapping();
 }

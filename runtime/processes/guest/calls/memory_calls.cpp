@@ -57,8 +57,8 @@ long map_description(map_request request, description& target) {
     const bool is_shared = has(request.flags, MAP_SHARED);
     const auto file = TRY(map_file(target, is_shared, has(request.protection, PROT_WRITE)));
     if (file->real_file < 0) return map_anonymous(request);
-    const auto source = std::make_shared<mapping_source>(
-        mapping_source{.name = file->path, .inode = file->status.st_ino});
+    const auto source = std::make_shared<mapping_source>(mapping_source{
+        .name = file->path, .inode = file->status.st_ino, .file_bytes = file->status.st_size});
     if (is_shared) {
         source->object = file->object;
         source->may_write = file->may_write;

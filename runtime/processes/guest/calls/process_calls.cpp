@@ -12,6 +12,7 @@
 #include "../files/event_files.hpp"
 #include "../memory/address_space.hpp"
 #include "../memory/loader.hpp"
+#include "../sites/visits.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
@@ -63,8 +64,10 @@ thread& copy_thread(const thread& parent, process& owner) {
     child.policy = parent.policy;
     child.priority = parent.priority;
     child.io_priority = parent.io_priority;
+    child.affinity = parent.affinity;
     child.mask = parent.mask;
     child.takes_shared_signals = true;
+    number_thread(child);
     return child;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "../base/heap.hpp"
+#include "../host/machine.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
 #include "dispatch.hpp"
@@ -101,20 +102,23 @@ void add_scheduling_calls() {
         yield();
         return 0;
     });
-    on(SYS_sched_getaffinity, [](int id, unsigned size, user<long> processors) -> long {
+    on(SYS_sched_getaffinity, [](int id, unsigned size, user<unsigned long> processors) -> long {
         if (size < sizeof(long) || size % sizeof(long) != 0) return -EINVAL;
         if (id < 0) return -ESRCH;
-        TRY(thread_named(id));
-        TRY(processors.write(1));
+        TRY(processors.write(TRY(thread_named(id))->affinity & processor_mask()));
         return sizeof(long);
     });
     on(SYS_sched_setaffinity, [](int id, unsigned size, user<char> processors) -> long {
         if (id < 0) return -ESRCH;
-        TRY(thread_named(id));
-        return size != 0 && has(TRY(processors.read()), 1) ? 0 : -EINVAL;
+        thread& target = *TRY(thread_named(id));
+        unsigned long mask = 0;
+        TRY(copy_from_user(&mask, processors.address, std::min<std::size_t>(size, sizeof mask)));
+        if ((mask & processor_mask()) == 0) return -EINVAL;
+        target.affinity = mask;
+        return 0;
     });
     on(SYS_getcpu, [](user<unsigned> processor, user<unsigned> memory_node) -> long {
-        TRY(processor.write_if_set(0));
+        TRY(processor.write_if_set(as<unsigned>(__builtin_ctzl(this_thread().affinity))));
         return memory_node.write_if_set(0);
     });
     on(SYS_sched_setscheduler, set_policy);

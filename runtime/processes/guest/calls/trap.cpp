@@ -15,6 +15,10 @@
 #include "../host/machine.hpp"
 #include "../memory/address_space.hpp"
 #include "../memory/loader.hpp"
+#include "../proc/waits.hpp"
+#include "../sites/breakpoints.hpp"
+#include "../sites/loops.hpp"
+#include "../sites/visits.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/interval_timer.hpp"
 #include "../tasks/lifecycle.hpp"
@@ -35,11 +39,19 @@ constinit long loaded_thread_pointer = 0;
 
 // ---- one call ----
 
+/// The registers of rt_sigreturn are not those of a call.
+void visit_call(thread& self, long number, bool is_return) {
+    if (watching().is_active && number != SYS_rt_sigreturn && !self.next_image &&
+        self.state != thread::phase::exited && find_row(row_family::call, number) != nullptr)
+        visit_point(self, protocol::call_point(number, is_return));
+}
+
 void finish_call(thread& self, long number, long outcome) {
     self.registers[REG_RAX] = outcome;
     call_state& call = self.call;
     if (machine().traces_calls) {
-        send(protocol::call_ended{number, outcome, as<std::uint32_t>(self.id), call.digest},
+        send(protocol::call_ended{number, outcome, as<std::uint32_t>(self.id), call.digest,
+                                  self.number},
              call.path);
         call.path.clear();
         call.digest = 0;
@@ -54,6 +66,7 @@ void finish_call(thread& self, long number, long outcome) {
     // The mask of ppoll and its relatives applies to a handler only if that interrupts the call.
     if (self.mask_after_call && outcome != -EINTR)
         set_mask(*std::exchange(self.mask_after_call, {}));
+    visit_call(self, number, true);
 }
 
 /// Ends a blocked call so that a handler can run.
@@ -82,7 +95,11 @@ void attempt_call(thread& self) {
         return finish_call(self, number, outcome);
     }
     const int signal = next_signal(self);
-    if (signal == 0) return suspend(self);
+    if (signal == 0) {
+        suspend(self);
+        if (number == SYS_futex) check_mutex_cycle(self);
+        return;
+    }
     clear_wait(self);
     if (has_handler(*self.owner, signal)) return interrupt_call(self, number, signal);
     // If the signal only stops the process, stop_process() decides whether the call continues.
@@ -108,11 +125,17 @@ bool advance(thread& self) {
         exit_process(SIGKILL);
     } else if (owner.is_stopped) {
         park(self, thread::phase::stopped);
+    } else if (wait_if_held(self)) {
+        return false;
+    } else if (self.stop.bytes != 0) {
+        return true;  // no signal interrupts an instruction
     } else if (self.call.is_active) {
         attempt_call(self);
         complete_fork();  // may return in the child, so nothing follows
     } else if (self.next_image || self.is_fresh_fork || self.set_at_start != 0) {
         prepare_first_run(self);
+    } else if (!std::exchange(self.has_started, true)) {
+        visit_point(self, protocol::start_point);
     } else if (const int signal = next_signal(self)) {
         deliver_signal(self, *take_signal(self, signal_bit(signal)));
     } else if (self.mask_after_call) {
@@ -168,14 +191,20 @@ std::span<char> vector_area_of(const ucontext_t& context) {
     return {area, layout->magic1 == FP_XSTATE_MAGIC1 ? layout->extended_size : fxsave_bytes};
 }
 
-void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& context) {
+void save_registers(thread& self, const ucontext_t& context) {
     const std::span<char> vectors = vector_area_of(context);
     self.vector_registers.assign(vectors.data(), vectors.size());
     std::ranges::copy(context.uc_mcontext.gregs, self.registers.begin());
+}
+
+void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& context) {
+    save_registers(self, context);
+    self.spin = {};
     if (details.si_signo == SIGSYS) {
         if (details.si_arch != AUDIT_ARCH_X86_64)
             reach_limit("unsupported program: it makes 32-bit system calls");
         self.call.is_active = true;
+        visit_call(self, self.registers[REG_RAX], false);
     } else if (!emulate_cycle_counter(self, details)) {
         deliver_fault(self, details);
     }
@@ -184,11 +213,13 @@ void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& cont
     count_trap(number != SYS_openat && number != SYS_newfstatat);
 }
 
-void leave_kernel(const thread& next, ucontext_t& context) {
+void leave_kernel(thread& next, ucontext_t& context) {
+    plant_breakpoints(next);
     std::copy_n(next.registers.begin(), REG_EFL + 1, context.uc_mcontext.gregs);
     std::ranges::copy(next.vector_registers, as<char*>(context.uc_mcontext.fpregs));
     if (std::exchange(loaded_thread_pointer, next.thread_pointer) != next.thread_pointer)
         real(SYS_arch_prctl, ARCH_SET_FS, next.thread_pointer);
+    if (next.stop.address != 0) leave_breakpoint(next, context);
 }
 
 void recover_from_fault(ucontext_t& context) {
@@ -201,17 +232,37 @@ void recover_from_fault(ucontext_t& context) {
                 std::to_string(instruction - kernel_address));
 }
 
-void on_signal(int, siginfo_t* details, ucontext_t* context) {
+/// Returns false if the thread continues at once, with the registers in the context.
+bool needs_scheduler(thread& self, const siginfo_t& details, ucontext_t& context) {
+    if (handle_probe_step(details, context)) return false;
+    const trap_outcome outcome = handle_breakpoint(self, details, context);
+    if (outcome == trap_outcome::of_program) {
+        enter_kernel(self, details, context);
+    } else if (outcome == trap_outcome::schedules) {
+        save_registers(self, context);
+        apply_breakpoint(self);
+    }
+    return outcome != trap_outcome::continues;
+}
+
+void on_signal(int signal, siginfo_t* details, ucontext_t* context) {
+    // The guest kernel's addresses include the vDSO, and the entry and return of this handler.
+    if (signal == SIGPROF &&
+        (is_in_kernel || context->uc_mcontext.gregs[REG_RIP] >= kernel_address))
+        return;
     if (is_in_kernel) return recover_from_fault(*context);
     is_in_kernel = true;
-    if (thread* const self = current_thread()) {
-        enter_kernel(*self, *details, *context);
-    } else {
+    thread* const self = current_thread();
+    if (self == nullptr) {
         const std::span<char> vectors = vector_area_of(*context);
         set_first_vector_registers({vectors.data(), vectors.size()});
     }
-    run_threads();
-    leave_kernel(this_thread(), *context);
+    if (signal == SIGPROF) {
+        on_tick(*context);
+    } else if (self == nullptr || needs_scheduler(*self, *details, *context)) {
+        run_threads();
+        leave_kernel(this_thread(), *context);
+    }
     is_in_kernel = false;
 }
 
@@ -220,9 +271,9 @@ void install_handler() {
     real(SYS_sigaltstack, &stack);
     constexpr unsigned long has_restorer = 0x04000000;
     const signal_action action{as<long>(&on_signal),
-                               SA_SIGINFO | SA_ONSTACK | SA_NODEFER | has_restorer,
+                               SA_SIGINFO | SA_ONSTACK | SA_NODEFER | SA_RESTART | has_restorer,
                                as<long>(real_signal_return)};
-    for (const int signal : {SIGSYS, SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP})
+    for (const int signal : {SIGSYS, SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGPROF})
         real(SYS_rt_sigaction, signal, &action, 0, sizeof action.mask);
     real(SYS_rt_sigprocmask, SIG_SETMASK, &action.mask, 0, sizeof action.mask);
 }
@@ -252,6 +303,7 @@ void start_trapping() {
     install_handler();
     if (real(SYS_prctl, PR_SET_TSC, PR_TSC_SIGSEGV) < 0)
         report_harmless("rdtsc", "can read the real time with rdtsc on this machine");
+    start_ticks(tick_interval);
     install_filter();
     // This call has no thread. The handler returns into the first program instead.
     for (;;) asm volatile("syscall" : : "a"(SYS_getpid) : "rcx", "r11", "memory");

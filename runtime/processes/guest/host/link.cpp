@@ -4,11 +4,13 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 
 #include <array>
 #include <utility>
 
 #include <protocol/machine_records.hpp>
+#include <protocol/thread_records.hpp>
 
 #include "../base/heap.hpp"
 
@@ -25,6 +27,7 @@ struct link_state {
     std::size_t begin = 0;  ///< of the bytes in `incoming` that have not been handled
     std::size_t end = 0;
     bool is_snapshot = false;  ///< has not yet been assigned to a trial
+    bool is_shared = false;    ///< trials will be forks of the snapshot
     bool is_receiving = false;
     int carriers = 1;
 };
@@ -32,6 +35,7 @@ constinit shared_state<link_state> simulator;
 /// Null until the boot has created the state. reach_limit() must work without it.
 constinit link_state* booted_link = nullptr;
 constinit std::array<record_receiver, protocol::subjects> receivers{};
+constinit itimerval ticks{};
 
 [[noreturn]] void exit_real_process() {
     for (;;) real(SYS_exit_group, 0);
@@ -94,8 +98,10 @@ long receive_records() {
         const protocol::record next{header.kind, bytes.substr(0, header.body_bytes),
                                     bytes.substr(header.body_bytes)};
         const bool is_reply = next.is<protocol::reply>();
-        if (next.is<protocol::configure>())
+        if (next.is<protocol::configure>()) {
             simulator->is_snapshot = next.as<protocol::configure>().is_snapshot != 0;
+            simulator->is_shared = next.as<protocol::configure>().is_shared != 0;
+        }
         if (!is_reply) receivers[as<std::size_t>(header.kind.subject)](next);
         if (!is_reply && !next.is<protocol::run>()) continue;
         simulator->is_receiving = false;
@@ -111,6 +117,7 @@ bool fork_real_process(long flags) {
     if (child != 0) return false;
     real(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL);
     if (real(SYS_getppid) != parent) exit_real_process();
+    real(SYS_setitimer, ITIMER_PROF, &ticks);
     return true;
 }
 
@@ -142,6 +149,19 @@ void serve_forks() {
     }
 }
 
+/// Does not allocate.
+void write_remaining() {
+    if (booted_link == nullptr) return;
+    if (booted_link->is_snapshot) write_record(protocol::snapshot{});
+    write_all(booted_link->outgoing);
+}
+
+[[noreturn]] void wait_for_end() {
+    char byte = 0;
+    while (real(SYS_read, control_descriptor, &byte, 1) > 0) continue;
+    exit_real_process();
+}
+
 }  // namespace
 
 void set_receiver(protocol::subject subject, record_receiver receiver) {
@@ -165,6 +185,19 @@ long exchange_records() {
     return receive_records();
 }
 
+long exchange_records_unnoticed() {
+    GUEST_ASSERT(!simulator->is_snapshot || !simulator->is_shared);
+    write_buffered();
+    return receive_records();
+}
+
+void report_computing() { write_record(protocol::still_computing{}); }
+
+void start_ticks(long interval) {
+    ticks.it_interval = ticks.it_value = {interval / second, interval % second / microsecond};
+    real(SYS_setitimer, ITIMER_PROF, &ticks);
+}
+
 void receive_configuration() {
     booted_link = &*simulator;
     receive_records();
@@ -172,7 +205,7 @@ void receive_configuration() {
 
 void leave_snapshot() {
     if (!std::exchange(simulator->is_snapshot, false)) return;
-    const bool can_fork = simulator->carriers == 1;
+    const bool can_fork = simulator->is_shared && simulator->carriers == 1;
     write_record(protocol::snapshot{can_fork});
     if (can_fork) {
         share_heap(false);
@@ -192,15 +225,15 @@ void announce_carrier_end() {
     write_record(protocol::carrier_ended{as<std::int32_t>(real(SYS_getpid))});
 }
 
+void halt() {
+    write_remaining();
+    wait_for_end();
+}
+
 void reach_limit(std::string_view reason) {
-    if (booted_link != nullptr) {
-        if (booted_link->is_snapshot) write_record(protocol::snapshot{});
-        write_all(booted_link->outgoing);
-    }
+    write_remaining();
     write_record(protocol::limit_reached{}, reason);
-    char byte = 0;
-    while (real(SYS_read, control_descriptor, &byte, 1) > 0) continue;
-    exit_real_process();
+    wait_for_end();
 }
 
 }  // namespace partita::guest

@@ -36,6 +36,15 @@ long ask(const Body& body, std::string_view data = {}) {
     return exchange_records();
 }
 
+/// Like exchange_records(), but stays in the start that precedes the snapshot, so that the program
+/// cannot notice it. Requires: the snapshot is not shared.
+long exchange_records_unnoticed();
+
+/// Sends a `still_computing` record at once. Changes no state, so a nested signal may call it.
+void report_computing();
+/// Writes the buffered records, and waits until the simulator ends this machine.
+[[noreturn]] void halt();
+
 /// Receives records up to the first `run`. Call once, during the boot.
 void receive_configuration();
 
@@ -46,6 +55,8 @@ void leave_snapshot();
 /// Forks the real process as a child of the simulator that dies with it. The two share the heap
 /// and their real descriptors. Returns true in the child.
 bool fork_carrier();
+/// Starts the real SIGPROF that finds loops. It continues in every fork.
+void start_ticks(long interval);
 /// Call just before this real process exits.
 void announce_carrier_end();
 

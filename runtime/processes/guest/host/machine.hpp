@@ -8,7 +8,7 @@
 
 namespace partita::guest {
 
-// The machine has one processor. Memory is not measured, so its figures are constant.
+// Memory is not measured, so its figures are constant.
 inline constexpr long memory_bytes = 4L << 30;
 inline constexpr long free_memory_bytes = 3L << 30;
 inline constexpr long resident_bytes = 32 << 20;  ///< of each process
@@ -29,10 +29,15 @@ struct machine_settings {
     unsigned group = 0;
     unsigned real_user = 0;
     std::uint64_t listing_seed = 0;  ///< selects the order of directory entries
+    /// What programs see. One thread runs at a time in any case.
+    unsigned processors = 1;
+    long hang_time = 0;  ///< real processor time without a system call
     bool traces_calls = false;
     bool reports_limits = false;
 };
 machine_settings& machine();
+/// A bit for each processor.
+inline unsigned long processor_mask() { return ~0UL >> (64 - machine().processors); }
 
 /// The node's random numbers, which programs can observe.
 std::uint64_t next_random();

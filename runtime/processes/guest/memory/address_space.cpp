@@ -106,6 +106,7 @@ void address_space::remember(long address, const mapping& range) {
     forget(address, range.end - address);
     ranges_.emplace(address, range);
     total_bytes_ += range.end - address;
+    if (has(range.protection, PROT_EXEC)) breakpoint_version = 0;
     merge_at(range.end);
     merge_at(address);
 }
@@ -190,6 +191,7 @@ long address_space::protect(long address, long bytes, int protection) {
     const bool is_data = has(protection, PROT_WRITE) && first != last && !first->second.is_shared();
     if (is_data && exceeds_data_limit(address, bytes)) return -ENOMEM;
     TRY(real(SYS_mprotect, address, bytes, protection));
+    if (has(protection, PROT_EXEC)) breakpoint_version = 0;
     for (auto it = first; it != last; ++it) {
         mapping& range = it->second;
         range.protection = protection;

@@ -13,6 +13,8 @@ namespace partita::guest {
 inline constexpr long stack_top = 0x2000'0000'0000;  ///< mmap chooses addresses above it
 inline constexpr long break_start = stack_top - (1L << 36);
 
+class watched_code;
+
 /// What a range of memory was mapped from.
 struct mapping_source {
     std::string name;  ///< for /proc/PID/maps
@@ -21,6 +23,8 @@ struct mapping_source {
     std::uint64_t object = 0;
     bool may_write = true;
     std::shared_ptr<file_mapping> file{};  ///< of a shared mapping
+    long file_bytes = 0;
+    mutable watched_code* code = nullptr;  ///< set by sites/breakpoints.cpp
 };
 /// Returns a value for mapping_source::object that no file has.
 std::uint64_t new_memory_object();
@@ -75,6 +79,9 @@ class address_space {
     [[nodiscard]] bool is_mapped(long address, long bytes) const;
     [[nodiscard]] long total_bytes() const { return total_bytes_; }
     [[nodiscard]] std::uint64_t identity() const { return identity_; }
+
+    /// The version of the breakpoints that it has. It becomes 0 when memory becomes executable.
+    std::uint64_t breakpoint_version = 0;
 
     // As the last execve left them, for /proc.
     std::string arguments;

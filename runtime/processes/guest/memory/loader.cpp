@@ -142,6 +142,7 @@ long map_elf(address_space& memory, elf_file& elf) {
     const auto source = std::make_shared<mapping_source>();
     source->name = elf.content->path;
     source->inode = elf.content->status.st_ino;
+    source->file_bytes = elf.content->status.st_size;
     for (const Elf64_Phdr& each : elf.segments) {
         if (each.p_type != PT_LOAD || each.p_memsz == 0) continue;
         TRY(map_segment(memory, elf, each, source));

@@ -22,6 +22,9 @@ std::string_view take_name(std::string_view& path);
 /// Returns nothing unless the name is a decimal number without leading zeros.
 std::optional<int> number_in(std::string_view name);
 
+/// `0-3,6`.
+std::string processor_list(unsigned long mask);
+
 generated_file generated_text(std::string text, unsigned user = 0);
 generated_file generated_link(std::string target, unsigned user = 0);
 generated_file generated_directory(std::vector<std::string> names, unsigned user = 0);

@@ -3,6 +3,7 @@
 #include <linux/magic.h>
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
 
 #include "../base/heap.hpp"
@@ -44,11 +45,29 @@ std::string memory_summary() {
 }
 
 std::string kernel_statistics() {
-    const std::string times = " 0 0 0 " + to_string(now() / clock_tick) + " 0 0 0 0 0 0\n";
-    return "cpu " + times + "cpu0" + times + "intr 0\nctxt 0\nbtime " +
-           to_string((wall_time() - now()) / second) +
+    const auto times = [](long idle) { return " 0 0 0 " + to_string(idle) + " 0 0 0 0 0 0\n"; };
+    std::string text = "cpu " + times(now() / clock_tick * machine().processors);
+    for (unsigned each = 0; each < machine().processors; ++each)
+        text += "cpu" + to_string(each) + times(now() / clock_tick);
+    return text + "intr 0\nctxt 0\nbtime " + to_string((wall_time() - now()) / second) +
            "\nprocesses 0\nprocs_running 1\nprocs_blocked 0\n";
 }
+
+std::string processor_summary() {
+    const std::string count = to_string(machine().processors);
+    std::string text;
+    for (unsigned each = 0; each < machine().processors; ++each) {
+        text += "processor\t: " + to_string(each) +
+                "\nvendor_id\t: Partita\ncpu family\t: 6\nmodel\t\t: 0\nmodel name\t: Simulated\n"
+                "cpu MHz\t\t: 1000.000\ncache size\t: 512 KB\nphysical id\t: 0\nsiblings\t: ";
+        text += count + "\ncore id\t\t: " + to_string(each);
+        text += "\ncpu cores\t: " + count +
+                "\nflags\t\t: fpu tsc cx8 cmov mmx fxsr sse sse2 syscall lm constant_tsc\n\n";
+    }
+    return text;
+}
+
+std::string processor_line() { return processor_list(processor_mask()) + "\n"; }
 
 /// Has either a constant text or a function.
 struct listed_file {
@@ -59,12 +78,7 @@ struct listed_file {
 
 /// Directories are implied by the paths.
 constexpr listed_file listed_files[] = {
-    {"/proc/cpuinfo",
-     "processor\t: 0\nvendor_id\t: Partita\ncpu family\t: 6\nmodel\t\t: 0\nmodel name\t: "
-     "Simulated\n"
-     "cpu MHz\t\t: 1000.000\ncache size\t: 512 KB\nphysical id\t: 0\nsiblings\t: 1\ncore id\t\t: "
-     "0\n"
-     "cpu cores\t: 1\nflags\t\t: fpu tsc cx8 cmov mmx fxsr sse sse2 syscall lm constant_tsc\n\n"},
+    {"/proc/cpuinfo", {}, processor_summary},
     {"/proc/meminfo", {}, memory_summary},
     {"/proc/stat", {}, kernel_statistics},
     {"/proc/uptime",
@@ -130,11 +144,9 @@ constexpr listed_file listed_files[] = {
     {"/proc/sys/vm/mmap_min_addr", "65536\n"},
     {"/proc/sys/vm/overcommit_memory", "0\n"},
     {"/proc/sys/vm/swappiness", "60\n"},
-    {"/sys/devices/system/cpu/cpu0/topology/core_id", "0\n"},
-    {"/sys/devices/system/cpu/cpu0/topology/physical_package_id", "0\n"},
-    {"/sys/devices/system/cpu/online", "0\n"},
-    {"/sys/devices/system/cpu/possible", "0\n"},
-    {"/sys/devices/system/cpu/present", "0\n"}};
+    {"/sys/devices/system/cpu/online", {}, processor_line},
+    {"/sys/devices/system/cpu/possible", {}, processor_line},
+    {"/sys/devices/system/cpu/present", {}, processor_line}};
 
 result<generated_file> listed_file_at(const std::string& path, bool with_content) {
     const std::string prefix = path + "/";
@@ -209,9 +221,39 @@ result<generated_file> interface_file_at(std::string_view path) {
     return generated_directory(std::move(names));
 }
 
+/// `path` is the rest after /sys/devices/system/cpu/cpuN.
+result<generated_file> processor_file_at(int number, std::string_view path) {
+    if (path.empty()) return generated_directory({"topology"});
+    if (path == "/topology") return generated_directory({"core_id", "physical_package_id"});
+    if (path == "/topology/core_id") return generated_text(to_string(number) + "\n");
+    if (path == "/topology/physical_package_id") return generated_text("0\n");
+    return -ENOENT;
+}
+
+/// `path` is /sys/devices/system/cpu, or below it with this rest.
+result<generated_file> processors_file_at(const std::string& path, std::string_view rest,
+                                          bool with_content) {
+    constexpr std::string_view prefix = "cpu";
+    if (rest.empty()) {
+        generated_file directory = TRY(listed_file_at(path, with_content));
+        for (unsigned each = 0; each < machine().processors; ++each)
+            directory.names.insert(directory.names.begin() + each, "cpu" + to_string(each));
+        return directory;
+    }
+    const std::string_view name = rest.starts_with('/') ? take_name(rest) : "";
+    const auto number = name.starts_with(prefix) ? number_in(name.substr(prefix.size())) : -1;
+    if (number && as<unsigned>(*number) < machine().processors)
+        return processor_file_at(*number, rest);
+    return listed_file_at(path, with_content);
+}
+
 result<generated_file> sys_file_at(const std::string& path, bool with_content) {
     constexpr std::string_view interfaces = "/sys/class/net";
     TRY(enter_file_row("/sys"));
+    if (constexpr std::string_view processors = "/sys/devices/system/cpu";
+        path.starts_with(processors))
+        return processors_file_at(path, std::string_view(path).substr(processors.size()),
+                                  with_content);
     if (path == "/sys") return generated_directory({"class", "devices"});
     if (path == "/sys/class") return generated_directory({"net"});
     if ((path + "/").starts_with("/sys/class/net/"))
@@ -246,6 +288,18 @@ result<generated_file> etc_file_at(const std::string& path, bool) {
 }
 
 }  // namespace
+
+std::string processor_list(unsigned long mask) {
+    std::string text;
+    while (mask != 0) {
+        const int first = std::countr_zero(mask);
+        const int last = first + std::countr_one(mask >> first) - 1;
+        text += (text.empty() ? "" : ",") + to_string(first);
+        if (last != first) text += "-" + to_string(last);
+        mask &= ~1UL << last;
+    }
+    return text;
+}
 
 void mount_generated_files() {
     mount_generated("/proc", proc_file_at, PROC_SUPER_MAGIC);

@@ -134,9 +134,13 @@ std::string status_text(const described_task& task) {
     for (const char* key : {"CapPrm", "CapEff"})
         add(key, in_hexadecimal(owner.credentials.is_root() ? all_capabilities : 0, mask_digits));
     add("NoNewPrivs", owner.has_no_new_privileges ? "1" : "0");
-    for (const char* key : {"Cpus_allowed", "Mems_allowed"}) add(key, "1");
-    for (const char* key : {"Cpus_allowed_list", "Mems_allowed_list", "voluntary_ctxt_switches",
-                            "nonvoluntary_ctxt_switches"})
+    const unsigned long allowed =
+        processor_mask() & (owner.threads.empty() ? ~0UL : owner.threads.front()->affinity);
+    add("Cpus_allowed", in_hexadecimal(allowed, 1));
+    add("Mems_allowed", "1");
+    add("Cpus_allowed_list", processor_list(allowed));
+    for (const char* key :
+         {"Mems_allowed_list", "voluntary_ctxt_switches", "nonvoluntary_ctxt_switches"})
         add(key, "0");
     return text;
 }

@@ -1,7 +1,11 @@
 #include "waits.hpp"
 
+#include <linux/futex.h>
+
 #include <algorithm>
 #include <set>
+
+#include <protocol/thread_records.hpp>
 
 #include "../files/descriptor_table.hpp"
 #include "../files/epoll.hpp"
@@ -9,6 +13,9 @@
 #include "../host/machine.hpp"
 #include "../net/interfaces.hpp"
 #include "../net/socket.hpp"
+#include "../sites/position.hpp"
+#include "../tasks/interval_timer.hpp"
+#include "../tasks/scheduler.hpp"
 
 namespace partita::guest {
 namespace {
@@ -79,16 +86,57 @@ std::string subject_of(const thread& sleeper) {
     return text;
 }
 
+/// The start of a pthread_mutex_t of glibc.
+struct mutex_words {
+    static constexpr int contended = 2;
+    int lock = 0;
+    unsigned count = 0;
+    int owner = 0;
+    unsigned users = 0;
+};
+
+/// The thread that holds the mutex for which this one waits without a timeout. Null if it waits for
+/// something else, or if its memory is in another real process.
+const thread* holder_for(const thread& sleeper) {
+    const auto& registers = sleeper.registers;
+    const long operation = registers[REG_RSI] & FUTEX_CMD_MASK;
+    if (sleeper.state != thread::phase::waiting || !sleeper.call.is_retry ||
+        registers[REG_RAX] != SYS_futex || sleeper.call.deadline != never ||
+        (operation != FUTEX_WAIT && operation != FUTEX_WAIT_BITSET) ||
+        as<int>(registers[REG_RDX]) != mutex_words::contended || !is_carried_here(sleeper))
+        return nullptr;
+    auto words = user<mutex_words>{registers[REG_RDI]}.read();
+    if (!words.ok() || words->lock != mutex_words::contended || words->users == 0) return nullptr;
+    return find_thread(words->owner);
+}
+
+/// Whether only another thread of the same program can end the call.
+bool awaits_own_program(const thread& sleeper) {
+    const long number = sleeper.registers[REG_RAX];
+    const std::vector<description*> awaited = awaited_descriptions(sleeper);
+    // Standard input is a pipe too, but nothing writes to that of a cluster's program.
+    if (!awaited.empty()) {
+        return std::ranges::all_of(
+            awaited, [](auto* it) { return it->kind == description::category::pipe; });
+    }
+    return number == SYS_futex || number == SYS_wait4 || number == SYS_waitid ||
+           number == SYS_flock || number == SYS_fcntl || number == SYS_semop;
+}
+
 void report_wait(const thread& sleeper) {
     const call_state& call = sleeper.call;
     const bool is_blocked = call.is_active && call.is_retry;
-    std::string data = sleeper.owner->name + '\0';
+    const thread* const holder = holder_for(sleeper);
+    std::string data = sleeper.owner->name + '\0' + sleeper.name + '\0';
     data += (is_blocked ? subject_of(sleeper) : "") + '\0';
+    send_position(sleeper);
     send(protocol::thread_wait{.call = is_blocked ? sleeper.registers[REG_RAX] : -1,
                                .since = call.blocked_since,
-                               .process = sleeper.owner->id,
-                               .thread = sleeper.id,
-                               .has_timeout = !is_blocked || call.deadline != never},
+                               .thread = sleeper.number,
+                               .holder = holder == nullptr ? 0 : holder->number,
+                               .has_timeout = !is_blocked || call.deadline != never ||
+                                              has_timer(*sleeper.owner),
+                               .awaits_input = is_blocked && !awaits_own_program(sleeper)},
          data);
 }
 
@@ -99,6 +147,19 @@ void report_waits(unsigned job) {
         if (owner.job != job) continue;
         for (const thread* const each : owner.threads) report_wait(*each);
     }
+}
+
+void check_mutex_cycle(const thread& self) {
+    const thread* next = holder_for(self);
+    // The chain may lead into an earlier cycle.
+    for (std::size_t left = thread_count(); left > 0 && next != nullptr && next != &self; --left)
+        next = holder_for(*next);
+    if (next != &self || self.number == 0) return;
+    do {
+        report_wait(*next);
+        next = holder_for(*next);
+    } while (next != &self);
+    send(protocol::mutex_cycle{});
 }
 
 }  // namespace partita::guest

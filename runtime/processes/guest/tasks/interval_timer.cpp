@@ -105,4 +105,11 @@ void signal_timer::on_expirations(long count) {
     }
 }
 
+bool has_timer(const process& owner) {
+    return std::ranges::any_of(owner.timers, [](const auto& it) {
+        const timespec left = it.second->remaining().it_value;
+        return left.tv_sec != 0 || left.tv_nsec != 0;
+    });
+}
+
 }  // namespace partita::guest

@@ -64,4 +64,7 @@ class signal_timer final : public interval_timer {
     int thread_id_;
 };
 
+/// Whether a timer of the process will send a signal.
+bool has_timer(const process&);
+
 }  // namespace partita::guest

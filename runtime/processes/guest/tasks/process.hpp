@@ -119,10 +119,31 @@ struct polling_state {
     std::uint64_t activity = 0;  ///< the node's count of activity when `weight` was last valid
 };
 
+/// A thread at the site of a loop, since its last system call; see sites/loops.cpp.
+struct spin_state {
+    long visits = 0;     ///< since its last pause
+    long since = never;  ///< when it was first paused in this state
+    std::uint64_t paused_state = 0;
+    /// Brent's search for a cycle among its states.
+    std::uint64_t marked_state = 0;
+    long steps = 0;
+    long steps_max = 0;
+};
+
+/// A thread that has stopped at a breakpoint.
+struct breakpoint_stop {
+    long address = 0;  ///< 0: it has not
+    /// The operand that the instruction has already read, if it stalls before its write.
+    long operand = 0;
+    std::uint64_t value = 0;
+    std::size_t bytes = 0;
+};
+
 struct thread {
     enum class phase { runnable, waiting, stopped, exited };
 
     int id = 0;
+    unsigned number = 0;  ///< from 1, in the order of creation; 0 outside the node's program
     process* owner = nullptr;
     phase state = phase::waiting;
     std::string name;
@@ -139,6 +160,7 @@ struct thread {
     int policy = 0;
     int priority = 0;
     int io_priority = 0;
+    unsigned long affinity = ~0UL;  ///< a bit for each processor
     /// An executable that replaces the program before the thread next runs.
     std::shared_ptr<program_image> next_image;
 
@@ -146,6 +168,11 @@ struct thread {
     std::list<thread_waiter> waiters;
     thread_alarm alarm{*this};
     polling_state polling;
+    /// It does nothing before this time, because of a stall or the disk. Only SIGKILL ends that.
+    long held_until = 0;
+    bool has_started = false;  ///< it has passed the site of its start
+    breakpoint_stop stop;
+    spin_state spin;
 
     signal_set mask = 0;
     signal_set awaited = 0;  ///< by sigtimedwait

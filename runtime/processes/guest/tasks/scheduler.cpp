@@ -144,6 +144,17 @@ void unpark(thread& target) {
     wake(target);
 }
 
+void hold(thread& target, long time) {
+    target.held_until = std::max(target.held_until, now()) + time;
+}
+
+bool wait_if_held(thread& self) {
+    if (self.held_until <= now()) return false;
+    self.state = thread::phase::waiting;
+    self.alarm.set(self.held_until);
+    return true;
+}
+
 // ---- switching ----
 
 void yield() {
@@ -203,11 +214,15 @@ void pause_if_polling(thread& self) {
     // After a pause, a loop of empty polls gets two more of them, and other loops start afresh.
     polling.weight -=
         std::exchange(polling.has_polled, false) ? 2 * empty_poll_weight : polling_weight_max;
-    polling.paused_since = now();
+    pause_for(self, polling.pause);
+    polling.pause = std::min(2 * polling.pause, pause_max);
+}
+
+void pause_for(thread& self, long time) {
+    self.polling.paused_since = now();
     watch(scheduler->paused_threads);
     self.state = thread::phase::waiting;
-    self.alarm.set(now() + polling.pause);
-    polling.pause = std::min(2 * polling.pause, pause_max);
+    self.alarm.set(now() + time);
 }
 
 void end_pause(thread& self) {

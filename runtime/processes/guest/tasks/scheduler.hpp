@@ -19,6 +19,11 @@ void park(thread&, thread::phase);
 /// Makes a stopped thread runnable.
 void unpark(thread&);
 
+/// Keeps the thread from continuing for this much longer. A call that has begun is completed.
+void hold(thread&, long time);
+/// Lets the current thread wait if it is held. Returns whether it is.
+bool wait_if_held(thread&);
+
 /// Lets the other runnable threads run before the current one continues in the program.
 void yield();
 /// Counts a trap of the current thread, and yields at the end of its slice.
@@ -32,6 +37,8 @@ void count_clock_read();
 void count_polling(long weight);
 /// Pauses the thread if it polls in a loop, which would otherwise stop virtual time.
 void pause_if_polling(thread&);
+/// Pauses the current thread for at most this long. Activity of the node ends the pause.
+void pause_for(thread&, long time);
 /// Call when the thread runs again. Counts a pause as its processor time.
 void end_pause(thread&);
 

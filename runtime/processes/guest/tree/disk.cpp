@@ -2,6 +2,7 @@
 
 #include "../base/heap.hpp"
 #include "../tasks/gaps.hpp"
+#include "../tasks/scheduler.hpp"
 #include "content.hpp"
 #include "mounts.hpp"
 #include "stores.hpp"
@@ -124,6 +125,28 @@ void restore(const protocol::restore_extended& record, std::string_view data) {
     }
 }
 
+/// Completes a sync even if its thread has been killed in the meantime.
+class sync_timer final : public timer {
+   public:
+    explicit sync_timer(std::uint64_t number) : number_(number) {}
+
+   private:
+    void on_expiry() override { send(protocol::finish_sync{number_}); }
+    std::uint64_t number_;
+};
+constinit shared_state<std::list<sync_timer>> sync_timers;
+
+/// The timer is set before the thread's alarm, so the sync ends before the thread continues.
+void wait_for_disk(const protocol::disk_time& record) {
+    thread* const caller = current_thread();
+    if (caller != nullptr) hold(*caller, record.nanoseconds);
+    if (record.sync == 0) return;
+    while (!sync_timers->empty() && sync_timers->front().deadline() == never)
+        sync_timers->pop_front();
+    sync_timers->emplace_back(record.sync)
+        .set(caller != nullptr ? caller->held_until : now() + record.nanoseconds);
+}
+
 }  // namespace
 
 long adopt(inode& node) {
@@ -167,6 +190,8 @@ std::string join_data(std::string_view first, std::string_view rest) {
 void receive_disk_record(const protocol::record& record) {
     if (record.is<protocol::file_content>()) {
         receive_content(record.as<protocol::file_content>(), record.data);
+    } else if (record.is<protocol::disk_time>()) {
+        wait_for_disk(record.as<protocol::disk_time>());
     } else if (record.is<protocol::restore_inode>()) {
         restore(record.as<protocol::restore_inode>(), record.data);
     } else if (record.is<protocol::restore_extended>()) {

@@ -1,0 +1,199 @@
+// Finds the loop of a thread that has made no system call for some real time, by executing some of
+// its instructions one at a time. Unless that ends the trial, the program cannot notice it.
+
+#include <algorithm>
+
+#include <partita/text/hash.hpp>
+
+#include "../base/user_memory.hpp"
+#include "../host/link.hpp"
+#include "../host/machine.hpp"
+#include "../tasks/scheduler.hpp"
+#include "breakpoints.hpp"
+#include "loops.hpp"
+#include "position.hpp"
+
+namespace partita::guest {
+namespace {
+
+constexpr std::size_t short_probe_steps = 256;
+constexpr std::size_t long_probe_steps = 4096;
+/// A sequence counts as periodic if a probe contains it this often.
+constexpr std::size_t periods_min = 3;
+
+// In ticks without a trap. Probes are rare, because a step takes as long as 10,000 instructions.
+constexpr long cycle_ticks = 2;
+constexpr long counting_ticks = 5;
+constexpr long long_probe_ticks = 10;
+constexpr long probe_interval_ticks = 25;
+/// A loop whose branches depend on its own work may be finite, so it gets this long to end.
+constexpr long working_ticks = 50;
+
+struct probe_step {
+    std::array<greg_t, protocol::position_registers> registers{};
+    std::uint64_t state = 0;
+    /// The flags if it is a conditional jump, and the vector registers.
+    std::uint64_t decision = 0;
+
+    [[nodiscard]] long address() const { return registers[REG_RIP]; }
+};
+
+/// Each real process has its own.
+struct probe_state {
+    long silent_ticks = 0;
+    std::size_t steps_max = 0;  ///< 0: no probe is running
+    std::size_t steps = 0;
+    bool has_pause = false;  ///< the instruction that marks a spin loop
+    long working_site = 0;   ///< of the previous long probe
+};
+constinit probe_state probe;
+constinit std::array<probe_step, long_probe_steps> probe_steps{};
+
+/// Returns the shortest period of the steps by this key, or 0.
+std::size_t period_by(const auto& key) {
+    for (std::size_t period = 1; period * periods_min <= probe.steps; ++period) {
+        std::size_t index = period;
+        while (index < probe.steps && key(probe_steps[index]) == key(probe_steps[index - period]))
+            ++index;
+        if (index == probe.steps) return period;
+    }
+    return 0;
+}
+
+/// A comparison with a register that advances by a multiple of 16 can set the same flags each time.
+bool has_wide_stride(std::size_t period) {
+    constexpr long stride = 16;
+    for (std::size_t index = 0; index < protocol::position_registers; ++index) {
+        const long change = probe_steps[period].registers[index] - probe_steps[0].registers[index];
+        if (change != 0 && change % stride == 0) return true;
+    }
+    return false;
+}
+
+/// Chooses an instruction of the loop, independently of where the probe began. In a periodic loop
+/// it is one that runs least often; otherwise one that runs about most often.
+const probe_step& choose_site() {
+    const std::size_t period = period_by([](const probe_step& it) { return it.address(); });
+    const std::span steps(probe_steps.data(), period != 0 ? period : probe.steps);
+    std::map<long, long> counts;
+    long most = 0;
+    for (const probe_step& each : steps) most = std::max(most, ++counts[each.address()]);
+    const auto site =
+        period != 0 ? std::ranges::min_element(counts, {}, [](const auto& it) { return it.second; })
+                    : std::ranges::find_if(
+                          counts, [&](const auto& it) { return 3 * it.second > 2 * most; });
+    return *std::ranges::find(steps, site->first, &probe_step::address);
+}
+
+/// `registers` may be those of an earlier step, but a loop's callers stay the same.
+[[noreturn]] void report_loop(std::span<const greg_t> registers, protocol::loop_found report) {
+    thread& self = this_thread();
+    std::ranges::copy(registers, self.registers.begin());
+    report.thread = self.number;
+    (void)copy_from_user(&report.first_bytes, registers[REG_RIP], sizeof report.first_bytes);
+    send_position(self);
+    send(report);
+    halt();
+}
+
+bool is_overdue() { return probe.silent_ticks * tick_interval >= machine().hang_time; }
+
+void judge_probe() {
+    const std::size_t period =
+        period_by([](const probe_step& it) { return std::pair(it.address(), it.decision); });
+    const bool is_cycle = period != 0 && period_by([](const auto& it) { return it.state; }) != 0;
+    const bool is_waiting =
+        is_cycle || (probe.silent_ticks >= counting_ticks &&
+                     (probe.has_pause || (period != 0 && !has_wide_stride(period))));
+    const probe_step& site = choose_site();
+    const int level = loop_level_at(site.address());
+    const thread& self = this_thread();
+    const bool can_help =
+        self.number != 0 && level < protocol::loop_levels && may_be_released(self);
+    const bool is_same_loop = probe.steps == long_probe_steps &&
+                              std::exchange(probe.working_site, site.address()) == site.address();
+    const bool is_long = probe.silent_ticks >= working_ticks;
+    // A working loop that has used up the patience of its site is probably a long computation.
+    const bool is_due = is_waiting
+                            ? can_help || is_long
+                            : is_overdue() || (is_long && is_same_loop && can_help && level == 0);
+    if (!is_due) return;
+    report_loop(site.registers, {.counts = !is_cycle,
+                                 .is_hang = !can_help || (!is_waiting && !is_same_loop),
+                                 .is_waiting = is_waiting});
+}
+
+/// Returns false for an instruction that would notice the step, or needs many.
+bool record_step(const ucontext_t& context) {
+    constexpr long arithmetic_flags = 0x8d5;
+    const greg_t* const registers = context.uc_mcontext.gregs;
+    std::array<std::uint8_t, 3> code{};
+    if (registers[REG_RIP] >= kernel_address ||
+        copy_from_user(code.data(), registers[REG_RIP], code.size()) != 0)
+        return false;
+    const bool has_repeat_prefix = code[0] == 0xf2 || code[0] == 0xf3;
+    const std::uint8_t operation = code[(code[1] & 0xf0) == 0x40 ? 2 : 1];
+    const bool is_string_loop = has_repeat_prefix && operation >= 0xa4 && operation <= 0xaf;
+    const bool is_system_call = code[0] == 0x0f && code[1] == 0x05;
+    const bool pushes_flags = code[0] == 0x9c;
+    if (is_string_loop || is_system_call || pushes_flags) return false;
+    probe.has_pause = probe.has_pause || (code[0] == 0xf3 && code[1] == 0x90);
+    const bool is_branch =
+        (code[0] & 0xf0) == 0x70 || (code[0] == 0x0f && (code[1] & 0xf0) == 0x80);
+    probe_step& step = probe_steps[probe.steps++];
+    std::copy_n(registers, step.registers.size(), step.registers.begin());
+    step.state = state_of(context);
+    step.decision = is_branch ? as<std::uint64_t>(registers[REG_EFL] & arithmetic_flags) : 0;
+    for (const _libc_xmmreg& each : context.uc_mcontext.fpregs->_xmm) {
+        for (const std::uint32_t part : each.element)
+            step.decision = mix_bits(step.decision ^ part);
+    }
+    return true;
+}
+
+void continue_probe(ucontext_t& context) {
+    greg_t* const registers = context.uc_mcontext.gregs;
+    const bool has_step = record_step(context);
+    if (has_step && probe.steps < probe.steps_max) {
+        registers[REG_EFL] |= trap_flag;
+        return;
+    }
+    registers[REG_EFL] &= ~trap_flag;
+    probe.steps_max = 0;
+    if (has_step) {
+        judge_probe();
+    } else if (is_overdue()) {
+        report_loop({registers, protocol::position_registers}, {.is_hang = 1});
+    }
+}
+
+}  // namespace
+
+void on_tick(ucontext_t& context) {
+    const long ticks = ++probe.silent_ticks;
+    if (ticks >= cycle_ticks) report_computing();
+    const bool is_short = ticks == cycle_ticks || ticks == counting_ticks;
+    const bool is_long =
+        ticks == long_probe_ticks || ticks % probe_interval_ticks == 0 || is_overdue();
+    if ((!is_short && !is_long) || has(context.uc_mcontext.gregs[REG_EFL], trap_flag)) return;
+    probe.steps_max = is_long ? long_probe_steps : short_probe_steps;
+    probe.steps = 0;
+    probe.has_pause = false;
+    continue_probe(context);
+}
+
+bool handle_probe_step(const siginfo_t& details, ucontext_t& context) {
+    if (probe.steps_max != 0) {
+        if (details.si_signo == SIGTRAP && details.si_code == TRAP_TRACE) {
+            continue_probe(context);
+            return true;
+        }
+        probe.steps_max = 0;
+        context.uc_mcontext.gregs[REG_EFL] &= ~trap_flag;
+    }
+    probe.silent_ticks = 0;
+    probe.working_site = 0;
+    return false;
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,42 @@
+#include "position.hpp"
+
+#include <protocol/thread_records.hpp>
+
+#include "../host/link.hpp"
+#include "../memory/address_space.hpp"
+#include "../tasks/scheduler.hpp"
+
+namespace partita::guest {
+namespace {
+
+/// Reads whole pages until one is not mapped.
+std::string top_of_stack(long pointer) {
+    constexpr long bytes_max = 16 << 10;
+    std::string bytes;
+    while (std::ssize(bytes) < bytes_max) {
+        const long address = pointer + std::ssize(bytes);
+        auto page =
+            read_bytes({address}, as<std::size_t>(page_bytes - (address & (page_bytes - 1))));
+        if (!page.ok()) break;
+        bytes += *page;
+    }
+    return bytes;
+}
+
+}  // namespace
+
+void send_position(const thread& target) {
+    if (!is_carried_here(target) || target.next_image) return;
+    for (const auto& [start, range] : target.owner->memory->ranges()) {
+        if (!has(range.protection, PROT_EXEC)) continue;
+        send(protocol::code_range{as<std::uint64_t>(start), as<std::uint64_t>(range.end),
+                                  as<std::uint64_t>(range.offset),
+                                  range.source ? range.source->file_bytes : 0},
+             range.source ? range.source->name : "");
+    }
+    protocol::thread_position position;
+    std::copy_n(target.registers.begin(), protocol::position_registers, position.registers);
+    send(position, top_of_stack(target.registers[REG_RSP]));
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,131 @@
+#include "visits.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "../base/heap.hpp"
+#include "../host/link.hpp"
+#include "../tasks/scheduler.hpp"
+#include "breakpoints.hpp"
+#include "position.hpp"
+
+namespace partita::guest {
+namespace {
+
+struct place_state {
+    /// By the number of the thread; 0 stands for all threads.
+    std::map<unsigned, std::uint64_t> visits;
+    std::set<std::pair<unsigned, std::uint64_t>> choices;  ///< that are still to come
+};
+
+struct visit_state {
+    watch_settings settings;
+    std::vector<place_state> places;
+    std::map<std::uint32_t, std::uint32_t> point_places;
+    /// Reported by the survey so far: of other points, and of instructions.
+    std::array<std::uint64_t, 2> surveyed{};
+};
+constinit shared_state<visit_state> visits;
+
+void receive_thread_record(const protocol::record& next) {
+    watch_settings& settings = visits->settings;
+    if (next.is<protocol::code_points>()) return receive_code_points(next.data);
+    ++settings.version;
+    if (next.is<protocol::watch_threads>()) {
+        settings.is_active = true;
+        settings.mode = next.as<protocol::watch_threads>();
+        forget_code_points();
+    } else if (next.is<protocol::watch_loops>()) {
+        settings.has_loops = true;
+    } else if (next.is<protocol::name_point>()) {
+        const auto [point, place] = next.as<protocol::name_point>();
+        visits->point_places[point] = place;
+    } else {
+        GUEST_ASSERT(next.is<protocol::choose_visit>());
+        const auto [place, number, ordinal] = next.as<protocol::choose_visit>();
+        if (place >= visits->places.size()) visits->places.resize(place + 1);
+        visits->places[place].choices.emplace(number, ordinal);
+    }
+}
+
+/// Returns whether this visit was chosen. Requires: has_choices().
+bool count_visit(place_state& place, unsigned number) {
+    const std::size_t met = place.choices.erase({0, ++place.visits[0]}) +
+                            place.choices.erase({number, ++place.visits[number]});
+    if (place.visits[0] == protocol::place_visits_max) place.choices.clear();
+    return met != 0;
+}
+
+/// A shell that only waits for its command does not race with it.
+bool awaits_child(const thread& other) {
+    const long number = other.registers[REG_RAX];
+    return other.call.is_retry && (number == SYS_wait4 || number == SYS_waitid ||
+                                   number == SYS_vfork || number == SYS_clone);
+}
+
+bool has_rival(const thread& self) {
+    if (self.owner->threads.size() > 1) return true;
+    if (!visits->settings.has_threads) return false;
+    return std::ranges::any_of(all_processes(), [&](const auto& it) {
+        const process& other = it.second;
+        return other.job == self.owner->job && &other != self.owner &&
+               !std::ranges::all_of(other.threads, [](auto* each) { return awaits_child(*each); });
+    });
+}
+
+}  // namespace
+
+watch_settings& watching() { return visits->settings; }
+
+void start_sites() { set_receiver(protocol::subject::threads, receive_thread_record); }
+
+void number_thread(thread& added, bool begins_program) {
+    watch_settings& settings = visits->settings;
+    if (begins_program) {
+        settings.job = added.owner->job;
+        settings.last_thread = 0;
+    }
+    if (added.owner->job != settings.job) return;
+    added.number = ++settings.last_thread;
+    added.has_started = begins_program;
+    settings.has_threads = !begins_program;
+    ++settings.version;
+}
+
+bool has_choices(std::uint32_t place) {
+    return place != 0 && place < visits->places.size() && !visits->places[place].choices.empty();
+}
+
+bool has_survey_visits() { return visits->surveyed.back() < protocol::survey_visits_max; }
+
+long visit(thread& self, protocol::point_visit report, std::uint32_t place, bool is_surveyed) {
+    const bool is_watched = has_choices(place);
+    if (!is_watched && !is_surveyed) return 0;
+    const bool is_chosen = is_watched && count_visit(visits->places[place], self.number);
+    report.thread = self.number;
+    report.is_concurrent = has_rival(self);
+    report.asks = is_chosen || (visits->settings.mode.asks != 0 && report.is_concurrent != 0);
+    if (is_surveyed && ++visits->surveyed[report.code != 0 ? 1 : 0] == protocol::survey_visits_max)
+        report.is_last = 1;
+    send(report);
+    return report.asks != 0 ? exchange_records_unnoticed() : 0;
+}
+
+void stall(thread& self, long time) {
+    hold(self, time);
+    send_position(self);
+    send(protocol::thread_stalled{self.number, self.stop.bytes != 0}, self.name);
+}
+
+void visit_point(thread& self, std::uint32_t point) {
+    visit_state& state = *visits;
+    if (!state.settings.is_active || self.number == 0) return;
+    const auto named = state.point_places.find(point);
+    const bool is_surveyed = state.settings.mode.surveys_calls != 0 &&
+                             state.surveyed.front() < protocol::survey_visits_max;
+    const long time = visit(self, {.point = point},
+                            named == state.point_places.end() ? 0 : named->second, is_surveyed);
+    if (time > 0) stall(self, time);
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,160 @@
+#pragma once
+
+#include "records.hpp"
+
+/// Records about the sites at which the threads of the node's program can stall.
+///
+/// A *point* is a system call, the start of a thread, or an instruction. A *place* is a name that a
+/// schedule uses; the simulator gives it a number from 1, and tells which points have it. The guest
+/// kernel reports only the visits of points that have a place or are surveyed.
+namespace partita::protocol {
+
+constexpr record_kind thread_record(std::uint16_t code) { return {subject::threads, code}; }
+
+/// The points without an instruction: two for each system call, then the start of a thread.
+constexpr std::uint32_t call_point(long number, bool is_return) {
+    return static_cast<std::uint32_t>(2 * number + (is_return ? 1 : 0));
+}
+inline constexpr std::uint32_t start_point = call_point(512, false);
+
+/// A place that has had this many visits in one boot is not watched any longer.
+inline constexpr std::uint64_t place_visits_max = 200'000;
+/// A survey reports at most this many visits of instructions, and as many of other points.
+inline constexpr std::uint64_t survey_visits_max = 200'000;
+
+/// A loop that is found again gets the next level, at which its site waits 32 times as long.
+inline constexpr std::uint8_t loop_levels = 3;
+
+/// The general registers and the instruction pointer, in the order of ucontext_t.
+inline constexpr std::size_t position_registers = 17;
+inline constexpr std::uint8_t no_register = UINT8_MAX;
+
+// ---- to the guest kernel ----
+
+/// Begins the counting of visits.
+struct watch_threads {
+    static constexpr record_kind kind = thread_record(1);
+    std::uint8_t surveys_calls = 0;      ///< and the starts of threads
+    std::uint8_t surveys_generated = 0;  ///< searches generated code for atomic instructions
+    std::uint8_t asks = 0;               ///< at each visit while another thread exists
+    std::uint8_t has_instructions = 0;
+};
+
+/// Makes the guest kernel ask about the code of the program from its start, for sites of loops.
+struct watch_loops {
+    static constexpr record_kind kind = thread_record(2);
+};
+
+struct name_point {
+    static constexpr record_kind kind = thread_record(3);
+    std::uint32_t point = 0;  ///< without an instruction
+    std::uint32_t place = 0;
+};
+
+/// The guest kernel asks at this visit, counted from 1.
+struct choose_visit {
+    static constexpr record_kind kind = thread_record(4);
+    std::uint32_t place = 0;
+    std::uint32_t thread = 0;  ///< 0: the visits of all threads count
+    std::uint64_t visit = 0;
+};
+
+struct code_point {
+    std::uint32_t offset = 0;  ///< in its file, or in its range of generated code
+    std::uint32_t place = 0;   ///< 0: none
+    /// Of the operand, from the instruction's start if `base` is the instruction pointer. For
+    /// generated code, the first four bytes of the instruction instead.
+    std::int32_t displacement = 0;
+    std::uint16_t survey_visits = 0;  ///< how many to report even without a place
+    std::uint8_t is_per_thread = 0;   ///< each new thread renews `survey_visits`
+    std::uint8_t first_byte = 0;
+    std::uint8_t loop_level = 0;   ///< 0 unless it is the site of a loop
+    std::uint8_t loop_counts = 0;  ///< the loop changes registers while it waits
+    /// The memory that the instruction reads and then writes without a lock; 0 bytes if none.
+    std::uint8_t operand_bytes = 0;
+    std::uint8_t base = no_register;
+    std::uint8_t index = no_register;
+    std::uint8_t scale = 0;
+    std::uint16_t unused = 0;
+};
+
+/// Precedes the reply to `describe_code`. Data: code_point values, in ascending order.
+struct code_points {
+    static constexpr record_kind kind = thread_record(5);
+};
+
+// ---- to the simulator ----
+
+/// Data: the path of an executable file; empty for generated code. Reply: its number, from 1.
+struct describe_code {
+    static constexpr record_kind kind = thread_record(6);
+    std::int64_t file_bytes = 0;
+};
+
+/// If it `asks`, the reply is the length of a stall in nanoseconds, or 0.
+struct point_visit {
+    static constexpr record_kind kind = thread_record(7);
+    std::uint32_t code = 0;         ///< from `describe_code`; 0 for a point without an instruction
+    std::uint32_t point = 0;        ///< or the offset of the instruction
+    std::uint32_t first_bytes = 0;  ///< of an instruction in generated code
+    std::uint32_t thread = 0;       ///< its number in the program, from 1
+    std::uint8_t is_concurrent = 0;
+    std::uint8_t asks = 0;
+    std::uint16_t is_last = 0;  ///< the survey does not report later visits
+};
+
+/// An executable range of memory. Some precede each `thread_position`. Data: its file, if any.
+struct code_range {
+    static constexpr record_kind kind = thread_record(8);
+    std::uint64_t start = 0;
+    std::uint64_t end = 0;
+    std::uint64_t offset = 0;
+    std::int64_t file_bytes = 0;
+};
+
+/// Belongs to the next record of a thread. Data: the top of its stack, if that can be read.
+struct thread_position {
+    static constexpr record_kind kind = thread_record(9);
+    std::uint64_t registers[position_registers] = {};
+};
+
+/// Follows a reply with a stall. Data: the thread's name.
+struct thread_stalled {
+    static constexpr record_kind kind = thread_record(10);
+    std::uint32_t thread = 0;
+    std::uint32_t splits_access = 0;  ///< it stalls between the read and the write of its operand
+};
+
+/// A thread runs a loop without system calls. The guest kernel does not continue.
+struct loop_found {
+    static constexpr record_kind kind = thread_record(11);
+    std::uint32_t thread = 0;
+    std::uint32_t first_bytes = 0;  ///< of the instruction at its position
+    std::uint8_t counts = 0;        ///< see code_point::loop_counts
+    std::uint8_t is_hang = 0;       ///< a site would not help
+    std::uint16_t is_waiting = 0;   ///< only a change of memory can end the loop
+};
+
+/// A thread has been computing for some real time. Tells the watchdog that the node is alive.
+struct still_computing {
+    static constexpr record_kind kind = thread_record(12);
+};
+
+/// Data: the names of the program and the thread, and what the thread waits on, each followed by a
+/// null byte.
+struct thread_wait {
+    static constexpr record_kind kind = thread_record(13);
+    std::int64_t call = 0;   ///< -1 if it is not blocked in a call
+    std::int64_t since = 0;  ///< when the call blocked, on the monotonic clock
+    std::uint32_t thread = 0;
+    std::uint32_t holder = 0;  ///< the thread that holds the mutex for which it waits, or 0
+    std::uint32_t has_timeout = 0;
+    std::uint32_t awaits_input = 0;  ///< something outside the program can end the wait
+};
+
+/// The preceding `thread_wait` records form a cycle of mutexes.
+struct mutex_cycle {
+    static constexpr record_kind kind = thread_record(14);
+};
+
+}  // namespace partita::protocol
