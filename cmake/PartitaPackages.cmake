@@ -12,8 +12,10 @@ set(partita_packages
     "Threads::Threads     libc6-dev            = Threads"
     "CURL::libcurl        libcurl4-openssl-dev = CURL 7.85"
     "prometheus-cpp::pull prometheus-cpp-dev   = prometheus-cpp CONFIG" # it states no version
+    "Zydis::Zydis         libzydis-dev         = zydis 4.0 CONFIG"
     # Debian's packages of these have no CMake files.
     "PkgConfig::libcares  libc-ares-dev        = pkg-config libcares>=1.18"
+    "PkgConfig::libdw     libdw-dev            = pkg-config libdw>=0.188"
     "PkgConfig::libzstd   libzstd-dev          = pkg-config libzstd>=1.5"
     "PkgConfig::libxxhash libxxhash-dev        = pkg-config libxxhash>=0.8"
     "PkgConfig::libraft   libraft-dev          = OPTIONAL pkg-config raft>=0.15")

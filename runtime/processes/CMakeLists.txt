@@ -1,4 +1,4 @@
-partita_add_library(processes COLD PUBLIC partita::actors)
+partita_add_library(processes COLD PUBLIC partita::actors PRIVATE Zydis::Zydis PkgConfig::libdw)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     return()  # check_program() reports this
 endif()
@@ -19,7 +19,7 @@ endif()
 set(guest_sources "")
 set(guest_objects "")
 foreach(folder protocol guest/base guest/host guest/tasks guest/files guest/tree guest/net
-               guest/memory guest/proc guest/calls)
+               guest/memory guest/sites guest/proc guest/calls)
     file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
     list(APPEND guest_sources ${sources})
     list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")

@@ -17,6 +17,7 @@
 #include <partita/runtime/progress.hpp>
 
 #include "../protocol/machine_records.hpp"
+#include "../protocol/thread_records.hpp"
 
 namespace partita::detail {
 namespace {
@@ -50,6 +51,12 @@ namespace {
 #ifndef __x86_64__
 std::string_view guest_image() { return {}; }
 #endif
+
+std::string take_text(std::string_view& data) {
+    std::string text(data.substr(0, data.find('\0')));
+    data.remove_prefix(std::min(data.size(), text.size() + 1));
+    return text;
+}
 
 void cannot_simulate(std::string reason) {
     static thread_local std::string text;
@@ -163,6 +170,7 @@ protocol::record guest_process::receive() {
         const std::string_view bytes = take(header.body_bytes + header.data_bytes);
         const protocol::record next{header.kind, bytes.substr(0, header.body_bytes),
                                     bytes.substr(header.body_bytes)};
+        if (next.is<protocol::still_computing>()) continue;
         if (!next.is<protocol::carrier_ended>()) return next;
         const int ended = next.as<protocol::carrier_ended>().process;
         while (waitpid(ended, nullptr, 0) < 0 && errno == EINTR) continue;

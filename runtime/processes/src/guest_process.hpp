@@ -13,7 +13,10 @@ namespace partita::detail {
 /// The name of the call's row in the table, or `system call N`.
 [[nodiscard]] std::string system_call_name(long number);
 
-/// Ends the trial as inconclusive. `reason` is `KIND: DETAILS`.
+/// Removes the next text of a record's data and the null byte after it.
+[[nodiscard]] std::string take_text(std::string_view& data);
+
+/// Ends the trial as inconclusive, or for the kind `hang` as violated. `reason` is `KIND: DETAILS`.
 [[noreturn]] void cannot_simulate(std::string reason);
 
 /// Owns the real processes of one node and the socket to their guest kernel.

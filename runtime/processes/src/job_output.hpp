@@ -20,6 +20,7 @@ class job_output {
     using line_sink = std::function<void(output_stream, std::string_view line)>;
 
     void add(output_stream, std::string_view bytes, const line_sink&);
+    void drop_incomplete_output() { incomplete_.front().clear(); }
     /// Passes on incomplete lines, and describes the end.
     [[nodiscard]] program_end finish(const protocol::job_ended&, const line_sink&);
     /// `; standard error ends with: ...`, or empty.

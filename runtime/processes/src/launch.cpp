@@ -10,6 +10,7 @@
 #include <fstream>
 #include <sstream>
 
+#include <partita/runtime/progress.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
@@ -129,24 +130,29 @@ std::string directory_of(const program& target) {
     return fs::canonical(original_path(target.directory), ignored).string();
 }
 
-std::string configuration_records(const program& target, node_id self, bool is_snapshot) {
+std::string configuration_records(const program& target, node_id self, const boot_options& boot) {
     const auto owner = account_of(target.user);
     if (!owner) cannot_simulate("no user: " + owner.error().message);
     std::string records;
-    protocol::append_record(records,
-                            protocol::configure{.user = owner->user,
-                                                .group = owner->group,
-                                                .real_user = getuid(),
-                                                .traces_calls = target.traces_calls,
-                                                .reports_limits = target.notes_limits,
-                                                .is_snapshot = is_snapshot},
-                            directory_of(target));
+    protocol::append_record(
+        records,
+        protocol::configure{.user = owner->user,
+                            .group = owner->group,
+                            .real_user = getuid(),
+                            .traces_calls = target.traces_calls,
+                            .reports_limits = target.notes_limits,
+                            .is_snapshot = boot.is_first,
+                            .is_shared = boot.is_shared,
+                            .processors = target.processors,
+                            .hang_ms = static_cast<std::uint32_t>(program_hang_time.count())},
+        directory_of(target));
     for (const network_host& each : target.hosts)
         protocol::append_record(records, protocol::add_host{each.node == self}, each.name);
     return records;
 }
 
-std::string job_record(const program& target, const std::vector<std::string>& command, job_id job) {
+std::string job_record(const program& target, const std::vector<std::string>& command, job_id job,
+                       bool is_program) {
     const launch start = launch_of(target, command);
     const auto executable = find_executable(target, start);
     if (!executable) cannot_simulate("no program: " + executable.error().message);
@@ -158,7 +164,8 @@ std::string job_record(const program& target, const std::vector<std::string>& co
         cannot_simulate("command limit: a command and its variables have more than 1 MiB");
     std::string record;
     protocol::append_record(
-        record, protocol::start_job{job, static_cast<std::uint32_t>(start.arguments.size())},
+        record,
+        protocol::start_job{job, static_cast<std::uint32_t>(start.arguments.size()), is_program},
         words);
     return record;
 }

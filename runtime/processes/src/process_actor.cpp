@@ -16,6 +16,7 @@
 #include "launch.hpp"
 #include "program_disk.hpp"
 #include "program_network.hpp"
+#include "program_threads.hpp"
 
 namespace partita {
 namespace detail {
@@ -56,28 +57,6 @@ class uptime_clock {
     std::int64_t rate_ = machine_port::right_rate;
 };
 
-namespace {
-
-/// Removes the next text and the null byte after it.
-std::string take_text(std::string_view& data) {
-    std::string text(data.substr(0, data.find('\0')));
-    data.remove_prefix(std::min(data.size(), text.size() + 1));
-    return text;
-}
-
-thread_wait wait_in(const protocol::record& next, std::int64_t now) {
-    const auto header = next.as<protocol::thread_wait>();
-    std::string_view data = next.data;
-    return {.program = take_text(data),
-            .process = header.process,
-            .thread = header.thread,
-            .call = header.call < 0 ? "" : system_call_name(header.call),
-            .subject = take_text(data),
-            .waited = duration(header.call < 0 ? 0 : now - header.since),
-            .has_timeout = header.has_timeout != 0};
-}
-
-}  // namespace
 }  // namespace detail
 
 /// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
@@ -105,6 +84,7 @@ class process_actor::session final : public machine_port {
         const std::uint64_t variant = mix_bits(identity ^ self.random().below(snapshots_per_node));
         snapshot_seed_ = {variant, variant};
         seed_ = {mix_bits(identity ^ self.random().next()), self.random().next()};
+        if (program_.has_fresh_start) snapshot_seed_ = {mix_bits(~seed_.random), seed_.listing};
         // Machines have been up for different times when a trial begins, and boot in seconds.
         const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
         clock_.emplace(node_->real_clock(), node_->incarnation() > 1
@@ -112,8 +92,9 @@ class process_actor::session final : public machine_port {
                                                 : 1000s + 100s * (host - program_.hosts.begin()));
         const auto is_killed = [this] { return is_kill_pending_; };
         network_.emplace(program_.hosts, mix_bits(seed_.random), is_killed);
-        disk_.emplace(*volume, node_->real_clock(), program_.disk, detail::directory_of(program_),
+        disk_.emplace(*volume, node_->real_clock(), program_, detail::directory_of(program_),
                       is_killed);
+        threads_.emplace(program_, self.node(), node_->thread_sites());
     }
 
     void start_program(context& self) {
@@ -126,7 +107,7 @@ class process_actor::session final : public machine_port {
     job_id start_job(context& self, const std::vector<std::string>& command) {
         const job_id job = ++last_job_;
         jobs_[job];
-        requests_ += detail::job_record(program_, command, job);
+        requests_ += detail::job_record(program_, command, job, job == program_job_);
         run(self);
         return job;
     }
@@ -154,7 +135,7 @@ class process_actor::session final : public machine_port {
         protocol::append_record(requests_, protocol::list_waits{program_job_});
         std::string last_errors = jobs_.at(program_job_).last_errors();
         run(self);
-        return {std::exchange(waits_, {}), std::move(last_errors)};
+        return {threads_->take_waits(), std::move(last_errors)};
     }
 
     handling receive(context& self, const envelope& message) {
@@ -199,7 +180,7 @@ class process_actor::session final : public machine_port {
                 context_->send_after(grace, detail::grace_timeout{program_job_});
                 break;
             case program_action::start:
-                if (ending_ == ending::none) return;
+                if (ending_ == ending::none || !program_.restarts) return;
                 restarts_ = true;
                 break;
             case program_action::freeze:
@@ -251,11 +232,24 @@ class process_actor::session final : public machine_port {
         // A later start differs from trial to trial, in its time and its files.
         const bool is_first = node_->incarnation() == 1 &&
                               node_->real_clock().now() == time_point{} && disk_->is_blank();
-        std::string setup = detail::configuration_records(program_, self.node(), is_first);
+        std::string watch;
+        const bool is_shared =
+            is_first && !threads_->take_records(watch) && !program_.has_fresh_start;
+        std::string setup = detail::configuration_records(
+            program_, self.node(), {.is_first = is_first, .is_shared = is_shared});
         if (is_first) {
-            protocol::append_record(setup, snapshot_seed_);
+            protocol::append_record(setup += watch, snapshot_seed_);
             protocol::append_record(setup += std::exchange(requests_, {}), run_record(self));
+        }
+        if (is_shared) {
             process_ = detail::guest_process::from_snapshot(setup);
+        } else if (is_first) {
+            // The same start as that of a snapshot, but this trial's sites may lie inside it.
+            process_ = detail::guest_process::start();
+            process_->send_encoded(setup);
+            for (auto next = process_->receive(); !next.is<protocol::snapshot>();
+                 next = process_->receive())
+                apply(self, next);
         } else {
             process_ = detail::guest_process::start();
             process_->send_encoded(setup);
@@ -299,6 +293,7 @@ class process_actor::session final : public machine_port {
     void run_once(context& self) {
         if (!process_) start_kernel(self);
         must_run_ = false;
+        threads_->take_records(requests_);
         network_->take_records(requests_);
         send_requests();
         process_->send(run_record(self));
@@ -306,13 +301,22 @@ class process_actor::session final : public machine_port {
             const protocol::record next = process_->receive();
             if (next.is<protocol::idle>())
                 return set_timer(self, next.as<protocol::idle>().deadline);
-            if (next.kind.subject == protocol::subject::network) {
-                network_->apply(self, next);
-            } else if (next.kind.subject == protocol::subject::disk) {
-                apply_to_disk(self, next);
-            } else {
-                apply_to_machine(self, next);
-            }
+            apply(self, next);
+        }
+    }
+
+    void apply(context& self, const protocol::record& next) {
+        switch (next.kind.subject) {
+            case protocol::subject::network:
+                return network_->apply(self, next);
+            case protocol::subject::disk:
+                return apply_to_disk(self, next);
+            case protocol::subject::threads:
+                return threads_->apply(
+                    self, next, clock_->read(),
+                    [this](std::string_view records) { process_->send_encoded(records); });
+            case protocol::subject::machine:
+                return apply_to_machine(self, next);
         }
     }
 
@@ -340,13 +344,12 @@ class process_actor::session final : public machine_port {
                                   .name = detail::system_call_name(call.number),
                                   .path = std::string(next.data),
                                   .result = call.result,
-                                  .digest = call.digest});
+                                  .digest = call.digest,
+                                  .thread_number = static_cast<std::uint32_t>(call.thread_number)});
         } else if (next.is<protocol::input_used>()) {
             report_input(next.data);
         } else if (next.is<protocol::row_used>()) {
             self.note(row_use{std::string(next.data)});
-        } else if (next.is<protocol::thread_wait>()) {
-            waits_.push_back(detail::wait_in(next, clock_->read()));
         } else if (next.is<protocol::gap>()) {
             note_gap(self, next);
         } else if (next.is<protocol::process_crashed>()) {
@@ -381,8 +384,11 @@ class process_actor::session final : public machine_port {
     }
 
     void finish_job(context& self, const protocol::job_ended& record) {
-        const program_end end =
-            jobs_.extract(record.job).mapped().finish(record, line_sink_of(self, record.job));
+        auto job = jobs_.extract(record.job);
+        // Half a line of a client's history would be bad input.
+        if (record.job == program_job_ && ending_ != ending::none && !program_.restarts)
+            job.mapped().drop_incomplete_output();
+        const program_end end = job.mapped().finish(record, line_sink_of(self, record.job));
         if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
         program_job_ = 0;
         if (ending_ != ending::none) return owner_.on_killed(self, end);
@@ -408,6 +414,7 @@ class process_actor::session final : public machine_port {
     std::optional<detail::uptime_clock> clock_;
     std::optional<detail::program_network> network_;
     std::optional<detail::program_disk> disk_;
+    std::optional<detail::program_threads> threads_;
     protocol::set_seed snapshot_seed_;
     protocol::set_seed seed_;
 
@@ -419,7 +426,6 @@ class process_actor::session final : public machine_port {
     timer_id timer_;
 
     std::map<job_id, detail::job_output> jobs_;  // that have not ended
-    std::vector<thread_wait> waits_;             // the answers to `list_waits` so far
     job_id last_job_ = 0;
     job_id program_job_ = 0;  // 0 unless the program has processes
     ending ending_ = ending::none;

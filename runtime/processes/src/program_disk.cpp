@@ -73,6 +73,8 @@ std::optional<volume_request::any> disk_notification_of(const protocol::record& 
     }
     if (record.is<protocol::set_extended>())
         return volume_request::set_extended{record.as<protocol::set_extended>().inode, record.data};
+    if (record.is<protocol::finish_sync>())
+        return volume_request::finish_sync{record.as<protocol::finish_sync>().sync};
     if (record.is<protocol::close_file>())
         return volume_request::close{record.as<protocol::close_file>().inode};
     if (record.is<protocol::release_inode>())
@@ -138,9 +140,10 @@ volume_request::any disk_request_of(const protocol::record& record) {
     }
     if (record.is<protocol::sync_inode>()) {
         const auto body = record.as<protocol::sync_inode>();
-        return volume_request::sync{.inode = body.inode, .is_data_only = body.data_only != 0};
+        return volume_request::sync{
+            .inode = body.inode, .is_data_only = body.data_only != 0, .is_deferred = true};
     }
-    if (record.is<protocol::sync_disk>()) return volume_request::sync_all{};
+    if (record.is<protocol::sync_disk>()) return volume_request::sync_all{.is_deferred = true};
     std::optional<volume_request::any> request = name_request_of(record);
     if (!request) throw std::logic_error("the guest kernel sent an unknown disk record");
     return std::move(*request);
@@ -148,11 +151,11 @@ volume_request::any disk_request_of(const protocol::record& record) {
 
 }  // namespace
 
-program_disk::program_disk(volume_port& volume, clock_port& real_clock, disk_model model,
+program_disk::program_disk(volume_port& volume, clock_port& real_clock, const program& target,
                            const std::string& home, std::function<bool()> is_killed)
-    : volume_(volume), is_killed_(std::move(is_killed)) {
-    volume_.mount(model == disk_model::ext4 ? volume_rules::ext4 : volume_rules::posix, real_clock,
-                  home);
+    : volume_(volume), sync_time_(target.sync_time), is_killed_(std::move(is_killed)) {
+    volume_.mount(target.disk == disk_model::ext4 ? volume_rules::ext4 : volume_rules::posix,
+                  real_clock, home);
 }
 
 void program_disk::restore(const record_sink& sink) {
@@ -177,8 +180,15 @@ void program_disk::apply(const protocol::record& record, const record_sink& sink
         submit(*notification);
         return;
     }
-    const std::int64_t result = is_killed_() ? -EINTR : submit(disk_request_of(record));
+    std::int64_t result = is_killed_() ? -EINTR : submit(disk_request_of(record));
+    protocol::disk_time wait{volume_.take_delay().count()};
+    if ((record.is<protocol::sync_inode>() || record.is<protocol::sync_disk>()) && result > 0) {
+        wait.nanoseconds += sync_time_.count();
+        wait.sync = static_cast<std::uint64_t>(std::exchange(result, 0));
+        if (wait.nanoseconds == 0) submit(volume_request::finish_sync{wait.sync});
+    }
     std::string reply;
+    if (wait.nanoseconds != 0) protocol::append_record(reply, wait);
     protocol::append_record(reply, protocol::reply{result});
     sink(reply);
 }

@@ -20,7 +20,7 @@ class program_disk {
     /// `home` is the absolute working directory. While `is_killed` returns true, the program has
     /// not yet received its SIGKILL: its operations are not done, and the reply is -EINTR.
     /// The clock must exist until the node crashes.
-    program_disk(volume_port&, clock_port& real_clock, disk_model, const std::string& home,
+    program_disk(volume_port&, clock_port& real_clock, const program&, const std::string& home,
                  std::function<bool()> is_killed);
 
     /// Whether nothing was ever stored.
@@ -38,6 +38,7 @@ class program_disk {
     void load(inode_number file, const record_sink&);
 
     volume_port& volume_;
+    duration sync_time_;
     std::function<bool()> is_killed_;
 };
 

@@ -36,6 +36,8 @@ void simulated_volume::mount(volume_rules rules, const clock_port& clock, std::s
 void simulated_volume::lose_unsynced() {
     age();
     clock_ = nullptr;
+    deferred_syncs_.clear();
+    delay_ = {};
     inodes_.clear();
     labelled_.reset();
     constexpr std::array roots{volume_root, flat_directory};
@@ -142,9 +144,11 @@ simulated_volume::passed_site simulated_volume::pass_site(disk_verb verb, std::u
                                    .file = name.text,
                                    .ordinal = ++name.counts.at(static_cast<std::size_t>(verb)),
                                    .offset = range.begin,
-                                   .bytes = range.end - range.begin},
+                                   .bytes = range.end - range.begin,
+                                   .awaited = clock_ == nullptr},
                      .label = label};
     if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, site.operation);
+    if (!site.operation.awaited) delay_ += site.operation.delay;
     age();
     return site;
 }
@@ -343,14 +347,12 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::sync& 
     const std::uint32_t label = request.inode == 0 || is_directory(request.inode)
                                     ? label_index(directory_label)
                                     : label_of_file(request.inode, request.label);
-    const change_number last = last_change_;  // changes made during this sync stay unsynced
+    const change_number last = last_change_;
     const passed_site site = pass_site(disk_verb::sync, label, {});
     if (site.operation.lost) return 0;
-    if (site.operation.error) {
-        durable_.fail_sync(request.inode, last, keeper());
-    } else {
-        durable_.sync(request.inode, request.is_data_only, last);
-    }
+    if (!site.operation.error)
+        return begin({request.inode, request.is_data_only, last}, request.is_deferred);
+    durable_.fail_sync(request.inode, last, keeper());
     return site.result();
 }
 
@@ -360,12 +362,33 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::sync_a
                                  ? pass_site(disk_verb::sync, label_index(directory_label), {})
                                  : passed_site{};
     if (site.operation.lost) return 0;
-    if (site.operation.error) {
-        durable_.fail_sync_all(last, keeper());
-    } else {
-        durable_.sync_all(last);
-    }
+    if (!site.operation.error) return begin({std::nullopt, false, last}, request.is_deferred);
+    durable_.fail_sync_all(last, keeper());
     return site.result();
+}
+
+simulated_volume::outcome simulated_volume::begin(const begun_sync& sync, bool is_deferred) {
+    if (!is_deferred) {
+        complete(sync);
+        return 0;
+    }
+    deferred_syncs_.emplace(++last_sync_, sync);
+    return last_sync_;
+}
+
+void simulated_volume::complete(const begun_sync& sync) {
+    if (!sync.inode) return durable_.sync_all(sync.last);
+    durable_.sync(*sync.inode, sync.is_data_only, sync.last);
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::finish_sync& request) {
+    age();
+    const auto entry = deferred_syncs_.extract(request.number);
+    if (entry.empty()) return 0;
+    // The file may have been released in the meantime.
+    const inode_number inode = entry.mapped().inode.value_or(0);
+    if (inode == 0 || inodes_.contains(inode)) complete(entry.mapped());
+    return 0;
 }
 
 // ---- requests without a site -------------------------------------------------------------------

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "durable_disk.hpp"
@@ -36,6 +37,8 @@ class simulated_volume final : public volume_port {
     /// All below volume_root by the label of its path, except adopted directories.
     [[nodiscard]] const directory_entries& labelled_inodes() const;
 
+    [[nodiscard]] duration take_delay() override { return std::exchange(delay_, {}); }
+
     /// Simulates a power loss: discards unsynced changes, except those that the watcher keeps.
     void lose_unsynced();
     /// Stops notifying the watcher.
@@ -51,6 +54,12 @@ class simulated_volume final : public volume_port {
     struct site_label {
         std::string text;
         std::array<std::uint64_t, disk_verbs.size()> counts{};
+    };
+    /// A sync that has passed its site.
+    struct begun_sync {
+        std::optional<inode_number> inode;  ///< none: the whole volume
+        bool is_data_only = false;
+        change_number last = 0;  ///< changes made during the sync stay unsynced
     };
     /// An operation that has passed its site.
     struct passed_site {
@@ -71,6 +80,7 @@ class simulated_volume final : public volume_port {
     outcome perform(const volume_request::punch&);
     outcome perform(const volume_request::sync&);
     outcome perform(const volume_request::sync_all&);
+    outcome perform(const volume_request::finish_sync&);
     outcome perform(const volume_request::adopt&);
     outcome perform(const volume_request::fill&);
     outcome perform(const volume_request::set_attributes&);
@@ -92,6 +102,10 @@ class simulated_volume final : public volume_port {
         return state_of(inode).description.is_directory;
     }
     [[nodiscard]] std::vector<volume_listing::entry> all_entries() const;
+    /// Returns the result of its request.
+    outcome begin(const begun_sync&, bool is_deferred);
+    void complete(const begun_sync&);
+
     [[nodiscard]] std::string label_text(const entry_name&, bool of_directory) const;
     [[nodiscard]] std::uint32_t label_index(std::string_view text);
     [[nodiscard]] std::uint32_t label_of_file(inode_number, std::string_view preferred);
@@ -105,6 +119,9 @@ class simulated_volume final : public volume_port {
     std::vector<std::string> origins_;
     inode_number last_inode_ = 0;
     change_number last_change_ = 0;
+    std::map<std::uint64_t, begun_sync> deferred_syncs_;
+    std::uint64_t last_sync_ = 0;
+    duration delay_{0};
     std::deque<site_label> labels_;  // operations refer to the texts while labels are added
     std::map<std::string, std::uint32_t, std::less<>> label_indices_;
     mutable std::optional<directory_entries> labelled_;  // a cache

@@ -17,6 +17,7 @@ class channel_table;
 class clock_port;
 class interposition;
 class machine_port;
+class thread_site_port;
 class overlay;
 
 /// The application's interface to a node: actors, names, hooks and clock. The world or process that
@@ -89,12 +90,16 @@ class node {
     /// The operating system of the node's program; null unless the node runs one.
     [[nodiscard]] machine_port* machine() const { return machine_; }
     void set_machine(machine_port* port) { machine_ = port; }
+    /// Null unless the trial needs sites in the threads of the node's program.
+    [[nodiscard]] thread_site_port* thread_sites() const { return thread_sites_; }
+    void set_thread_sites(thread_site_port* port) { thread_sites_ = port; }
 
    protected:
     node() = default;
 
    private:
     machine_port* machine_ = nullptr;
+    thread_site_port* thread_sites_ = nullptr;
 };
 
 /// Thrown by a port when a stated bound is hit, through user code up to the node, which records it.

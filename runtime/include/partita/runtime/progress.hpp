@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 
 namespace partita {
@@ -9,6 +10,9 @@ namespace partita {
 /// that a watchdog in another process can tell a slow trial from a handler that does not return. No
 /// trial reads it.
 inline std::atomic<std::uint64_t>* progress_counter = nullptr;
+
+/// The real processor time after which a program that makes no system call is a hang.
+inline std::chrono::milliseconds program_hang_time{10'000};
 
 inline void count_progress() {
     if (progress_counter == nullptr) return;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <partita/runtime/file_port.hpp>
+#include <partita/runtime/ids.hpp>
 
 namespace partita {
 
@@ -97,9 +98,12 @@ struct sync {
     inode_number inode = 0;  ///< 0: a directory without changes
     bool is_data_only = false;
     std::string_view label{};
+    bool is_deferred =
+        false;  ///< returns a number for `finish_sync`, or 0 if nothing is left to do
 };
 struct sync_all {
     bool is_site = true;
+    bool is_deferred = false;
 };
 
 // ---- not sites ----
@@ -134,8 +138,13 @@ struct release {
     inode_number inode = 0;
 };
 
+/// Makes durable what a deferred sync covers. A power loss cancels all deferred syncs.
+struct finish_sync {
+    std::uint64_t number = 0;
+};
+
 using any = std::variant<create, link, remove, rename, write, resize, punch, sync, sync_all, adopt,
-                         fill, set_attributes, set_extended, close, release>;
+                         fill, set_attributes, set_extended, close, release, finish_sync>;
 
 }  // namespace volume_request
 
@@ -172,6 +181,9 @@ class volume_port {
     virtual void read(inode_number file, const content_reader&) const = 0;
     /// Returns the inode for `create` and `adopt`, otherwise 0.
     virtual disk_result<inode_number> submit(const volume_request::any&) = 0;
+    /// Returns the time that faults have added to the requests since the last call. It is up to the
+    /// caller to wait for it.
+    [[nodiscard]] virtual duration take_delay() = 0;
 };
 
 }  // namespace partita

@@ -52,6 +52,8 @@ class observer {
    public:
     virtual ~observer() = default;
     virtual event_id record(const trace_event&) = 0;
+    /// The trial begins again, and its events so far do not count; see application::amend.
+    virtual void discard_events() {}
 };
 
 }  // namespace partita

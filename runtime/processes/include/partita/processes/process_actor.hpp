@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include <partita/processes/threads.hpp>
 #include <partita/runtime/context.hpp>
 #include <partita/text/result.hpp>
 
@@ -34,8 +35,15 @@ struct program {
     /// The name or number of a user of this machine. Empty: `node`, with the number 1000.
     std::string user{};
     disk_model disk = disk_model::ext4;
-    bool notes_limits = false;  ///< note each harmless difference from Linux as a program_limit
-    duration clock_offset{0};   ///< how far the date on this machine is ahead of virtual time
+    bool notes_limits = false;     ///< note each harmless difference from Linux as a program_limit
+    duration clock_offset{0};      ///< how far the date on this machine is ahead of virtual time
+    std::uint32_t processors = 1;  ///< that the machine reports, at most 64
+    duration sync_time{0};         ///< that a thread waits for each sync of the disk
+    /// Whether the random bytes during the start depend on the whole seed. If not, there are three
+    /// variants of the start, which trials share.
+    bool has_fresh_start = false;
+    std::vector<loop_site> loops{};
+    bool restarts = true;  ///< after the faults `kill` and `stop`
 };
 
 /// Returns an error if the executable or the user is missing, or this machine cannot simulate it.
@@ -48,7 +56,7 @@ struct program {
 /// For application::uncontrolled.
 inline constexpr std::string_view uncontrolled_in_programs =
     "files that programs read from this machine, PATH, HOME, the working directory, the "
-    "instructions cpuid and rdrand, loops without system calls";
+    "instructions cpuid and rdrand";
 
 /// A note: the program used something that differs from Linux but cannot change a verdict. See
 /// program::notes_limits.
@@ -93,9 +101,10 @@ struct system_call {
     std::string name;
     std::string path;  ///< empty if the call has none
     std::int64_t result = 0;
-    std::uint32_t digest = 0;  ///< of the bytes that it read or wrote
+    std::uint32_t digest = 0;         ///< of the bytes that it read or wrote
+    std::uint32_t thread_number = 0;  ///< see threads.hpp; 0 outside the program
 };
-PARTITA_MESSAGE(system_call, thread, name, path, result, digest)
+PARTITA_MESSAGE(system_call, thread, name, path, result, digest, thread_number)
 
 enum class output_stream : std::uint8_t { standard_output, standard_error };
 
@@ -107,17 +116,6 @@ struct program_end {
     int status = 0;  ///< the exit code, or 128 plus the signal
     /// For example `exited with code 1`, followed by the last lines of standard error.
     std::string description;
-};
-
-/// What one thread of a program is doing.
-struct thread_wait {
-    std::string program;  ///< the name of its process
-    std::int32_t process = 0;
-    std::int32_t thread = 0;
-    std::string call;     ///< in which it is blocked; empty if it polls or computes
-    std::string subject;  ///< `the connection to db:5432`, `a pipe`; may be empty
-    duration waited{0};
-    bool has_timeout = false;  ///< it will continue even if nothing else happens
 };
 
 /// A program that has not ended.

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <partita/runtime/ids.hpp>
+
+/// The sites at which the threads of a program can stall. A program passes millions of them, so its
+/// machine learns in advance which ones a trial needs, and reports only those.
+namespace partita {
+
+/// `call` includes the start of a thread, and `lock` is a call of a function such as
+/// pthread_mutex_lock.
+enum class place_kind : std::uint8_t { call, lock, atomic, access };
+inline constexpr std::size_t place_kinds = 4;
+
+/// One visit of a place, such as `munmap`, `return from futex`, `start` or `sell+0x1c`.
+struct chosen_visit {
+    std::string place;
+    std::uint32_t thread = 0;   ///< its number, from 1; 0: the visits of all threads count
+    std::uint64_t ordinal = 1;  ///< among the visits that are still to come
+};
+
+/// Which visits a machine reports in addition to those of the chosen places.
+enum class survey_depth : std::uint8_t {
+    none,
+    neighbours,  ///< of calls, and of instructions in the functions of the chosen places
+    all,         ///< the first visits of every place
+    offers,      ///< the same, and each may stall
+};
+
+struct thread_watch {
+    std::vector<chosen_visit> choices;
+    survey_depth depth = survey_depth::none;
+};
+
+struct thread_visit {
+    std::string_view place;
+    place_kind kind = place_kind::call;
+    std::uint64_t group = 0;   ///< equal for the places of one library, package or namespace
+    bool is_own_code = false;  ///< not in a library of the system or of the language
+    std::uint32_t thread = 0;
+    bool is_concurrent = false;  ///< the program has another thread that could use a stall
+    bool is_last = false;        ///< later visits of the place are not reported
+};
+
+class thread_site_port {
+   public:
+    /// Returns nothing until the trial has sites. A machine asks until it gets an answer.
+    [[nodiscard]] virtual std::optional<thread_watch> watch(node_id) = 0;
+    /// Returns how long the thread stalls; usually 0.
+    virtual duration visit(node_id, const thread_visit&) = 0;
+
+   protected:
+    ~thread_site_port() = default;
+};
+
+}  // namespace partita

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <partita/runtime/describe.hpp>
+#include <partita/runtime/ids.hpp>
+#include <partita/text/result.hpp>
+
+/// What a process_actor reports about the threads of its program. A thread's number counts from 1
+/// at each start of the program, over all of its processes.
+namespace partita {
+
+struct stack_frame {
+    std::string function{};   ///< empty without a symbol
+    std::string file{};       ///< the executable or library
+    std::string line{};       ///< `shop.cpp:12`; empty without debugging information
+    bool is_runtime = false;  ///< in the C or C++ library
+};
+PARTITA_MESSAGE(stack_frame, function, file, line, is_runtime)
+
+/// ` in sell (shop.cpp:12), called by main (shop.cpp:40)`; empty if nothing is known.
+[[nodiscard]] std::string stack_text(const std::vector<stack_frame>&);
+
+/// A note: a thread stalls.
+struct thread_stall {
+    std::string place{};
+    duration time{0};
+    std::uint32_t thread = 0;
+    std::string name{};          ///< that the program has given the thread
+    bool splits_access = false;  ///< between the read and the write of one instruction
+    std::vector<stack_frame> stack{};
+};
+PARTITA_MESSAGE(thread_stall, place, time, thread, name, splits_access, stack)
+
+/// `stalls for 4ms before munmap in unmap (file.c:12)`.
+[[nodiscard]] std::string to_text(const thread_stall&);
+
+/// What one thread is doing.
+struct thread_wait {
+    std::string program;  ///< the name of its process
+    std::uint32_t thread = 0;
+    std::string name;
+    std::string call;          ///< in which it is blocked; empty if it polls or computes
+    std::string subject;       ///< `the connection to db:5432`, `a pipe`; may be empty
+    std::uint32_t holder = 0;  ///< the thread that holds the mutex for which it waits
+    duration waited{0};
+    bool has_timeout = false;   ///< it will continue even if nothing else happens
+    bool awaits_input = false;  ///< something outside its program can end the wait
+    std::vector<stack_frame> stack{};
+};
+
+/// Describes the first few of the threads, in this order.
+[[nodiscard]] std::string waits_text(const std::vector<thread_wait>&);
+/// `10 minutes`, `90 seconds`.
+[[nodiscard]] std::string time_in_words(duration);
+
+/// A note: threads wait for each other, and nothing can end that.
+struct program_deadlock {
+    std::string description;
+};
+PARTITA_MESSAGE(program_deadlock, description)
+
+/// An instruction in a loop without system calls, at which the thread lets others run. As a note,
+/// it ends the trial, which must run again with this site.
+struct loop_site {
+    std::string place;
+    std::uint8_t level =
+        1;  ///< at level 1 it waits for at most 2 s, and at each next 32 times as long
+    bool counts = false;  ///< the loop changes registers while it waits
+};
+PARTITA_MESSAGE(loop_site, place, level, counts)
+
+/// `spin+0x10,wait+0x8/counting/2`, or `none`.
+[[nodiscard]] std::string to_text(const std::vector<loop_site>&);
+[[nodiscard]] result<std::vector<loop_site>> parse_loop_sites(std::string_view);
+
+}  // namespace partita
