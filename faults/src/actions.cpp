@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include <partita/faults/event_site.hpp>
+#include <partita/faults/thread_site.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -12,6 +13,7 @@
 namespace partita {
 
 bool is_site_of(site_place place, std::string_view label) {
+    if (place == site_place::thread) return parse_thread_site(label).has_value();
     const std::size_t node = std::min(label.find(' '), label.size());
     if (label.substr(node).starts_with(" after "))
         return place >= site_place::node && place < site_place::disk;
@@ -78,6 +80,8 @@ struct place_words {
 place_words words_for(site_place place) {
     constexpr std::string_view packet = "'n2 at receive n1 -> n2 tcp_data #1'";
     constexpr std::string_view write = "'n1 at write db #1'";
+    if (place == site_place::thread)
+        return {"NODE [thread N] at PLACE", "'n1 thread 3 at munmap #2' or 'n1 at sell+0x1c #1'"};
     if (place == site_place::received_packet) return {"NODE at receive MESSAGE", packet};
     if (place == site_place::packet) return {"NODE at send|receive MESSAGE", packet};
     if (place == site_place::local)
@@ -117,7 +121,9 @@ result<void> read_argument(const deviation& line, site_action& action) {
         const auto time = parse_duration(word);
         if (!time) return reject(line, "expected a duration such as 3s, found '" + word + "'");
         if (action.form->at_node() && *time == duration{0})
-            return reject(line, "expected a time above 0, or no 'for' for a permanent fault");
+            return reject(line,
+                          std::string("expected a time above 0") +
+                              (action.form->required ? "" : ", or no 'for' for a permanent fault"));
         out.time = *time;
     } else {
         const own_word& own = *action.form->own;

@@ -34,6 +34,7 @@ bool combines(const site_action& first, const site_action& second) {
 
 /// Whether an action for `place` applies `here`: wherever is_site_of() lets a schedule place it.
 bool applies_at(site_place here, site_place place) {
+    if (here == site_place::thread || place == site_place::thread) return here == place;
     const bool at_disk = here == site_place::disk || here == site_place::writing;
     return place == here || (at_disk && place >= site_place::node && place < here) ||
            ((here == site_place::node || here == site_place::moment) && place >= site_place::node &&

@@ -5,6 +5,7 @@
 #include <partita/faults/cluster_boundary.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/context.hpp>
+#include <partita/text/duration.hpp>
 
 #include "event_label.hpp"
 
@@ -36,6 +37,7 @@ disposition hold_for_pause(duration stall_time, direction way, bool is_packet) {
 }  // namespace
 
 void asked_sites::add(site_place place) {
+    if (place == site_place::thread) return;  // see thread_site_port
     const bool is_unsynced = place == site_place::unsynced;
     const bool is_packet = place >= site_place::packet;
     add(asked_sites{
@@ -92,7 +94,7 @@ passing fault_sites::context_of(node_id here, direction way, const envelope& mes
 void fault_sites::decide(const site& point, passing context, site_place here, disposition& sum) {
     const bool at_node = here >= site_place::node;
     if (at_node) context.now = environment_.now();
-    const bool offers = !sum.dropped && offers_.covers(context, at_node);
+    const bool offers = context.is_offered && !sum.dropped && offers_.covers(context, at_node);
     // Collect all answers first: applying one may reach other sites.
     std::vector<const site_action*> answers;
     for (;;) {
@@ -126,6 +128,27 @@ void fault_sites::decide(const site& point, passing context, site_place here, di
 void fault_sites::decide(const site& point, const passing& context, site_place here) {
     disposition ignored;
     decide(point, context, here, ignored);
+}
+
+void fault_sites::extend_faults(duration time) {
+    if (time > duration{0})
+        injector_.last_fault_ = std::max(injector_.last_fault_, later(environment_.now(), time));
+}
+
+duration fault_sites::at_thread(const thread_site& visit, bool is_offered) {
+    const std::string label = to_text(visit);
+    const lazy_site point(site_id_of(label), visit.ordinal, [&] { return label; });
+    const envelope none{};
+    duration time{0};
+    passing context = context_of(node_id(visit.node), direction::send, none, point.id);
+    context.stall = &time;
+    context.is_offered = is_offered;
+    decide(point, context, site_place::thread);
+    if (time == duration{0}) return time;
+    injector_.note("stall " + label + " for " + to_text(time));
+    injector_.programs().count_stall();
+    extend_faults(time);
+    return time;
 }
 
 void fault_sites::strike(node_id here, const site_action& action) {
@@ -244,11 +267,8 @@ disposition fault_sites::at_message(node_id here, direction way, const envelope&
         if (stall_time > duration{0})
             combine(sum, hold_for_pause(stall_time, way, environment_.has_programs));
     }
-    if (environment_.has_programs && !sum.dropped && sum.delay > duration{0}) {
-        // A delayed packet blocks its link, so the fault lasts until it arrives.
-        injector_.last_fault_ =
-            std::max(injector_.last_fault_, later(environment_.now(), sum.delay));
-    }
+    // A delayed packet blocks its link, so the fault lasts until it arrives.
+    if (environment_.has_programs && !sum.dropped) extend_faults(sum.delay);
     return sum;
 }
 
@@ -371,6 +391,7 @@ void fault_sites::at_disk(node_id here, disk_operation& operation) {
     active_.apply_to(here, operation);
     if (operation.unsynced ? asked_sites_.unsynced : asked_sites_.disks)
         choose_at_disk(here, operation);
+    if (environment_.has_programs) extend_faults(operation.delay);
     if (!operation.awaited || operation.unsynced) return;
     const duration stall_time = nodes_.stalled_for(here);
     const duration time = std::max(operation.delay, stall_time);

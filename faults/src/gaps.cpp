@@ -67,8 +67,9 @@ std::vector<search_gap> gaps_of(const fault_plan& plan, std::span<const fault_ki
         has_steps = has_steps || !row_of(kind).windows.empty();
     }
     if (has_programs) {
-        gaps.push_back(
-            {gap_subject::no_schedule, "other orders of the threads and timers within a program"});
+        const std::string exception = plan.includes(fault_kind::stall) ? " than stalls cause" : "";
+        gaps.push_back({gap_subject::no_schedule,
+                        "other orders of the threads and timers within a program" + exception});
     } else if (!plan.includes(fault_kind::local_order) &&
                (plan.reverses(fault_kind::order) || plan.reverses(fault_kind::reordering))) {
         gaps.push_back({.subject = gap_subject::local_races,

@@ -14,6 +14,7 @@ schedule with_named_events(schedule input, const trial_report& report) {
         });
         if (match != input.deviations.end()) *match = hold;
     }
+    for (const auto& [name, value] : report.amendments) input.application.parameters[name] = value;
     return input;
 }
 

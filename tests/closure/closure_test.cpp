@@ -18,6 +18,8 @@ using kind_pair = std::pair<fault_kind, fault_kind>;
 std::vector<fault_kind> kinds_for(machine_shape shape) {
     std::vector<fault_kind> kinds = all_fault_kinds(random_machine(shape));
     std::erase_if(kinds, [](fault_kind kind) { return row_of(kind).sites.empty(); });
+    // The stub has no threads. tests/processes/check_threads.py does the same for a real program.
+    std::erase(kinds, fault_kind::stall);
     return kinds;
 }
 
@@ -119,7 +121,7 @@ TEST(closure, no_gap_excludes_a_whole_kind_of_the_plan) {
     label_list labels;
     labels.lines =
         "n1 -> n2 item #1\nn2 at receive n1 -> n2 item #1\nn2 at write file #1\n"
-        "n2 after n2 at timer tick #1\n";
+        "n2 after n2 at timer tick #1\nn2 at munmap #1\n";
     const std::vector nodes{node_id("n1"), node_id("n2")};
     const std::vector<fault_step> custom{{"forget", {"NODE", "key"}}};
     const std::vector<message_rewrite> rewrites;

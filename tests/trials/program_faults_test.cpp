@@ -183,7 +183,7 @@ TEST_F(program_faults, a_random_search_draws_and_counts_each_kind) {
     EXPECT_FALSE(result.first_inconclusive)
         << to_text(result.first_inconclusive->first)
         << result.first_inconclusive->second.violation->explanation;
-    for (std::size_t each = trial_tally::killed; each < trial_tally::effect_count; ++each)
+    for (std::size_t each = trial_tally::killed; each < trial_tally::stalled; ++each)
         EXPECT_NE(result.effects[each], 0U) << each;
     EXPECT_GE(result.effects[trial_tally::killed] * 3, result.effects[trial_tally::crashed] * 2);
 }

@@ -49,8 +49,8 @@ constexpr std::array disk_sites{
               .argument = fault_word::time,
               .required = true,
               .own = nullptr,
-              .about = "the operation takes this much longer; it blocks a fiber actor, or the "
-                       "whole node if a handler or a program calls it",
+              .about = "the operation takes this much longer; it blocks a fiber actor or a "
+                       "thread of a program, or the whole node if a handler calls it",
               .offered = offered_by_size<fault_kind::disk>,
               .fits = fits_every_message,
               .act =

@@ -63,6 +63,7 @@ class behaviour_meter final : public observer {
         tally_.effects[trial_tally::frozen] = programs.freezes;
         tally_.effects[trial_tally::reset] = programs.resets;
         tally_.effects[trial_tally::segmented] = programs.segmentations;
+        tally_.effects[trial_tally::stalled] = programs.stalls;
         tally_.events = static_cast<std::uint32_t>(causes_.size());
         for (const std::uint64_t each : shapes_) {
             const auto width = static_cast<std::uint64_t>(std::bit_width(*counts_.find(each)));

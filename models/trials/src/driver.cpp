@@ -314,9 +314,10 @@ outcome invalid_outcome(const schedule& schedule, const error& reason) {
 }  // namespace detail
 
 trial_end end_by(event_kind kind, node_id id, std::string_view text) {
-    const bool bound = kind == event_kind::bound;
+    const std::string_view cause = text.substr(0, text.find(':'));
+    const bool bound = kind == event_kind::bound && cause != "hang";
     return {bound ? verdict::inconclusive : verdict::violated,
-            {bound ? "bounds" : "no failures", std::string(text.substr(0, text.find(':'))),
+            {bound ? "bounds" : "no failures", std::string(cause),
              id.name() + ": " + std::string(text)}};
 }
 

@@ -18,6 +18,7 @@
 #include <partita/trials/run.hpp>
 
 #include "generate.hpp"
+#include "stalls/stall_generator.hpp"
 
 namespace partita {
 namespace {
@@ -52,28 +53,46 @@ class random_search {
                      {options.seed, options.commands_max, options.base ? &undisturbed_ : nullptr}) {
         outcome_.occurred.assign(application.occurrences.size(), 0);
         outcome_.commands.resize(application.commands.size());
+        if (application.runs_programs && plan.allows(fault_kind::stall))
+            stalls_.emplace(application, undisturbed_, plan, options.seed);
     }
 
     /// Returns partial results if the runner is interrupted.
     explore_outcome run() {
         // The undisturbed schedule runs first: it discovers the sites, and may itself fail.
         std::vector<schedule> batch{undisturbed_};
+        wanted contents = stalls_ ? wanted::survey : wanted::tally;
         try {
-            while (!try_all(batch) && outcome_.trials < options_.trials_max) {
-                batch.resize(std::min(options_.trials_max - outcome_.trials, batch_trials));
-                for (schedule& each : batch) each = generator_.draw();
+            while (!try_all(batch, contents) && outcome_.trials < options_.trials_max) {
+                std::optional<schedule> survey = stalls_ ? stalls_->next_survey() : std::nullopt;
+                contents = survey ? wanted::survey : wanted::tally;
+                batch.resize(
+                    survey ? 1 : std::min(options_.trials_max - outcome_.trials, batch_trials));
+                for (schedule& each : batch) {
+                    each = survey ? *survey : draw();
+                    for (const auto& [name, value] : amendments_)
+                        each.application.parameters[name] = value;
+                }
             }
         } catch (const interrupted&) {
             outcome_.interrupted = true;
         }
+        if (stalls_) outcome_.stalls = stalls_->coverage();
         return std::move(outcome_);
     }
 
    private:
+    schedule draw() {
+        if (!stalls_ || !stalls_->is_turn()) return generator_.draw();
+        schedule draft = stalls_->combines() ? generator_.draw() : undisturbed_;
+        stalls_->add_stalls(draft);
+        return draft;
+    }
+
     /// Returns true if a trial failed. The first failure ends the search.
-    bool try_all(const std::vector<schedule>& batch) {
+    bool try_all(const std::vector<schedule>& batch, wanted contents) {
         const std::uint64_t old_trials = outcome_.trials;
-        trials_.run(requests_for(batch, wanted::tally),
+        trials_.run(requests_for(batch, contents),
                     [&](std::size_t index, const trial_report& report) {
                         if (!outcome_.found) take_report(batch[index], report);
                     });
@@ -83,6 +102,8 @@ class random_search {
 
     void take_report(const schedule& input, const trial_report& report) {
         count(report);
+        if (stalls_) stalls_->learn(input, report);
+        for (const auto& [name, value] : report.amendments) amendments_[name] = value;
         if (generator_.learn(input, report)) outcome_.last_fresh = outcome_.trials;
         outcome_.behaviours = generator_.behaviours();
         outcome_.overlap_violation = generator_.overlap_violation();
@@ -140,6 +161,8 @@ class random_search {
     const progress_function& progress_;
     schedule undisturbed_;
     detail::schedule_generator generator_;
+    std::optional<detail::stall_generator> stalls_;
+    std::map<std::string, std::string> amendments_;  // later trials need not find them again
     digest_table<std::monostate> traces_;
     explore_outcome outcome_;
 };

@@ -13,12 +13,13 @@ void rename_word(const name_map& names, std::string& word) {
     if (const auto entry = names.find(word); entry != names.end()) word = entry->second;
 }
 
-/// Renames the nodes in `A -> B`, `A at EVENT`, `A after EVENT` and `at peer A`.
+/// Renames the nodes in `A -> B`, `A at EVENT`, `A after EVENT`, `A thread N` and `at peer A`.
 void rename_in_event(const name_map& names, std::vector<std::string>& words) {
     for (std::size_t index = 0; index < words.size(); ++index) {
         const std::string_view next =
             index + 1 < words.size() ? words[index + 1] : std::string_view();
-        const bool begins_event = next == "->" || next == "at" || next == "after";
+        const bool begins_event =
+            next == "->" || next == "at" || next == "after" || (next == "thread" && index == 0);
         const bool is_destination = index > 0 && words[index - 1] == "->";
         const bool is_peer = index > 1 && words[index - 2] == "at" && words[index - 1] == "peer";
         if (begins_event || is_destination || is_peer) rename_word(names, words[index]);

@@ -39,7 +39,7 @@ error not_a_server(const prepared_schedule& base, const std::string& word) {
     const bool is_client = app.outside_nodes && std::ranges::count(app.outside_nodes(base.settings),
                                                                    word, &node_id::name) != 0;
     const std::string name = is_client ? name_of(node_id(word)) : word;
-    const std::string problem = is_client ? name + " is a client, and faults apply to servers"
+    const std::string problem = is_client ? name + " is a client, and is not in a line `faulty:`"
                                           : "unknown node '" + name + "'";
     return {error_code::unknown_name,
             problem + ": expected " + (base.nodes.size() == 1 ? "" : "one of ") +
@@ -144,7 +144,7 @@ result<void> resolve_action(const prepared_schedule& base, const site_label& sit
     const application& app = *base.application;
     if (auto status = check_fault_kind(app, action.kind); !status) return status;
     if (app.runs_programs && action.form->at_node() && node_of_site(site).starts_with('c') &&
-        action.form->place != site_place::received_packet)
+        action.form->place < site_place::received_packet)
         return tl::unexpected(not_a_server(base, node_of_site(site)));
     if (action.form->verb == "rewrite" &&
         std::ranges::count(app.rewrites, action.arguments.text, &message_rewrite::name) == 0)
@@ -217,6 +217,8 @@ result<prepared_schedule> prepare(const application& application, const schedule
         }
         if (entry->form->at_node() && row_of(entry->kind).makes_faulty)
             output.faulty.emplace_back(node_of_site(each.site));
+        if (entry->kind == fault_kind::stall)
+            output.stalls.push_back(*parse_thread_site(each.site.text()));
         output.after_others = output.after_others || depends_on_other_node(each);
         output.decisions.push_back(output.actions.add(*entry, each.site));
     }

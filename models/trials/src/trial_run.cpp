@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <set>
 
 #include <partita/faults/cluster_boundary.hpp>
 #include <partita/sim/progress.hpp>
@@ -13,8 +12,10 @@
 #include "behaviour.hpp"
 #include "driver.hpp"
 #include "generate.hpp"
+#include "joining.hpp"
 #include "recording_player.hpp"
 #include "repetition.hpp"
+#include "stalls/thread_visits.hpp"
 
 namespace partita::detail {
 namespace {
@@ -54,6 +55,20 @@ bool skips_unobservable(const trial_query& query) {
     return query.contents == wanted::offers && query.plan->skips_unobservable;
 }
 
+/// A decision of a search has no label, so a trial with such a stall must ask at every site.
+survey_depth survey_for(const prepared_schedule& schedule, std::span<const decision> decisions,
+                        const trial_query& query) {
+    const auto is_stall = [&](const decision& it) {
+        const site_action* const action = schedule.actions.find(it.action);
+        return action != nullptr && action->kind == fault_kind::stall;
+    };
+    if (std::ranges::any_of(decisions, is_stall) ||
+        (query.contents == wanted::offers && query.plan->allows(fault_kind::stall)))
+        return survey_depth::offers;
+    if (query.contents == wanted::survey) return survey_depth::all;
+    return query.contents == wanted::sites ? survey_depth::neighbours : survey_depth::none;
+}
+
 bool needs_repetition(const prepared_schedule& schedule, const trial_query& query) {
     return schedule.application->bounds.repeats_max > duration{0} ||
            (skips_unobservable(query) && query.plan->allows(fault_kind::crash));
@@ -77,64 +92,6 @@ std::uint32_t overlapping_in(const history& commands) {
     return count;
 }
 
-/// Whether all nodes are up and can reach each other, directly or indirectly.
-bool is_cluster_connected(world& simulation, const std::vector<node_id>& nodes) {
-    std::set<node_id> reached{nodes.front()};
-    std::vector<node_id> frontier{nodes.front()};
-    while (!frontier.empty()) {
-        const node* const host = simulation.find(frontier.back());
-        frontier.pop_back();
-        if (host == nullptr) return false;
-        for (const node_id each : host->connected()) {
-            if (reached.insert(each).second) frontier.push_back(each);
-        }
-    }
-    return reached.size() == nodes.size();
-}
-
-/// Waits until every node knows and can reach every other, as in the orderly start of a real
-/// cluster. With partial views, waits until the cluster is connected. Gives up after a bound if
-/// faults prevent that.
-void wait_for_members(world& simulation, const std::vector<node_id>& nodes) {
-    constexpr duration bound = std::chrono::seconds(30);
-    node* const first = simulation.find(nodes.front());
-    const bool some_know_all = first == nullptr || first->overlay().knows_all();
-    // A client of a server only needs to know a server.
-    const auto is_client = [&](node& member) {
-        return some_know_all && !member.overlay().knows_all();
-    };
-    auto missing = nodes.begin();  // the node that failed the last check
-    const auto complete = [&] {
-        const auto knows_all = [&](node_id id) {
-            node* const host = simulation.find(id);
-            if (host == nullptr) return false;
-            const std::size_t count = host->members().size();
-            return count == nodes.size() || (count > 1 && is_client(*host));
-        };
-        const auto reaches_all = [&](node_id id) {
-            const overlay& routes = simulation.find(id)->overlay();
-            if (is_client(*simulation.find(id))) return routes.next_hop(nodes.front()).has_value();
-            return std::ranges::all_of(nodes, [&](node_id other) {
-                return other == id || routes.next_hop(other).has_value();
-            });
-        };
-        // This runs after every event, so test the cheapest condition first: the node that failed
-        // last, then the membership of all nodes, then the routes.
-        if (!knows_all(*missing)) return false;
-        missing = std::ranges::find_if_not(nodes, knows_all);
-        if (missing != nodes.end()) return false;
-        missing = nodes.begin();
-        return std::ranges::all_of(nodes, reaches_all);
-    };
-    const time_point limit = later(simulation.now(), bound);
-    constexpr duration pause = std::chrono::seconds(1);
-    const time_point deadline = some_know_all ? limit : later(simulation.now(), pause);
-    if (simulation.run_until(complete, deadline) || some_know_all) return;
-    while (!simulation.end() && simulation.now() < limit &&
-           !is_cluster_connected(simulation, nodes))
-        simulation.run_for(pause);
-}
-
 /// Hides all sites from a chooser while it is closed.
 class gated_chooser final : public chooser {
    public:
@@ -154,8 +111,9 @@ class trial_run final : private venue, private trial_control {
     trial_run(const prepared_schedule& schedule, std::span<const decision> decisions,
               const trial_query& query, const run_options& config, workspace& space)
         : schedule_(schedule),
+          is_survey_(query.contents == wanted::survey),
           driver_(schedule, *this, !schedule.decisions.empty() || !decisions.empty()),
-          meter_(query.contents == wanted::tally
+          meter_(query.contents >= wanted::tally
                      ? std::make_unique<behaviour_meter>(config.listener)
                      : nullptr),
           races_(races_for(query)),
@@ -172,6 +130,9 @@ class trial_run final : private venue, private trial_control {
           chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
           gate_(chooser_, !schedule.application->prologue),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
+        if (schedule.application->runs_programs)
+            threads_.emplace(schedule.stalls, survey_for(schedule, decisions, query), nemesis_,
+                             gate_.is_open);
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
@@ -192,7 +153,7 @@ class trial_run final : private venue, private trial_control {
         } else if (query.contents >= wanted::sites) {
             // A search that mutates whole schedules has no decisions to name, so it needs no
             // vocabulary.
-            const bool varies = query.contents == wanted::tally;
+            const bool varies = query.contents >= wanted::tally;
             chooser_.take_labels(varies ? nullptr : query.words);
             if (varies) chooser_.thin_out(salt_of(schedule));
             sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
@@ -212,6 +173,7 @@ class trial_run final : private venue, private trial_control {
             world_.start(all.empty() ? schedule_.nodes : all, [&](node& host) {
                 count_progress();
                 if (!boundary_.is_outside(host.id())) nemesis_.attach(host);
+                if (threads_ && threads_->watches(host.id())) host.set_thread_sites(&*threads_);
                 if (!application.overlays.empty()) know_overlays(host, application.overlays);
                 if (application.start) application.start(host, schedule_.settings);
                 nemesis_.attach_machine(host);
@@ -240,6 +202,7 @@ class trial_run final : private venue, private trial_control {
         return report;
     }
 
+    [[nodiscard]] const partita::trace& events() const { return world_.trace(); }
     [[nodiscard]] partita::trace take_trace() { return world_.take_trace(); }
 
    private:
@@ -301,8 +264,7 @@ class trial_run final : private venue, private trial_control {
         if (!player_) hooks.wake = [this](node_id id) { world_.wake(id); };
         if (skips_unobservable(query)) hooks.observable = &repetition_.observable();
         // A random search skips these numerous sites and restarts nodes between steps instead.
-        hooks.after_others =
-            !player_ && (query.contents != wanted::tally || schedule_.after_others);
+        hooks.after_others = !player_ && (query.contents < wanted::tally || schedule_.after_others);
         hooks.arrivals = races_;
         hooks.has_programs = schedule_.application->runs_programs;
         hooks.control = &boundary_.around(world_.control());
@@ -322,6 +284,7 @@ class trial_run final : private venue, private trial_control {
 
     void fill_tally(outcome& report) {
         report.tally = meter_->take_tally(nemesis_.programs().counts());
+        if (threads_ && is_survey_) report.tally.places = threads_->survey();
         report.tally.time = world_.now().time_since_epoch();
         if (schedule_.application->has_slow_trials)
             report.tally.operations = printed_operations(world_.trace());
@@ -553,6 +516,7 @@ class trial_run final : private venue, private trial_control {
     }
 
     const prepared_schedule& schedule_;
+    bool is_survey_;
     driver driver_;                                 // fibers of world_ refer to its steps
     std::vector<std::unique_ptr<client>> clients_;  // fibers of world_ refer to these
     std::unique_ptr<behaviour_meter> meter_;        // null: no tally was requested
@@ -564,6 +528,7 @@ class trial_run final : private venue, private trial_control {
     scripted_chooser chooser_;
     gated_chooser gate_;
     partita::nemesis nemesis_;
+    std::optional<thread_visits> threads_;  // only with programs
     std::optional<std::string> bad_argument_;
     bool only_repeats_ = false;   // quiescent except for periodic timers
     std::uint64_t position_ = 0;  // of the last invocation or response
@@ -573,10 +538,29 @@ class trial_run final : private venue, private trial_control {
 
 outcome run_trial(const prepared_schedule& schedule, std::span<const decision> decisions,
                   const trial_query& query, const run_options& config, workspace& space) {
-    trial_run trial(schedule, decisions, query, config, space);
-    outcome report = trial.run();
-    if (query.with_trace) report.trace = trial.take_trace();
-    return report;
+    constexpr int amendments_max = 16;
+    const auto& amend = schedule.application->amend;
+    std::optional<prepared_schedule> amended;
+    std::map<std::string, std::string> amendments;
+    for (int attempt = 0;; ++attempt) {
+        std::optional<std::pair<std::string, std::string>> change;
+        {
+            const prepared_schedule& current = amended ? *amended : schedule;
+            trial_run trial(current, decisions, query, config, space);
+            outcome report = trial.run();
+            if (amend && report.verdict == verdict::inconclusive && attempt < amendments_max)
+                change = amend(trial.events(), current.settings);
+            if (!change) {
+                if (query.with_trace) report.trace = trial.take_trace();
+                if (amended) report.amendments = std::move(amendments);
+                return report;
+            }
+        }
+        if (!amended) amended = schedule;
+        amended->settings.set(change->first, change->second);
+        amendments[change->first] = change->second;
+        if (config.listener != nullptr) config.listener->discard_events();
+    }
 }
 
 }  // namespace partita::detail

@@ -82,6 +82,8 @@ struct passing {
     disk_operation* operation = nullptr;  ///< null for a message
     machine_port* machine = nullptr;      ///< of `here`, if the faults of programs apply to it
     bool is_outside = false;              ///< the message is from or to a node outside the cluster
+    duration* stall = nullptr;            ///< null unless it is the site of a thread
+    bool is_offered = true;               ///< if false, only a schedule can place a fault here
 
     /// Whether the message is at the fault's node and, if the fault names a peer, has these two as
     /// its endpoints, regardless of relays. To block a link, use a partition.
@@ -152,6 +154,7 @@ enum class site_place : std::uint8_t {
     unsynced,         ///< at `NODE at VERB FILE`, when the node crashes before it is synced
     packet,           ///< at `NODE at send|receive MESSAGE` only
     received_packet,  ///< at `NODE at receive MESSAGE` only; NODE may be outside the cluster
+    thread,           ///< at `NODE [thread N] at PLACE`; NODE may be outside the cluster
 };
 /// Whether `label`, such as `n1 at sync db #3`, names a site of this kind.
 [[nodiscard]] bool is_site_of(site_place, std::string_view label);

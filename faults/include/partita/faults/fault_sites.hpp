@@ -8,6 +8,7 @@
 
 #include <partita/faults/active_faults.hpp>
 #include <partita/faults/fault_offers.hpp>
+#include <partita/faults/thread_site.hpp>
 #include <partita/runtime/running_node.hpp>
 
 namespace partita {
@@ -45,6 +46,7 @@ class fault_sites final : private event_gate {
     void release_held();
     void strike(node_id, const site_action&);
     void at_disk(node_id, disk_operation&);
+    [[nodiscard]] duration at_thread(const thread_site&, bool is_offered);
     [[nodiscard]] bool admits_local(envelope_ptr&);
     void at_timer(node_id, const envelope&);
     void at_peer(node_id, node_id peer);
@@ -74,6 +76,8 @@ class fault_sites final : private event_gate {
     [[nodiscard]] disposition at_outside_message(node_id here, direction, const envelope&);
     [[nodiscard]] disposition choose_at_outside_packet(node_id here, direction, const envelope&,
                                                        site_place);
+    /// Records that a fault has an effect for this much longer.
+    void extend_faults(duration);
     void choose_at_disk(node_id, disk_operation&);
     void choose_between_sent_to(const envelope&);
     void choose_at_moment(node_id, const site&, const envelope&);

@@ -34,7 +34,8 @@
     row(freeze) \
     row(reset) \
     row(segmentation) \
-    row(local_order)
+    row(local_order) \
+    row(stall)
 // clang-format on
 
 namespace partita {

@@ -78,6 +78,10 @@ class nemesis final {
     void attach_machine(node& target) { sites_.attach_machine(target); }
     /// Call before a disk operation of the node, and before one of its timers fires.
     void at_disk(node_id id, disk_operation& operation) { sites_.at_disk(id, operation); }
+    /// Call when a thread of a program visits a site. Returns how long it stalls.
+    [[nodiscard]] duration at_thread(const thread_site& visit, bool is_offered) {
+        return sites_.at_thread(visit, is_offered);
+    }
     void at_timer(node_id id, const envelope& timer) { sites_.at_timer(id, timer); }
     /// Call when a timer, the receipt of a write or a message of a node to itself is due. False: it
     /// waits, and message_waits::take_next() returns it later.
@@ -99,7 +103,8 @@ class nemesis final {
     /// restart (`fault restart`, `crash ... for`, `fault resolve_all`).
     void settle();
     [[nodiscard]] bool is_settling() const { return settling_; }
-    /// When a fault last began or ended.
+    /// When a fault last began or ended. In the future while a packet, a thread or a disk operation
+    /// of a program is delayed.
     [[nodiscard]] time_point last_fault() const { return last_fault_; }
     /// Every node that crashed, paused or was partitioned, in order of occurrence.
     [[nodiscard]] const std::vector<node_id>& faulty() const { return offers_.budget().faulty(); }

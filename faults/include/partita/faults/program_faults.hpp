@@ -17,6 +17,7 @@ struct program_fault_counts {
     std::uint32_t freezes = 0;
     std::uint32_t resets = 0;
     std::uint32_t segmentations = 0;
+    std::uint32_t stalls = 0;
 };
 
 /// Applies faults to the programs of nodes, and tracks which have ended or are frozen. The machine
@@ -43,6 +44,7 @@ class program_faults {
     /// Requires: the action fits the packet at that node's machine.
     void alter_stream(node_id, stream_action, const envelope& packet, std::uint64_t bytes);
 
+    void count_stall() { ++counts_.stalls; }
     [[nodiscard]] const program_fault_counts& counts() const { return counts_; }
 
    private:

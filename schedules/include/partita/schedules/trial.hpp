@@ -3,6 +3,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -39,6 +40,7 @@ enum class wanted : std::uint8_t {
     offers,   ///< what a search can branch on
     sites,    ///< the labels of all sites; and the true hash of a trial that ends its process
     tally,    ///< the same, and a trial_tally
+    survey,   ///< the same, with trial_tally::places, which slows programs down
 };
 
 /// One trial to be run: a schedule, and decisions on top of it.
@@ -55,6 +57,19 @@ struct function_outcomes {
     std::uint64_t ok = 0;
     std::uint64_t failed = 0;
     std::uint64_t unknown = 0;
+};
+
+/// The visits of one place in a program at which a stall could matter.
+struct place_visits {
+    std::string node;
+    std::string place;
+    std::uint8_t kind = 0;    ///< a place_kind
+    std::uint64_t group = 0;  ///< see thread_visit
+    bool is_own_code = false;
+    std::uint32_t thread = 0;  ///< 0: the ordinals count the visits of all threads
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
+    bool has_more = false;  ///< later visits were not counted
 };
 
 /// Statistics of a trial, for guided search and its summary.
@@ -75,9 +90,10 @@ struct trial_tally {
         stopped,
         frozen,
         reset,
-        segmented
+        segmented,
+        stalled
     };
-    static constexpr std::size_t effect_count = segmented + 1;
+    static constexpr std::size_t effect_count = stalled + 1;
     std::array<std::uint32_t, effect_count> effects{};
     /// For each command of the application, in order: counts of ok, failed and unknown outcomes.
     std::vector<std::array<std::uint32_t, 3>> commands;
@@ -90,6 +106,7 @@ struct trial_tally {
     std::uint32_t crashed_after = 0;  ///< that were the last event of a node before it crashed
     std::uint32_t waited_for = 0;  ///< that happened at a node while a message was under way to it
     std::vector<function_outcomes> operations{};  ///< of the printed history, sorted by name
+    std::vector<place_visits> places{};
 };
 
 /// A wait of a message that only some searches need to try.
@@ -133,9 +150,12 @@ struct trial_report {
     std::uint32_t unobservable = 0;  ///< faults left out; see fault_plan::skips_unobservable
     /// `hold MESSAGE until EVENT` for each `hold MESSAGE past N` of the schedule.
     std::vector<deviation> named_holds{};
+    /// Parameters that the trial needed and has set itself; see application::amend.
+    std::map<std::string, std::string> amendments{};
 };
 
-/// The schedule of that trial, with `hold MESSAGE until EVENT` in place of `hold MESSAGE past N`.
+/// The schedule of that trial, with `hold MESSAGE until EVENT` in place of `hold MESSAGE past N`,
+/// and with its amendments.
 [[nodiscard]] schedule with_named_events(schedule, const trial_report&);
 
 }  // namespace partita

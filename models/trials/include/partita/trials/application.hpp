@@ -30,6 +30,7 @@ struct channel_options;
 struct message_rewrite;
 struct overlay_row;
 struct read_fault;
+struct traced_event;
 struct violation;
 struct worklist_notes;
 
@@ -54,6 +55,11 @@ class settings {
     [[nodiscard]] std::uint64_t number(std::string_view name) const;
     [[nodiscard]] bool is(std::string_view name, std::string_view candidate) const {
         return value(name) == candidate;
+    }
+    [[nodiscard]] bool has(std::string_view name) const { return values_.contains(name); }
+    /// Requires: the value is valid.
+    void set(const std::string& name, std::string new_value) {
+        values_[name] = std::move(new_value);
     }
 
    private:
@@ -226,6 +232,13 @@ struct told_note {
     std::function<std::string(std::span<const std::byte>)> in_words;
 };
 
+/// What one thread of a program does in an event.
+struct thread_step {
+    std::uint32_t thread = 0;
+    std::string text;   ///< `pwrite64`, or `stalls for 4ms before munmap in unmap (file.c:12)`
+    duration stall{0};  ///< 0 unless it is a stall
+};
+
 /// Bounds of one trial; hitting one is the verdict `inconclusive`, never a hang.
 struct trial_bounds {
     std::uint64_t events_max = 1'000'000;
@@ -325,6 +338,12 @@ struct application {
     /// Examines a trial whose properties hold. If too little happened for that to count, returns
     /// the reason, and the trial is inconclusive.
     std::function<std::optional<violation>(const evidence&, bool is_disturbed)> incomplete;
+    /// Examines an inconclusive trial. If it must run again with another value of a parameter,
+    /// returns the name and that value. A stored counterexample then has the value.
+    std::function<std::optional<std::pair<std::string, std::string>>(const trace&, const settings&)>
+        amend;
+    /// Returns nothing for an event that no thread has caused. Most need `detail_parameter`.
+    std::function<std::optional<thread_step>(const trace&, const traced_event&)> thread_step_in;
     /// The default faults of a search. Null: the usual ones.
     std::function<declared_faults(const settings&)> usual_faults;
     /// Whether each node is a machine_port, so that faults of programs and connections apply.

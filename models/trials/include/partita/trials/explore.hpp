@@ -11,6 +11,7 @@
 #include <partita/schedules/search.hpp>
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/stalls.hpp>
 
 namespace partita {
 
@@ -55,6 +56,7 @@ struct explore_outcome {
     std::optional<violation> overlap_violation{};
     std::uint64_t abandoned = 0;  ///< trials that reached a bound after a long wait was drawn
     std::vector<function_outcomes> operations{};  ///< totals of trial_tally::operations
+    std::optional<stall_coverages> stalls{};      ///< if the plan allows them
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that
@@ -75,6 +77,10 @@ struct explore_outcome {
 /// without them. May delay one message instead, if `plan` allows that. Otherwise returns `failing`
 /// unchanged. Runs at most two trials per message.
 [[nodiscard]] schedule steadied(const schedule& failing, runner&, const fault_plan* plan = nullptr);
+
+/// Continues a shrink whose result has stalls: looks for fewer of them, and removes the parameters
+/// that the search added for them. Returns other results unchanged.
+[[nodiscard]] shrink_outcome with_fewer_stalls(shrink_outcome, runner&, const shrink_options&);
 
 /// For shrink_options::last_resort: removes one command or lasting fault and pairs each result with
 /// many world seeds. The step may matter only through a random choice, such as which node was

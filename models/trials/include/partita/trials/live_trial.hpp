@@ -21,7 +21,7 @@ class trial_control {
     [[nodiscard]] virtual node* find(node_id) = 0;
     /// How many deviations have met their sites.
     [[nodiscard]] virtual std::size_t deviations_met() const = 0;
-    /// When a fault last began or ended. In the future while a packet of a program is delayed.
+    /// When a fault last began or ended. In the future while a program is still delayed.
     [[nodiscard]] virtual time_point last_fault() const = 0;
     [[nodiscard]] virtual time_point now() const = 0;
     /// While this is off, no deviation fires, no message is held, and searches see no sites.

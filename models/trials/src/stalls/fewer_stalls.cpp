@@ -1,0 +1,67 @@
+#include <partita/trials/explore.hpp>
+
+#include <partita/text/duration.hpp>
+
+namespace partita {
+namespace {
+
+/// Keeps the candidate if it fails in the same way.
+bool try_instead(schedule candidate, shrink_outcome& current, runner& trials) {
+    trial_report report = trials.run_one({&candidate, {}, wanted::sites});
+    ++current.trials;
+    if (!report.violation || !same_failure(*report.violation, *current.report.violation))
+        return false;
+    current.smallest = with_named_events(std::move(candidate), report);
+    current.report = std::move(report);
+    return true;
+}
+
+/// Computing takes no time, so a shrink often leaves a stall of a nanosecond. A round length with a
+/// margin still fails after small edits, and can be tried on Linux with a sleep.
+void lengthen_stall(std::size_t index, shrink_outcome& current, runner& trials) {
+    using namespace std::chrono_literals;
+    constexpr std::array<duration, 12> lengths{1ms,   2ms,   5ms,   10ms, 20ms, 50ms,
+                                               100ms, 200ms, 500ms, 1s,   2s,   5s};
+    constexpr int attempts_max = 3;
+    const duration least =
+        parse_duration(current.smallest.deviations[index].arguments.back()).value();
+    int attempts = 0;
+    for (const duration each : lengths) {
+        if (each < least * 3 / 2) continue;
+        schedule candidate = current.smallest;
+        candidate.deviations[index].arguments.back() = to_text(each);
+        if (try_instead(std::move(candidate), current, trials) || ++attempts == attempts_max)
+            return;
+    }
+}
+
+}  // namespace
+
+shrink_outcome with_fewer_stalls(shrink_outcome current, runner& trials,
+                                 const shrink_options& options) {
+    if (!current.minimal || !current.report.violation) return current;
+    // Many failures need two stalls, so a search for fewer than that would often be in vain.
+    constexpr std::size_t few = 2;
+    for (std::size_t count = 1; count <= few && stall_count(current.smallest) > few; ++count) {
+        const nearby_stalls fewer = search_nearby_stalls(
+            current.smallest, *current.report.violation, trials, {.stalls_max = count});
+        const std::size_t spent = current.trials + fewer.trials;
+        current.trials = 0;
+        if (fewer.failing) current = shrink(*fewer.failing, trials, options);
+        current.trials += spent;
+    }
+    for (std::size_t index = 0; index < current.smallest.deviations.size(); ++index) {
+        if (current.smallest.deviations[index].action == "stall")
+            lengthen_stall(index, current, trials);
+    }
+    std::vector<std::string_view> parameters{start_parameter, processors_parameter};
+    if (stall_count(current.smallest) != 0) parameters.emplace_back("seed");
+    for (const std::string_view name : parameters) {
+        schedule candidate = current.smallest;
+        if (candidate.application.parameters.erase(std::string(name)) != 0)
+            (void)try_instead(std::move(candidate), current, trials);
+    }
+    return current;
+}
+
+}  // namespace partita

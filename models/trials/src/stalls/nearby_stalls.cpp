@@ -1,0 +1,162 @@
+// Searches for other stalls that cause a known failure. A stall changes all that follows it, so
+// removing or moving one at a time often loses a failure that another choice shows again.
+
+#include <partita/trials/stalls.hpp>
+
+#include <algorithm>
+
+#include <partita/faults/thread_site.hpp>
+#include <partita/text/duration.hpp>
+
+#include "place_table.hpp"
+
+namespace partita {
+namespace detail {
+namespace {
+
+/// A stall of the stored schedule, and the places that could stand for it.
+struct stored_stall {
+    deviation line;
+    duration length{0};
+    const surveyed_place* same = nullptr;       ///< null if the program no longer reaches it
+    std::vector<const surveyed_place*> nearby;  ///< in the same function
+    const place_table* table = nullptr;         ///< null if its node has no places
+};
+
+class nearby_stall_search {
+   public:
+    nearby_stall_search(const schedule& input, runner& trials) : base_(input) {
+        std::erase_if(base_.deviations, [](const deviation& it) { return it.action == "stall"; });
+        // With its stalls, because a place may be reached only after another stall.
+        const trial_report report = trials.run_one({&input, {}, wanted::survey});
+        base_ = with_named_events(std::move(base_), report);
+        work_ = report.tally.events;
+        for (const place_visits& each : report.tally.places) {
+            tables_[each.node].add(each);
+            if (each.thread == 0 && static_cast<place_kind>(each.kind) == place_kind::call)
+                work_ += each.last;
+        }
+        for (const deviation& each : input.deviations) {
+            if (each.action == "stall") stalls_.push_back(locate(each));
+        }
+    }
+
+    [[nodiscard]] bool has_places() const {
+        return std::ranges::none_of(stalls_,
+                                    [](const stored_stall& it) { return it.nearby.empty(); });
+    }
+    [[nodiscard]] bool can_draw() const {
+        return std::ranges::any_of(stalls_,
+                                   [](const stored_stall& it) { return it.table != nullptr; });
+    }
+
+    [[nodiscard]] std::size_t affordable_trials() const {
+        constexpr std::uint64_t work_max = 6'000'000;
+        constexpr std::uint64_t trials_min = 24;
+        constexpr std::uint64_t trials_max = 512;
+        return std::clamp(work_max / (work_ + 1), trials_min, trials_max);
+    }
+
+    /// Requires: can_draw().
+    [[nodiscard]] schedule draw(std::size_t stalls_max) {
+        constexpr std::uint64_t seeds = 1'000'000;
+        schedule draft = base_;
+        if (random_.chance(1, 2))
+            draft.application.parameters["seed"] = std::to_string(1 + random_.below(seeds));
+        std::vector<const stored_stall*> order;
+        for (const stored_stall& each : stalls_) {
+            if (each.table != nullptr) order.push_back(&each);
+        }
+        random_.shuffle(order);
+        order.resize(std::min(order.size(), stalls_max));
+        const std::uint64_t visits_max = stalls_max / order.size();
+        for (const stored_stall* const each : order) {
+            if (each->same != nullptr && order.size() > 1 && random_.chance(1, 2)) {
+                add_stall(draft, each->line.site, each->length);
+            } else {
+                add_replacement(*each, visits_max, draft);
+            }
+        }
+        return canonical(std::move(draft));
+    }
+
+   private:
+    [[nodiscard]] stored_stall locate(const deviation& line) const {
+        const thread_site site = parse_thread_site(line.site.text()).value();
+        stored_stall stall{
+            .line = line, .length = parse_duration(line.arguments.back()).value(), .nearby = {}};
+        const auto table = tables_.find(site.node);
+        if (table == tables_.end()) return stall;
+        stall.table = &table->second;
+        for (const auto& [name, place] : stall.table->places()) {
+            if (name == site.place) stall.same = &place;
+            if (function_of_place(name) == function_of_place(site.place))
+                stall.nearby.push_back(&place);
+        }
+        // The place of a file without symbols names the whole file.
+        if (site.place.find('@') != std::string::npos && stall.same != nullptr)
+            stall.nearby = {stall.same};
+        return stall;
+    }
+
+    void add_replacement(const stored_stall& stall, std::uint64_t visits_max, schedule& draft) {
+        constexpr std::uint64_t visit_doublings = 6;
+        const surveyed_place* place = stall.same;
+        if (place == nullptr || random_.chance(1, 2)) {
+            place = !stall.nearby.empty() && random_.chance(3, 4)
+                        ? stall.nearby[random_.below(stall.nearby.size())]
+                        : &stall.table->draw_place(stall.table->draw_kind(random_), random_);
+        }
+        const std::uint64_t count =
+            std::min(visits_max, std::uint64_t{1} << random_.below(visit_doublings));
+        const bool keeps_length = random_.chance(1, 2);
+        const duration scale = draw_stall_scale(random_);
+        for (const site_label& each : draw_visits(*place, count, random_))
+            add_stall(draft, each, keeps_length ? stall.length : draw_stall_length(scale, random_));
+    }
+
+    schedule base_;
+    std::map<std::string, place_table> tables_;
+    std::vector<stored_stall> stalls_;
+    std::uint64_t work_ = 0;
+    random_source random_{name_hash("nearby stalls")};
+};
+
+}  // namespace
+}  // namespace detail
+
+std::size_t stall_count(const schedule& input) {
+    return static_cast<std::size_t>(
+        std::ranges::count(input.deviations, "stall", &deviation::action));
+}
+
+nearby_stalls search_nearby_stalls(const schedule& input, const violation& expected, runner& trials,
+                                   const nearby_stall_options& options) {
+    constexpr std::size_t trials_at_once = 4;
+    detail::nearby_stall_search search(input, trials);
+    nearby_stalls found{.failing = {}, .has_places = search.has_places()};
+    const std::size_t trials_max = options.trials_max.value_or(search.affordable_trials());
+    while (search.can_draw() && !found.failing && found.trials < trials_max) {
+        std::vector<schedule> batch(std::min(trials_at_once, trials_max - found.trials));
+        std::vector<trial_request> requests;
+        requests.reserve(batch.size());
+        for (schedule& each : batch) {
+            each = search.draw(options.stalls_max);
+            requests.push_back({&each, {}, wanted::verdict});
+        }
+        found.trials += batch.size();
+        trials.run(requests, [&](std::size_t index, const trial_report& report) {
+            if (found.failing || !report.violation) return;
+            if (!same_failure(*report.violation, expected)) return void(++found.undecided);
+            schedule failing = with_named_events(batch[index], report);
+            std::size_t position = 0;
+            std::erase_if(failing.deviations,
+                          [&](const deviation&) { return !report.met.at(position++); });
+            found.failing = std::move(failing);
+        });
+    }
+    if (found.failing) found.report = trials.run_one({&*found.failing, {}, wanted::sites});
+    return found;
+}
+
+}  // namespace partita

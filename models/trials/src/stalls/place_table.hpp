@@ -1,0 +1,57 @@
+#pragma once
+
+#include <array>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <partita/runtime/random_source.hpp>
+#include <partita/runtime/thread_site_port.hpp>
+#include <partita/schedules/trial.hpp>
+
+namespace partita::detail {
+
+/// A place that surveys have reached, with the visits of all threads first, then those of each.
+using surveyed_place = std::vector<place_visits>;
+
+/// The places of one node, for drawing stalls.
+class place_table {
+   public:
+    /// Merges the visits with those of earlier surveys.
+    void add(const place_visits&);
+
+    [[nodiscard]] const std::map<std::string, surveyed_place>& places() const { return places_; }
+    [[nodiscard]] std::size_t count(place_kind kind) const { return counts_.at(index_of(kind)); }
+    /// Requires: it has a place.
+    [[nodiscard]] place_kind draw_kind(random_source&) const;
+    /// Draws a group first, often of the program's own code, so that the runtime of its language
+    /// does not get most stalls.
+    /// Requires: it has a place of this kind.
+    [[nodiscard]] const surveyed_place& draw_place(place_kind, random_source&) const;
+
+   private:
+    using place_groups = std::map<std::uint64_t, std::vector<const surveyed_place*>>;
+
+    [[nodiscard]] static std::size_t index_of(place_kind kind) {
+        return static_cast<std::size_t>(kind);
+    }
+
+    std::map<std::string, surveyed_place> places_;
+    // By kind: all places, and those of the program's own code.
+    std::array<place_groups, place_kinds> groups_;
+    std::array<place_groups, place_kinds> own_groups_;
+    std::array<std::size_t, place_kinds> counts_{};
+};
+
+/// The shortest of a range of lengths, which ends at eight times that.
+[[nodiscard]] duration draw_stall_scale(random_source&);
+[[nodiscard]] duration draw_stall_length(duration scale, random_source&);
+
+/// Returns the labels of one visit, or of up to `count_max` successive ones.
+[[nodiscard]] std::vector<site_label> draw_visits(const surveyed_place&, std::uint64_t count_max,
+                                                  random_source&);
+
+/// Adds a stall, unless the schedule has one at that site.
+void add_stall(schedule&, const site_label&, duration length);
+
+}  // namespace partita::detail

@@ -1,0 +1,179 @@
+#include "stall_generator.hpp"
+
+#include <algorithm>
+
+#include <partita/faults/fault_row.hpp>
+#include <partita/faults/thread_site.hpp>
+#include <partita/runtime/trace_event.hpp>
+
+namespace partita::detail {
+namespace {
+
+/// Enough for Go to run other goroutines while two threads stall.
+constexpr std::string_view several_processors = "4";
+
+bool has_several_processors(const schedule& input) {
+    const auto entry = input.application.parameters.find(std::string(processors_parameter));
+    return entry != input.application.parameters.end() && entry->second == several_processors;
+}
+
+}  // namespace
+
+stall_generator::stall_generator(const application& application, const schedule& base,
+                                 const fault_plan& plan, std::uint64_t seed)
+    : base_(base), plan_(plan), random_(mix_bits(seed ^ name_hash("stalls"))) {
+    const settings config = settings_of(application, base.application).value();
+    const auto is_automatic = [&](std::string_view name) {
+        return config.has(name) && config.is(name, automatic_value);
+    };
+    varies_processors_ = is_automatic(processors_parameter);
+    varies_start_ = is_automatic(start_parameter);
+    for (const node_id each : nodes_of(config)) servers_.insert(each.name());
+    has_other_faults_ = std::ranges::any_of(all_fault_kinds(), [&](fault_kind kind) {
+        return kind != fault_kind::stall && plan.allows(kind);
+    });
+}
+
+/// Later surveys have stalls and other seeds, so they reach the code for contention too.
+std::optional<schedule> stall_generator::next_survey() {
+    constexpr std::uint64_t trials_per_survey = 128;
+    if (tables_.front().empty()) return std::nullopt;
+    schedule draft = base_;
+    if (surveys_ == 1 && varies_processors_) {
+        draft.application.parameters[std::string(processors_parameter)] = several_processors;
+    } else if (trials_ >= trials_per_survey * surveys_ * surveys_) {
+        add_stalls(draft);
+    } else {
+        return std::nullopt;
+    }
+    ++surveys_;
+    return draft;
+}
+
+void stall_generator::learn(const schedule& input, const trial_report& report) {
+    if (trials_++ == 0)
+        has_packets_ = (report.tally.kinds >> static_cast<unsigned>(event_kind::send) & 1) != 0;
+    node_tables& tables = tables_.at(varies_processors_ && has_several_processors(input) ? 1 : 0);
+    for (const place_visits& each : report.tally.places) {
+        if (plan_.covers(node_id(each.node))) tables[each.node].add(each);
+    }
+    for (std::size_t index = 0; index < input.deviations.size(); ++index) {
+        const deviation& each = input.deviations[index];
+        if (each.action != "stall" || index >= report.met.size() || !report.met[index]) continue;
+        const thread_site site = parse_thread_site(each.site.text()).value();
+        used_.emplace(site.node, site.place);
+    }
+}
+
+/// Without packets, most other faults cannot act.
+bool stall_generator::is_turn() {
+    if (tables_.front().empty()) return false;
+    return !has_other_faults_ || (has_packets_ ? random_.chance(1, 3) : random_.chance(7, 8));
+}
+
+bool stall_generator::combines() {
+    return has_other_faults_ && has_packets_ && random_.chance(1, 4);
+}
+
+/// Servers are the usual subject of a test.
+const stall_generator::node_tables::value_type& stall_generator::draw_node(
+    const node_tables& tables) {
+    constexpr std::size_t server_weight = 4;
+    std::vector<const node_tables::value_type*> choice;
+    for (const auto& each : tables)
+        choice.insert(choice.end(), servers_.contains(each.first) ? server_weight : 1, &each);
+    return *choice[random_.below(choice.size())];
+}
+
+/// A program may draw its whole workload at its start.
+void stall_generator::vary_world(schedule& draft) {
+    constexpr std::uint64_t seeds = 1'000'000;
+    auto& parameters = draft.application.parameters;
+    if (varies_processors_) {
+        parameters.erase(std::string(processors_parameter));
+        if (!tables_.back().empty() && random_.chance(1, 2))
+            parameters.emplace(processors_parameter, several_processors);
+    }
+    if (random_.chance(1, 4)) return;
+    parameters.try_emplace("seed", std::to_string(1 + random_.below(seeds)));
+    if (varies_start_) parameters.try_emplace(std::string(start_parameter), "fresh");
+}
+
+duration stall_generator::draw_length(duration scale) {
+    const auto sizes = plan_.sizes_of(fault_kind::stall);
+    if (std::ranges::equal(sizes, row_of(fault_kind::stall).sizes))
+        return draw_stall_length(scale, random_);
+    return sizes[random_.below(sizes.size())];
+}
+
+/// Many stalls hide each other, so most trials have few places. Among thousands, a trial takes
+/// more, because most of them do not matter.
+void stall_generator::add_at_places(const place_table& table, schedule& draft) {
+    using namespace std::chrono_literals;
+    constexpr std::array<std::uint64_t, 8> few_places{1, 1, 1, 2, 2, 2, 3, 5};
+    constexpr std::array<std::uint64_t, 8> visit_counts{1, 1, 1, 1, 2, 4, 16, 32};
+    constexpr std::uint64_t places_per_extra = 256;
+    constexpr std::uint64_t places_max = 24;
+    constexpr std::uint64_t stalls_max = 96;
+    constexpr duration total_max = 10s;
+    const bool mixes_kinds = random_.chance(1, 3);
+    place_kind kind = table.draw_kind(random_);
+    const duration scale = draw_stall_scale(random_);
+    const std::uint64_t places =
+        std::min(few_places.at(random_.below(few_places.size())) +
+                     random_.below(1 + table.count(kind) / places_per_extra),
+                 places_max);
+    duration total{0};
+    for (std::uint64_t index = 0; index < places; ++index) {
+        const std::uint64_t count =
+            std::min(visit_counts.at(random_.below(visit_counts.size())), stalls_max / places);
+        for (const site_label& each :
+             draw_visits(table.draw_place(kind, random_), count, random_)) {
+            const duration length = draw_length(scale);
+            if (total < total_max) add_stall(draft, each, length);
+            total += length;
+        }
+        if (mixes_kinds) kind = table.draw_kind(random_);
+    }
+}
+
+/// Otherwise a process often ends before its other threads have run.
+void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
+    const auto exit = table.places().find("exit_group");
+    if (exit == table.places().end() || !random_.chance(1, 3)) return;
+    add_stall(draft, draw_visits(exit->second, 1, random_).front(),
+              draw_length(std::chrono::seconds(1)));
+}
+
+void stall_generator::add_stalls(schedule& draft) {
+    vary_world(draft);
+    const bool is_parallel = varies_processors_ && has_several_processors(draft);
+    const place_table& table = draw_node(tables_.at(is_parallel ? 1 : 0)).second;
+    const std::size_t others = draft.deviations.size();
+    add_at_places(table, draft);
+    add_at_exit(table, draft);
+    const std::size_t allowed = plan_.most_of(fault_kind::stall);
+    while (draft.deviations.size() - others > allowed) {
+        const auto index = others + random_.below(draft.deviations.size() - others);
+        draft.deviations.erase(draft.deviations.begin() + static_cast<std::ptrdiff_t>(index));
+    }
+    draft = canonical(std::move(draft));
+}
+
+stall_coverages stall_generator::coverage() const {
+    std::map<std::pair<std::string, std::string>, std::uint8_t> kinds;
+    for (const node_tables& tables : tables_) {
+        for (const auto& [node, table] : tables) {
+            for (const auto& [name, place] : table.places())
+                kinds[{node, name}] = place.front().kind;
+        }
+    }
+    stall_coverages counts{};
+    for (const auto& [place, kind] : kinds) {
+        ++counts.at(kind).reached;
+        counts.at(kind).used += used_.count(place);
+    }
+    return counts;
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include <partita/faults/plan.hpp>
+#include <partita/trials/stalls.hpp>
+
+#include "place_table.hpp"
+
+namespace partita::detail {
+
+/// Adds stalls to the schedules of a random search. It draws them from the places that *surveys*
+/// have reached: a few trials that ask for wanted::survey. The output depends only on the seed and
+/// the sequence of calls.
+class stall_generator {
+   public:
+    /// `base` is the undisturbed schedule, and must outlive this. Requires: the plan allows stalls.
+    stall_generator(const application&, const schedule& base, const fault_plan&,
+                    std::uint64_t seed);
+
+    /// Returns a schedule that should be surveyed before the next batch, if there is one.
+    [[nodiscard]] std::optional<schedule> next_survey();
+    void learn(const schedule&, const trial_report&);
+
+    /// Whether the next trial should have stalls.
+    [[nodiscard]] bool is_turn();
+    /// Whether it should have other faults too.
+    [[nodiscard]] bool combines();
+    /// Requires: is_turn().
+    void add_stalls(schedule&);
+
+    [[nodiscard]] stall_coverages coverage() const;
+
+   private:
+    /// By node.
+    using node_tables = std::map<std::string, place_table>;
+
+    [[nodiscard]] const node_tables::value_type& draw_node(const node_tables&);
+    void vary_world(schedule&);
+    void add_at_places(const place_table&, schedule&);
+    void add_at_exit(const place_table&, schedule&);
+    [[nodiscard]] duration draw_length(duration scale);
+
+    const schedule& base_;
+    fault_plan plan_;
+    std::set<std::string> servers_;
+    bool varies_processors_ = false;
+    bool varies_start_ = false;
+    bool has_other_faults_ = false;
+    bool has_packets_ = false;           // the undisturbed trial
+    std::array<node_tables, 2> tables_;  // as the base has it, and with several processors
+    std::uint64_t trials_ = 0;
+    std::uint64_t surveys_ = 1;                           // the undisturbed trial is the first
+    std::set<std::pair<std::string, std::string>> used_;  // nodes and places
+    random_source random_;
+};
+
+}  // namespace partita::detail

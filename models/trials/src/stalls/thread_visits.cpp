@@ -1,0 +1,87 @@
+#include "thread_visits.hpp"
+
+#include <algorithm>
+
+namespace partita::detail {
+
+thread_visits::thread_visits(const std::vector<thread_site>& stalls, survey_depth depth,
+                             nemesis& injector, const bool& is_open)
+    : stalls_(stalls), depth_(depth), injector_(injector), is_open_(is_open) {}
+
+bool thread_visits::watches(node_id id) const {
+    return depth_ >= survey_depth::all ||
+           std::ranges::count(stalls_, id.name(), &thread_site::node) != 0;
+}
+
+std::optional<thread_watch> thread_visits::watch(node_id id) {
+    if (!is_open_) return std::nullopt;
+    thread_watch request{.choices = {}, .depth = depth_};
+    for (const thread_site& each : stalls_) {
+        if (each.node != id.name()) continue;
+        const std::uint64_t past = nodes_[id][each.place].threads[each.thread].count;
+        if (each.ordinal > past)
+            request.choices.push_back({each.place, each.thread, each.ordinal - past});
+    }
+    return request;
+}
+
+/// Each visit has a label with its thread and one without. The chooser gets only those that the
+/// trial can use: for its offers, for its stalls, or for a repair of these.
+bool thread_visits::is_site(const std::string& node, const thread_visit& report,
+                            std::uint32_t thread) const {
+    if (depth_ == survey_depth::offers && thread == 0) return true;
+    return std::ranges::any_of(stalls_, [&](const thread_site& it) {
+        const bool is_near = depth_ == survey_depth::neighbours &&
+                             function_of_place(it.place) == function_of_place(report.place);
+        return it.thread == thread && (it.place == report.place || is_near) && it.node == node;
+    });
+}
+
+duration thread_visits::visit(node_id id, const thread_visit& report) {
+    if (!is_open_) return duration{0};
+    place_table& places = nodes_[id];
+    auto entry = places.find(report.place);
+    if (entry == places.end()) entry = places.emplace(report.place, place_state{}).first;
+    place_state& place = entry->second;
+    place.kind = report.kind;
+    place.group = report.group;
+    place.is_own_code = report.is_own_code;
+    place.has_more = place.has_more || report.is_last;
+    const std::string node = id.name();
+    duration time{0};
+    for (const std::uint32_t thread : {report.thread, 0U}) {
+        visit_range& visits = place.threads[thread];
+        ++visits.count;
+        if (report.is_concurrent) visits.last = visits.count;
+        if (visits.first == 0) visits.first = visits.last;
+        if (!is_site(node, report, thread)) continue;
+        time += injector_.at_thread({node, thread, entry->first, visits.count},
+                                    report.is_concurrent && thread == 0);
+    }
+    return time;
+}
+
+std::vector<place_visits> thread_visits::survey() const {
+    std::vector<place_visits> all;
+    for (const auto& [id, places] : nodes_) {
+        for (const auto& [name, place] : places) {
+            for (const auto& [thread, visits] : place.threads) {
+                // Few visits of an access are counted, so they say little about one thread.
+                if (visits.first == 0 || (thread != 0 && place.kind == place_kind::access))
+                    continue;
+                all.push_back({.node = id.name(),
+                               .place = name,
+                               .kind = static_cast<std::uint8_t>(place.kind),
+                               .group = place.group,
+                               .is_own_code = place.is_own_code,
+                               .thread = thread,
+                               .first = visits.first,
+                               .last = visits.last,
+                               .has_more = place.has_more});
+            }
+        }
+    }
+    return all;
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <partita/faults/nemesis.hpp>
+#include <partita/runtime/thread_site_port.hpp>
+#include <partita/schedules/trial.hpp>
+
+namespace partita::detail {
+
+/// Numbers the visits that the machines of one trial report, and makes sites of them. The numbers
+/// continue after a restart of a program or a machine.
+class thread_visits final : public thread_site_port {
+   public:
+    /// `stalls` are those of the schedule. `is_open` tells whether the trial has sites at the
+    /// moment. All arguments must outlive this.
+    thread_visits(const std::vector<thread_site>& stalls, survey_depth, nemesis&,
+                  const bool& is_open);
+
+    /// Whether the node's machine has anything to report.
+    [[nodiscard]] bool watches(node_id) const;
+    [[nodiscard]] std::optional<thread_watch> watch(node_id) override;
+    duration visit(node_id, const thread_visit&) override;
+
+    /// The visits that were made while a program had several threads, by node and place.
+    [[nodiscard]] std::vector<place_visits> survey() const;
+
+   private:
+    struct visit_range {
+        std::uint64_t count = 0;
+        std::uint64_t first = 0;  ///< of those with a rival; 0: none
+        std::uint64_t last = 0;
+    };
+    struct place_state {
+        place_kind kind = place_kind::call;
+        std::uint64_t group = 0;
+        bool is_own_code = false;
+        bool has_more = false;
+        std::map<std::uint32_t, visit_range> threads;  ///< 0: all
+    };
+    using place_table = std::map<std::string, place_state, std::less<>>;
+
+    [[nodiscard]] bool is_site(const std::string& node, const thread_visit&,
+                               std::uint32_t thread) const;
+
+    const std::vector<thread_site>& stalls_;
+    survey_depth depth_;
+    nemesis& injector_;
+    const bool& is_open_;
+    std::map<node_id, place_table> nodes_;
+};
+
+}  // namespace partita::detail
