@@ -317,7 +317,9 @@ application application_of(const workload& definition) {
     app.for_jepsen = [definition](const history& commands) {
         return history_for_jepsen(definition, commands);
     };
-    app.check_settings = check_parameters;
+    app.check_settings = [](const settings& config) {
+        return check_program_settings(config).and_then([&] { return check_parameters(config); });
+    };
     app.log_parameter = "stderr";
     app = with_programs(std::move(app));
     app.excuse = [gap = app.excuse](const trace& events, const violation& failure) {

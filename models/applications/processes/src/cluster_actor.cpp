@@ -39,30 +39,18 @@ Request content_of(const envelope& message) {
     return content;
 }
 
-std::string wait_text(const thread_wait& wait) {
-    if (wait.call.empty()) return wait.program + " polls in a loop";
-    const std::string place =
-        " in " + wait.call + (wait.subject.empty() ? "" : " on " + wait.subject);
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(wait.waited);
-    if (seconds.count() == 0) return wait.program + " waits" + place;
-    return wait.program + " has waited for " + time_in_words(seconds) + place;
-}
-
-/// Names a few threads: first those that wait on a descriptor, then those that have a timer.
-program_waits waits_in(program_status status) {
-    constexpr std::size_t named_max = 3;
+/// First the threads that wait on a descriptor, then those that wait without a timer.
+void note_waits(context& self, program_status status) {
     std::vector<thread_wait>& threads = status.threads;
     std::ranges::stable_sort(threads, {}, [](const thread_wait& it) {
-        return std::pair(it.subject.empty(), !it.has_timeout);
+        return std::pair(it.subject.empty(), it.has_timeout);
     });
-    std::vector<std::string> texts;
-    for (const thread_wait& each : threads) {
-        if (texts.size() == named_max) break;
-        if (std::string text = wait_text(each); std::ranges::count(texts, text) == 0)
-            texts.push_back(std::move(text));
-    }
-    return {joined(texts, "; ") + status.last_errors,
-            std::ranges::any_of(threads, &thread_wait::has_timeout)};
+    const std::string text = waits_text(threads) + status.last_errors;
+    const bool has_timeout = std::ranges::any_of(threads, &thread_wait::has_timeout);
+    if (!has_timeout && !threads.empty() &&
+        std::ranges::none_of(threads, &thread_wait::awaits_input))
+        self.note(program_deadlock{text});
+    self.note(program_waits{text, has_timeout});
 }
 
 /// Runs the set-up commands, then the program, then the probes. At most one job runs at a time.
@@ -75,6 +63,11 @@ class cluster_actor final : public process_actor {
         if (const history_checker* const checker = options_.checker)
             self.note(history_check{checker->model, checker->consistency});
         if (host().role == host_role::setup) return;
+        if (host().is_faulty && !options_.is_first_start) {
+            // A second run would repeat its operations and values, which no history allows.
+            boot_once(self);
+            return self.note(program_exit{false, host().address.name + " ended in a power loss"});
+        }
         if (options_.is_first_start && !host().setup.empty()) return begin_setup(self);
         after_setup(self);
     }
@@ -95,7 +88,7 @@ class cluster_actor final : public process_actor {
                 self.note(history_withdrawal{line});
             start(self);
         } else if (type == message_type_of<inspect_waits>) {
-            self.note(waits_in(inspect_program(self)));
+            note_waits(self, inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
             sync_disk(self);
         } else if (type == message_type_of<probe_timeout>) {
@@ -208,7 +201,8 @@ class cluster_actor final : public process_actor {
     // ---- the program ----
 
     void on_line(context& self, output_stream stream, std::string_view line) override {
-        if (host().role != host_role::server && stream == output_stream::standard_output) {
+        if (host().role != host_role::server && options_.prints_history &&
+            stream == output_stream::standard_output) {
             self.note(history_line{std::string(line)});
         } else if (options_.logs) {
             self.note(program_output{std::string(line)});
@@ -222,8 +216,9 @@ class cluster_actor final : public process_actor {
 
     void on_killed(context& self, const program_end& end) override {
         self.note(program_killed{end.description});
-        if (is_program_error(end))
-            self.note(program_exit{true, host().address.name + " " + end.description});
+        if (is_program_error(end) || host().is_faulty)
+            self.note(
+                program_exit{is_program_error(end), host().address.name + " " + end.description});
     }
 
     void on_restart(context& self) override { self.note(program_start{host().address.name}); }
@@ -244,13 +239,6 @@ class cluster_actor final : public process_actor {
 };
 
 }  // namespace
-
-std::string time_in_words(duration time) {
-    using namespace std::chrono_literals;
-    if (time % 1min == 0min) return counted(static_cast<std::uint64_t>(time / 1min), "minute");
-    if (time % 1s == 0s) return counted(static_cast<std::uint64_t>(time / 1s), "second");
-    return to_text(time);
-}
 
 std::unique_ptr<behaviour> make_cluster_actor(cluster_actor_options options) {
     return std::make_unique<cluster_actor>(std::move(options));

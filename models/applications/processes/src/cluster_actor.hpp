@@ -15,9 +15,6 @@ inline constexpr std::string_view cluster_actor_name = "process";
 /// Virtual time for one `setup` command, and for a server to become ready.
 inline constexpr std::chrono::minutes setup_time_max{5};
 
-/// `10 minutes`, `90 seconds`.
-[[nodiscard]] std::string time_in_words(duration);
-
 // Requests.
 
 /// Starts a client that is waiting, or the `setup:` commands.
@@ -87,6 +84,7 @@ struct cluster_actor_options {
     bool is_first_start = true;
     bool waits_for_setup = false;  ///< a client starts only at start_client
     bool logs = false;
+    bool prints_history = true;  ///< if it is a client
 };
 [[nodiscard]] std::unique_ptr<behaviour> make_cluster_actor(cluster_actor_options);
 

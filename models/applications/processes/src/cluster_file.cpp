@@ -5,6 +5,7 @@
 #include <cassert>
 #include <filesystem>
 
+#include <partita/applications/program_nodes.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
@@ -107,12 +108,23 @@ class layout_builder {
    public:
     explicit layout_builder(std::string directory) : directory_(std::move(directory)) {}
 
+    /// Faulty clients are numbered after the servers.
+    result<void> count_nodes(const labelled_line& line) {
+        if (line.key == "node") ++last_node_;
+        if (line.key != "faulty") return {};
+        if (!line.host.empty() || line.words.empty())
+            return bad_input("expected `faulty: NAME ...` with the names of clients");
+        for (const std::string& each : line.words) faulty_.insert(lower_case(each));
+        return {};
+    }
+
     result<void> add_host(const labelled_line& line) {
         if (line.key == "node") return add(host_role::server, line);
         if (line.key == "client") return add(host_role::client, line);
         if (line.key == "final") return add(host_role::final_client, line);
-        constexpr std::array other_keys{"setup",  "ready", "env",      "user",    "check",
-                                        "faults", "param", "children", "recovers"};
+        constexpr std::array other_keys{"setup",    "ready",  "env",       "user",
+                                        "check",    "faults", "param",     "children",
+                                        "recovers", "faulty", "processors"};
         if (std::ranges::count(other_keys, line.key) != 0) return {};
         // Without `cluster=`, a schedule has the first line of a cluster file.
         const bool may_be_schedule = line.key.empty() && layout_.hosts.empty();
@@ -132,6 +144,7 @@ class layout_builder {
 
     result<void> add_common_setting(const labelled_line& line) {
         if (!line.host.empty()) return {};
+        if (line.key == "faulty") return check_faulty(line.words);
         if (line.key == "check") return set_checker(line.words);
         if (line.key == "faults") return set_faults(line.words);
         for (cluster_host& each : layout_.hosts) {
@@ -194,16 +207,30 @@ class layout_builder {
         constexpr std::size_t name_bytes_max = 63;
         if (layout_.hosts.size() == cluster_hosts_max)
             return bad_input("more than " + counted(cluster_hosts_max, "program"));
+        const bool is_faulty = role == host_role::client && faulty_.contains(line.host);
         const std::size_t servers = layout_.nodes_with(host_role::server).size();
-        const node_id id(role == host_role::server
-                             ? "n" + std::to_string(servers + 1)
-                             : "c" + std::to_string(layout_.hosts.size() - servers + 1));
+        const std::size_t outsiders = layout_.hosts.size() - layout_.node_count();
+        const node_id id(role == host_role::server ? "n" + std::to_string(servers + 1)
+                         : is_faulty               ? "n" + std::to_string(++last_node_)
+                                                   : "c" + std::to_string(outsiders + 1));
         const std::string name = line.host.empty() ? id.name() : line.host;
         if (name.size() > name_bytes_max || name == "localhost" || name[0] < 'a' ||
             name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != std::string::npos)
             return bad_input("found " + shown(name) + ", expected a host name such as db-1");
         if (find(name) != nullptr) return bad_input("the name " + name + " is used twice");
         layout_.hosts.push_back({role, {name, id}, {line.words, directory_}});
+        layout_.hosts.back().is_faulty = is_faulty;
+        layout_.hosts.back().program.restarts = !is_faulty;
+        return {};
+    }
+
+    result<void> check_faulty(const word_list& names) {
+        for (const std::string& each : names) {
+            const cluster_host* const host = find(lower_case(each));
+            if (host == nullptr || !host->is_faulty)
+                return bad_input("found " + shown(each) +
+                                 ", expected the NAME of a line `client NAME: COMMAND`");
+        }
         return {};
     }
 
@@ -250,6 +277,8 @@ class layout_builder {
     cluster_layout layout_;
     std::size_t programs_ = 0;  // that add_command() has seen
     bool has_faults_ = false;
+    std::set<std::string> faulty_;
+    std::size_t last_node_ = 0;
 };
 
 }  // namespace
@@ -260,6 +289,12 @@ std::vector<node_id> cluster_layout::nodes_with(host_role role) const {
         if (each.role == role) nodes.push_back(each.address.node);
     }
     return nodes;
+}
+
+std::size_t cluster_layout::node_count() const {
+    return static_cast<std::size_t>(std::ranges::count_if(hosts, [](const cluster_host& it) {
+        return it.role == host_role::server || it.is_faulty;
+    }));
 }
 
 // ---- the file ----------------------------------------------------------------------------------
@@ -285,7 +320,15 @@ result<std::shared_ptr<const cluster_file>> cluster_file::parse(
     return file;
 }
 
-/// Reads the lines that declare parameters or their defaults.
+std::shared_ptr<const cluster_file> cluster_file::of_one_program() {
+    auto file = std::make_shared<cluster_file>();
+    file->is_one_program_ = true;
+    file->parameters_ = {
+        {"command", "none", "the program and its arguments, quoted as in a shell"}};
+    file->usual_ = file->build({"none"}).value();
+    return file;
+}
+
 result<duration> recovery_bound(const std::string& value) {
     using namespace std::chrono_literals;
     const auto bound = parse_duration(value == "off" ? usual_recovery_bound : value);
@@ -293,6 +336,7 @@ result<duration> recovery_bound(const std::string& value) {
     return bad_input("recovers: found " + shown(value) + ", expected 1s to 24h, or off");
 }
 
+/// Reads the lines that declare parameters or their defaults.
 result<void> cluster_file::declare(const word_line& source,
                                    const std::vector<parameter>& reserved) {
     const labelled_line line = labelled(source);
@@ -305,6 +349,11 @@ result<void> cluster_file::declare(const word_line& source,
         recovers_ = joined(line.words, " ");
         if (!line.host.empty()) return bad_input("expected `recovers: DURATION` without a name");
         return recovery_bound(recovers_).map([](duration) {});
+    }
+    if (line.key == "processors") {
+        processors_ = joined(line.words, " ");
+        if (!line.host.empty()) return bad_input("expected `processors: N` without a name");
+        return check_processors(processors_);
     }
     if (line.key != "param") return {};
     if (!line.host.empty() || line.words.empty()) return bad_input("expected `param NAME=value`");
@@ -331,17 +380,25 @@ result<cluster_layout> cluster_file::build(const word_list& values) const {
         for (std::string& word : lines.emplace_back(labelled(source)).words)
             word = substituted(word, declared);
     }
+    if (is_one_program_) {
+        const auto command = shell_words(values.front(), "command");
+        if (!command) return tl::unexpected(command.error());
+        if (command->size() != 1) return bad_input("command: expected a program and its arguments");
+        lines = {{1, "client", "program", command->front().words},
+                 {2, "faulty", "", {"program"}},
+                 {3, "faults", "", {"stall"}}};
+    }
     layout_builder builder(std::filesystem::path(path_).parent_path() / ".");
-    for (const auto pass : {&layout_builder::add_host, &layout_builder::add_setup_host,
-                            &layout_builder::add_common_setting, &layout_builder::add_host_setting,
-                            &layout_builder::add_command}) {
+    for (const auto pass : {&layout_builder::count_nodes, &layout_builder::add_host,
+                            &layout_builder::add_setup_host, &layout_builder::add_common_setting,
+                            &layout_builder::add_host_setting, &layout_builder::add_command}) {
         for (const labelled_line& each : lines) {
             if (const auto status = (builder.*pass)(each); !status)
                 return error_at(each.number, status.error());
         }
     }
     cluster_layout layout = builder.take();
-    if (layout.nodes_with(host_role::server).empty())
+    if (!is_one_program_ && layout.nodes_with(host_role::server).empty())
         return bad_input(path_ + ": expected a line `node NAME: COMMAND`");
     return layout;
 }
@@ -368,6 +425,7 @@ result<cluster_layout> cluster_file::with_checked_programs(cluster_layout layout
 }
 
 tl::unexpected<error> cluster_file::error_at(std::size_t line, const error& cause) const {
+    if (is_one_program_) return bad_input(cause.message);
     return bad_input(path_ + ":" + std::to_string(line) + ": " + cause.message);
 }
 

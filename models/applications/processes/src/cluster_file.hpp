@@ -32,6 +32,7 @@ struct cluster_host {
     partita::program program;
     std::vector<word_list> setup{};   ///< run in order, before the program first starts
     std::vector<word_list> probes{};  ///< all must succeed before the server is ready
+    bool is_faulty = false;           ///< a client that is a node like the servers
 };
 
 /// The system that a cluster file describes, with its parameters filled in.
@@ -44,6 +45,8 @@ struct cluster_layout {
     std::vector<std::pair<std::size_t, program>> requirements;
 
     [[nodiscard]] std::vector<node_id> nodes_with(host_role) const;
+    /// The servers and the faulty clients.
+    [[nodiscard]] std::size_t node_count() const;
 };
 
 /// A parsed cluster file. Errors have the form `FILE:LINE: message`.
@@ -53,12 +56,18 @@ class cluster_file {
     [[nodiscard]] static result<std::shared_ptr<const cluster_file>> parse(
         const application_file&, const std::vector<parameter>& reserved);
 
+    /// As if a file had only a faulty client, whose command is the parameter `command`.
+    [[nodiscard]] static std::shared_ptr<const cluster_file> of_one_program();
+    [[nodiscard]] bool is_one_program() const { return is_one_program_; }
+
     /// Those of the `param` lines.
     [[nodiscard]] const std::vector<parameter>& parameters() const { return parameters_; }
     /// The value of the `children:` line.
     [[nodiscard]] const std::string& children() const { return children_; }
     /// The value of the `recovers:` line.
     [[nodiscard]] const std::string& recovers() const { return recovers_; }
+    /// The value of the `processors:` line.
+    [[nodiscard]] const std::string& processors() const { return processors_; }
     /// The layout with the default values. All layouts have the same hosts and roles.
     [[nodiscard]] const cluster_layout& usual_layout() const { return usual_; }
     /// The layout with these values, or an error if it is invalid or a program is missing. Each
@@ -77,6 +86,8 @@ class cluster_file {
     std::vector<std::size_t> parameter_lines_;
     std::string children_ = "on";
     std::string recovers_{usual_recovery_bound};
+    std::string processors_ = "auto";
+    bool is_one_program_ = false;
     cluster_layout usual_;
 
     mutable std::mutex mutex_;

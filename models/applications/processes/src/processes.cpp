@@ -10,6 +10,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/stalls.hpp>
 
 #include "cluster_actor.hpp"
 #include "cluster_file.hpp"
@@ -28,9 +29,13 @@ using shared_file = std::shared_ptr<const cluster_file>;
 result<void> check_cluster(const cluster_file& file, const settings& parameters) {
     if (const auto bound = recovery_bound(parameters.value("recovers")); !bound)
         return tl::unexpected(bound.error());
+    if (auto status = check_program_settings(parameters); !status) return status;
+    if (file.is_one_program() && parameters.is("command", "none"))
+        return fail(error_code::bad_input,
+                    "expected a program after --, as in: explore -- ./my_test");
     const result<cluster_layout>& cluster = file.layout(parameters);
     if (!cluster) return tl::unexpected(cluster.error());
-    const std::size_t count = cluster->nodes_with(host_role::server).size();
+    const std::size_t count = cluster->node_count();
     if (count == parameters.number("nodes")) return {};
     return fail(error_code::bad_input, parameters.value("cluster") + " has " +
                                            counted(count, "node") + ", not " +
@@ -38,14 +43,19 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
 }
 
 void start_host(const cluster_layout& cluster, node& here, const settings& parameters) {
+    const auto first_client = std::ranges::find_if(
+        cluster.hosts, [](const cluster_host& it) { return it.role != host_role::server; });
     for (const cluster_host& each : cluster.hosts) {
         if (each.address.node != here.id()) continue;
+        const bool notes_checker = first_client != cluster.hosts.end() && &each == &*first_client &&
+                                   here.incarnation() == 1;
         cluster_actor_options options{
             .host = each,
-            .checker = here.id() == node_id("c1") ? cluster.checker : nullptr,
+            .checker = notes_checker ? cluster.checker : nullptr,
             .is_first_start = here.incarnation() == 1,
             .waits_for_setup = cluster.has_setup,
-            .logs = parameters.is("logs", "on")};
+            .logs = parameters.is("logs", "on"),
+            .prints_history = !cluster.nodes_with(host_role::server).empty()};
         apply_settings(parameters, options.host.program);
         here.spawn_behaviour(cluster_actor_name, make_cluster_actor(std::move(options)));
     }
@@ -54,7 +64,7 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
 std::vector<node_id> client_nodes(const cluster_layout& cluster) {
     std::vector<node_id> nodes;
     for (const cluster_host& each : cluster.hosts) {
-        if (each.role != host_role::server) nodes.push_back(each.address.node);
+        if (each.role != host_role::server && !each.is_faulty) nodes.push_back(each.address.node);
     }
     if (nodes.empty()) nodes.emplace_back("c1");  // runs the commands
     return nodes;
@@ -92,7 +102,7 @@ name_map host_names_of(const cluster_layout& cluster) {
 application cluster_application(const shared_file& file) {
     const cluster_layout& cluster = file->usual_layout();
     constexpr std::size_t logged_bytes_max = 1'000;
-    const std::size_t servers = cluster.nodes_with(host_role::server).size();
+    const std::size_t servers = cluster.node_count();
     application app = with_programs(
         define_application("processes")
             .about("unchanged programs that use TCP, described by a cluster file")
@@ -125,22 +135,17 @@ application cluster_application(const shared_file& file) {
     app.outside_nodes = [nodes = client_nodes(cluster)](const settings&) { return nodes; };
     app.runs_programs = true;
     app.log_parameter = "logs";
+    std::ranges::find(app.parameters, processors_parameter, &parameter::name)->usual =
+        file->processors();
     app.file_parameter = "cluster";
     return app;
 }
 
-result<application> load_cluster(const application_file& source) {
-    const application blank = process_cluster();
-    std::vector<parameter> reserved = common_parameters(blank);
-    reserved.insert(reserved.end(), blank.parameters.begin(), blank.parameters.end());
-    const auto parsed = cluster_file::parse(source, reserved);
-    if (!parsed) return tl::unexpected(parsed.error());
-    const shared_file& file = *parsed;
+application runnable_cluster(const shared_file& file) {
     const cluster_layout& usual = file->usual_layout();
     application app = cluster_application(file);
     app.parameters.insert(app.parameters.end(), file->parameters().begin(),
                           file->parameters().end());
-    app.file = source;
     app.host_names = host_names_of(usual);
     // All other functions get only settings that have passed this one, so their layout is valid.
     app.check_settings = [file](const settings& it) { return check_cluster(*file, it); };
@@ -161,8 +166,33 @@ result<application> load_cluster(const application_file& source) {
     return app;
 }
 
+result<application> load_cluster(const application_file& source) {
+    const application blank = process_cluster();
+    std::vector<parameter> reserved = common_parameters(blank);
+    reserved.insert(reserved.end(), blank.parameters.begin(), blank.parameters.end());
+    const auto parsed = cluster_file::parse(source, reserved);
+    if (!parsed) return tl::unexpected(parsed.error());
+    const shared_file& file = *parsed;
+    application app = runnable_cluster(file);
+    app.file = source;
+    return app;
+}
+
 }  // namespace
 }  // namespace detail
+
+application single_program() {
+    application app = detail::runnable_cluster(detail::cluster_file::of_one_program());
+    app.name = "program";
+    app.about = "one unchanged program that exits with 0 when it passes, such as a test";
+    app.nodes_most = 1;
+    app.workload.clear();
+    app.commands.clear();
+    app.file_parameter.clear();
+    std::erase_if(app.parameters, [](const parameter& it) { return it.name == "cluster"; });
+    std::erase_if(app.properties, [](const property& it) { return it.name == "history"; });
+    return app;
+}
 
 application process_cluster() {
     application app = detail::cluster_application(std::make_shared<detail::cluster_file>());

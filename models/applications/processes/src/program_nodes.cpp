@@ -1,8 +1,12 @@
 #include <partita/applications/program_nodes.hpp>
 
 #include <partita/sim/trace.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/stalls.hpp>
 
 namespace partita {
 namespace {
@@ -11,20 +15,75 @@ std::string gap_text(const program_gap& gap) {
     return gap.call + ", which is not simulated" + (gap.text.empty() ? "" : " (" + gap.text + ")");
 }
 
+constexpr std::uint32_t processors_max = 64;
+
+std::optional<std::uint32_t> processors_in(const std::string& value) {
+    return value == automatic_value ? 1 : parse_number<std::uint32_t>(value, 1, processors_max);
+}
+
+std::optional<thread_step> thread_step_in(const trace& events, const traced_event& event) {
+    if (const auto stall = note_in<thread_stall>(events, event))
+        return thread_step{stall->thread, to_text(*stall), stall->time};
+    const auto call = note_in<system_call>(events, event);
+    if (!call || call->thread_number == 0) return std::nullopt;
+    return thread_step{call->thread_number, call->name};
+}
+
+/// Adds the site of the loop that has ended the trial.
+std::optional<std::pair<std::string, std::string>> add_loop_site(const trace& events,
+                                                                 const settings& parameters) {
+    const auto found = events.notes<loop_site>();
+    if (found.empty()) return std::nullopt;
+    std::vector<loop_site> loops = parse_loop_sites(parameters.value("loops")).value();
+    std::erase_if(loops,
+                  [&](const loop_site& it) { return it.place == found.front().value.place; });
+    loops.push_back(found.front().value);
+    return std::pair(std::string("loops"), to_text(loops));
+}
+
 }  // namespace
+
+result<void> check_processors(const std::string& value) {
+    if (processors_in(value)) return {};
+    return fail(error_code::bad_input, "processors: found " + shown(value) + ", expected 1 to " +
+                                           std::to_string(processors_max) + ", or auto");
+}
+
+result<void> check_program_settings(const settings& parameters) {
+    const auto time = parse_duration(parameters.value("sync_time"));
+    if (!time || *time > std::chrono::hours(1)) {
+        return fail(
+            error_code::bad_input,
+            "sync_time: found " + shown(parameters.value("sync_time")) + ", expected 0s to 1h");
+    }
+    return check_processors(parameters.value(processors_parameter)).and_then([&] {
+        return parse_loop_sites(parameters.value("loops")).map([](const auto&) {});
+    });
+}
 
 application with_programs(application app) {
     app.parameters.insert(
         app.parameters.end(),
         {{"calls", "off", "record every system call in the trace", {"off", "on"}},
          {"disk", "ext4", "what survives a power loss; posix is stricter", {"ext4", "posix"}},
-         {"limits", "off", "print harmless differences from Linux", {"off", "on"}}});
+         {"limits", "off", "print harmless differences from Linux", {"off", "on"}},
+         {"sync_time", "1ms", "how long a thread waits for each sync of the disk"},
+         {"processors", "auto", "of each machine; auto is 1, but a search of stalls also tries 4"},
+         {"start",
+          "auto",
+          "fresh: random bytes during a program's start depend on the whole seed",
+          {"auto", "shared", "fresh"}},
+         {"loops", "none", "the sites of loops without system calls; a trial adds them itself"}});
     const application formats =
         define_application(app.name)
             .tells<program_limit>([](const program_limit& it) { return it.text; })
             .tells<program_gap>([](const program_gap& it) {
                 return "meets a gap: " + it.program + " uses " + gap_text(it);
             })
+            .tells<thread_stall>([](const thread_stall& it) {
+                return "thread " + std::to_string(it.thread) + " " + to_text(it);
+            })
+            .tells<program_deadlock>([](const program_deadlock&) { return "is deadlocked"; })
             .tells<child_crash>([](const child_crash& it) {
                 return "loses a child: " + it.program + " was killed by " + it.signal;
             });
@@ -32,13 +91,15 @@ application with_programs(application app) {
     app.excuse = [](const trace& events, const violation& failure) {
         return after_gap(failure, first_gap({}, events));
     };
+    app.thread_step_in = thread_step_in;
+    app.amend = add_loop_site;
     app.uncontrolled = uncontrolled_in_programs;
     app.has_slow_trials = true;
     app.bounds_are_findings = false;
     app.minor_messages = {"tcp_ack"};
     app.detail_parameter = "calls";
     app.limits_parameter = "limits";
-    app.former_defaults = {{"disk", "posix"}};
+    app.former_defaults = {{"disk", "posix"}, {"sync_time", "0s"}};
     return app;
 }
 
@@ -46,6 +107,10 @@ void apply_settings(const settings& parameters, program& target) {
     target.traces_calls = parameters.is("calls", "on");
     target.disk = parameters.is("disk", "posix") ? disk_model::posix : disk_model::ext4;
     target.notes_limits = parameters.is("limits", "on");
+    target.sync_time = parse_duration(parameters.value("sync_time")).value();
+    target.processors = processors_in(parameters.value(processors_parameter)).value();
+    target.has_fresh_start = parameters.is(start_parameter, "fresh");
+    target.loops = parse_loop_sites(parameters.value("loops")).value();
 }
 
 std::optional<std::string> first_gap(const name_map& hosts, const trace& events,

@@ -110,14 +110,22 @@ class recovery {
         const time_point limit = later(start, bounds_per_wait_max * bound_);
         std::size_t deviations_ended = control_.deviations_met();
         int fault_seconds = 0;
+        node_id deadlocked;
         for (;;) {
             trial_.take("wait 1s");
             exits_.advance([&](const trace& log, const traced_event& event) {
+                if (note_in<program_deadlock>(log, event) &&
+                    std::ranges::count(running, event.node) != 0)
+                    deadlocked = event.node;
                 const auto end = note_in<program_exit>(log, event);
                 if (end) std::erase(running, event.node);
                 if (end && end->is_failure && failed_exit_.empty()) failed_exit_ = end->description;
             });
             if (running.empty()) return true;
+            if (std::ranges::count(running, deadlocked) != 0 &&
+                control_.find(deadlocked) != nullptr)
+                return give_up(deadlocked,
+                               {"client does not exit", name_of(deadlocked) + " is deadlocked"});
             if (control_.deviations_met() != deviations_ended) {
                 if (++fault_seconds < late_fault_seconds_max) continue;
                 end_faults();

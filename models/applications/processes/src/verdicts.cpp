@@ -18,10 +18,12 @@
 namespace partita::detail {
 namespace {
 
-std::optional<finding> check_exits(const evidence& facts) {
+std::optional<finding> check_exits(const cluster_layout& cluster, const evidence& facts) {
+    const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
     for (const auto& each : facts.trace.notes<program_exit>()) {
         if (!each.value.is_failure) continue;
-        const bool is_server = std::ranges::count(facts.nodes, each.node) != 0;
+        if (servers.empty()) return finding{"program failed", each.value.description};
+        const bool is_server = std::ranges::count(servers, each.node) != 0;
         return finding{is_server ? "server exited" : "client failed", each.value.description};
     }
     return std::nullopt;
@@ -34,6 +36,13 @@ std::optional<finding> check_children(const name_map& hosts, const evidence& fac
     return finding{"child crashed", child.program + " (process " + std::to_string(child.process) +
                                         ") on " + host_name(hosts, id) + " was killed by " +
                                         child.signal};
+}
+
+std::optional<finding> check_deadlocks(const name_map& hosts, const evidence& facts) {
+    const auto notes = facts.trace.notes<program_deadlock>();
+    if (notes.empty()) return std::nullopt;
+    return finding{"deadlock", host_name(hosts, notes.front().node) +
+                                   " is deadlocked: " + notes.front().value.description};
 }
 
 std::optional<recovery_failure> recovery_failure_in(const trace& log) {
@@ -78,6 +87,7 @@ std::uint64_t failing_event(const trace& log, const std::string& property) {
     for (const traced_event& each : log.events()) {
         const auto end = note_in<program_exit>(log, each);
         if ((property == "exits" && end && end->is_failure) ||
+            (property == "deadlocks" && note_in<program_deadlock>(log, each)) ||
             (property == "children" && note_in<child_crash>(log, each)))
             return each.id.value;
     }
@@ -86,19 +96,22 @@ std::uint64_t failing_event(const trace& log, const std::string& property) {
 
 }  // namespace
 
-std::vector<property> cluster_properties(std::shared_ptr<const cluster_file> file,
+std::vector<property> cluster_properties(const std::shared_ptr<const cluster_file>& file,
                                          const name_map& hosts) {
     const auto unless_off = [](const char* name) {
         return [name](const settings& parameters) { return !parameters.is(name, "off"); };
     };
-    return {{"exits", "no server exits, and clients exit with code 0", check_exits},
+    return {{"deadlocks", "no threads wait for each other indefinitely",
+             [hosts](const evidence& facts) { return check_deadlocks(hosts, facts); }},
+            {"exits", "no server exits, and clients exit with code 0",
+             [file](const evidence& facts) { return check_exits(file->usual_layout(), facts); }},
             {"children", "no child process dies of SIGSEGV, SIGABRT or a similar signal",
              [hosts](const evidence& facts) { return check_children(hosts, facts); },
              unless_off("children")},
             {"recovers", "after the faults, clients end and final clients succeed", check_recovery,
              unless_off("recovers")},
             {"history", "what the clients print passes the file's check",
-             [file = std::move(file), hosts](const evidence& facts) {
+             [file, hosts](const evidence& facts) {
                  return check_history(file->layout(facts.settings)->checker, hosts, facts);
              }}};
 }

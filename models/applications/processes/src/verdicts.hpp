@@ -12,8 +12,9 @@
 /// How the trial of a cluster gets its verdict.
 namespace partita::detail {
 
-/// `exits`, `children`, `recovers` and `history`, in the order in which they are checked.
-[[nodiscard]] std::vector<property> cluster_properties(std::shared_ptr<const cluster_file>,
+/// `deadlocks`, `exits`, `children`, `recovers` and `history`, in the order in which they are
+/// checked.
+[[nodiscard]] std::vector<property> cluster_properties(const std::shared_ptr<const cluster_file>&,
                                                        const name_map& hosts);
 
 /// For application::excuse: a failed set-up, or a gap before the failure.

@@ -11,4 +11,8 @@ inline constexpr std::string_view setup_failed = "set-up failed";
 /// It runs no trial itself: application::load returns the application of one file.
 [[nodiscard]] application process_cluster();
 
+/// The application `program`: one command that exits with 0 when it passes, such as a test. Its
+/// default faults are stalls; see docs/threads.md.
+[[nodiscard]] application single_program();
+
 }  // namespace partita

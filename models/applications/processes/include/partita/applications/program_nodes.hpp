@@ -10,11 +10,15 @@
 /// What all applications share whose nodes are unchanged programs.
 namespace partita {
 
-/// Adds the parameters `calls`, `disk` and `limits`, the formats of a process_actor's notes, and
-/// the rule that a failure after a program_gap is inconclusive.
+/// Adds the parameters of a machine (see docs/processes.md), the formats of a process_actor's
+/// notes, and the rule that a failure after a program_gap is inconclusive.
 [[nodiscard]] application with_programs(application);
 
-/// Applies those parameters to a program.
+/// For application::check_settings.
+[[nodiscard]] result<void> check_program_settings(const settings&);
+[[nodiscard]] result<void> check_processors(const std::string& value);
+
+/// Applies those parameters to a program. Requires: they have passed the check.
 void apply_settings(const settings&, program&);
 
 /// Describes the first program_gap that precedes the event with this number, if there is one:
