@@ -140,6 +140,7 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
 std::string workload_of(const subject& target, std::size_t commands_max) {
     if (target.has_schedule) return "the given schedule";
     if (target.app.script) return "the commands of its script";
+    if (target.app.commands.empty()) return "no commands";
     return "up to " +
            counted(commands_max != 0 ? commands_max : target.app.commands_most, "command");
 }

@@ -1,6 +1,8 @@
 #include <cli/commands/command_line.hpp>
 #include <partita/workers/twin.hpp>
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <numeric>
@@ -171,9 +173,32 @@ std::string help_text(const CLI::App& root) {
     return text;
 }
 
+/// Turns `explore -- ./my_test` into the words that select the application `program`. A single word
+/// after `--` may also be a target whose name looks like an option.
+std::vector<std::string> with_program_target(const session& invocation,
+                                             std::vector<std::string> words) {
+    constexpr std::array commands{"run", "explore", "exhaust", "trace"};
+    const auto mark = std::ranges::find(words, "--");
+    if (mark == words.end() || std::ranges::count(commands, words.front()) == 0 ||
+        !find_application(invocation, "program"))
+        return words;
+    const std::vector<std::string> command(mark + 1, words.end());
+    if (command.empty()) return words;
+    const char* const first = command.front().c_str();
+    const bool is_data_file = ::access(first, F_OK) == 0 && ::access(first, X_OK) != 0;
+    if (command.size() == 1 &&
+        (command.front().starts_with('-') || find_application(invocation, first) ||
+         (is_data_file && !command.front().starts_with("./"))))
+        return words;
+    words.erase(mark, words.end());
+    words.insert(words.end(), {"program", "--set", "command=" + shell_line(command)});
+    return words;
+}
+
 }  // namespace
 
 int run_words(session invocation, std::vector<std::string> words, const optional_parts& parts) {
+    words = with_program_target(invocation, std::move(words));
     CLI::App root(program_about, invocation.program);
     declare_all(root, invocation, parts);
     std::ranges::reverse(words);  // CLI11 expects reverse order

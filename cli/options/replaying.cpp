@@ -7,6 +7,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/stalls.hpp>
 
 namespace partita::cli {
 namespace {
@@ -97,6 +98,7 @@ class finding_replay {
         const bool is_stale = outcome.fit == replay_fit::stale;
         if (!outcome.trace_changed || (!is_stale && outcome.report.verdict == verdict::violated))
             return;
+        if (stall_count(outcome.replayed) != 0 && !search_near_stalls(outcome)) return;
         neighbourhood_outcome found = search_neighbourhood(
             app_, outcome.replayed, finding_.violation,
             [&](const schedule& it) { return run_isolated(app_, it, isolation_); }, nearby_);
@@ -113,6 +115,30 @@ class finding_replay {
         outcome.replayed = std::move(edited.schedule);
         outcome.edits = std::move(edited.edits);
         outcome.report = std::move(edited.report);
+    }
+
+    /// Returns whether other faults remain to be moved.
+    bool search_near_stalls(replay_outcome& outcome) const {
+        nearby_stalls found = search_nearby_stalls(outcome.replayed, finding_.violation, trials_,
+                                                   {.trials_max = nearby_.trials_max});
+        outcome.trials += found.trials;
+        if (found.failing) {
+            outcome.fit = replay_fit::repaired;
+            outcome.edits = {"chose other stalls: the stored ones no longer cause the failure"};
+            outcome.replayed = std::move(*found.failing);
+            outcome.report = std::move(found.report);
+            return false;
+        }
+        outcome.neighbours += found.trials;
+        outcome.undecided += found.undecided;
+        if (stall_count(outcome.replayed) != fault_count(outcome.replayed)) return true;
+        // A fix moves the instructions of its function, and stalls were tried all over it.
+        if (outcome.fit == replay_fit::stale && found.has_places && found.trials != 0 &&
+            outcome.report.verdict == verdict::holds) {
+            outcome.fit = replay_fit::repaired;
+            outcome.edits = {"moved the stalls within their functions (sites not met)"};
+        }
+        return false;
     }
 
     const application& app_;

@@ -41,7 +41,8 @@ std::vector<std::string> nodes_in(const std::string& label) {
     const auto words = words_in(label);
     std::vector<std::string> nodes;
     for (std::size_t index = 1; index + 1 < words.size(); ++index) {
-        if (words[index] == "at" && index == 1) nodes.push_back(words[0]);
+        if ((words[index] == "at" || words[index] == "thread") && index == 1)
+            nodes.push_back(words[0]);
         if (words[index] != "->") continue;
         nodes.push_back(words[index - 1]);
         nodes.push_back(words[index + 1]);
@@ -95,7 +96,8 @@ result<void> check_nodes(const application& application, const schedule& input) 
                 return host_name(application.host_names, node_id(it));
             };
             const bool needs_server = each.site.text().starts_with(node + " at ") &&
-                                      each.action != "split" && each.action != "join";
+                                      each.action != "split" && each.action != "join" &&
+                                      each.action != "stall";
             if (needs_server) names.erase(names.begin(), names.begin() + client_count);
             const std::string line = to_text(with_host_names(application.host_names, each));
             const std::string expected = application.host_names.empty()
@@ -117,6 +119,7 @@ result<void> check_message_types(const application& application, const schedule&
     std::optional<std::set<std::string>> types;
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         if (index < report.met.size() && report.met[index]) continue;
+        if (input.deviations[index].action == "stall") continue;
         // File names cannot be validated, and a site at the end has no message.
         const std::string& label = input.deviations[index].site.text();
         if (label.find(" -> ") == std::string::npos) continue;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 #include <algorithm>
 
+#include <partita/runtime/progress.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
@@ -233,6 +234,7 @@ isolation_options isolation_of(const worker_options& options) {
     isolation.jobs = options.jobs;
     if (options.watchdog) {
         isolation.watchdog = std::chrono::ceil<std::chrono::milliseconds>(*options.watchdog);
+        program_hang_time = isolation.watchdog;
     }
     return isolation;
 }

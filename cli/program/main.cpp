@@ -15,6 +15,7 @@ int main(int argc, char** argv) {
     applications.push_back(partita::libraft::replicated_list());
 #endif
     applications.push_back(partita::process_cluster());
+    applications.push_back(partita::single_program());
     for (auto& each : partita::maelstrom::applications()) applications.push_back(std::move(each));
     auto parts = partita::cli::full_parts();
     parts.commands.push_back(partita::cli::add_maelstrom);

@@ -90,8 +90,9 @@ exploration explore_isolated(const exploration_request& request,
         const schedule plain = request.shrinks
                                    ? steadied(*result.outcome.found, trials, &request.plan)
                                    : *result.outcome.found;
-        result.smallest =
-            centred_in_windows(request.app, shrink(plain, trials, shrink_config), trials);
+        result.smallest = centred_in_windows(
+            request.app,
+            with_fewer_stalls(shrink(plain, trials, shrink_config), trials, shrink_config), trials);
     } catch (const interrupted&) {
         result.smallest = shrink_outcome{*result.outcome.found, *result.outcome.report, 0, false};
     }
@@ -131,8 +132,30 @@ constexpr effect_names effects[] = {
     {"stops", "stop", "stops"},
     {"freezes", "freeze", "freezes"},
     {"resets", "reset", "resets"},
-    {"segmentations", "split or joined packet", "split or joined packets"}};
+    {"segmentations", "split or joined packet", "split or joined packets"},
+    {"stalls", "stall", "stalls"}};
 static_assert(std::size(effects) == trial_tally::effect_count);
+
+/// In the order of place_kind.
+constexpr effect_names place_names[place_kinds] = {
+    {"calls", "place at a system call", "places at system calls"},
+    {"locks", "lock operation", "lock operations"},
+    {"atomics", "atomic instruction", "atomic instructions"},
+    {"accesses", "memory access", "memory accesses"}};
+
+std::vector<std::string> stall_lines(const coverage_report& report) {
+    std::vector<std::string> lines;
+    for (std::size_t kind = 0; report.stall_places && kind < place_kinds; ++kind) {
+        const keyed<std::uint64_t>& counts = report.stall_places->at(kind).second;
+        const std::uint64_t reached = counts.back().second;
+        if (reached == 0) continue;
+        lines.push_back("at " + grouped(counts.front().second) + " of " + grouped(reached) +
+                        " reached " +
+                        (reached == 1 ? place_names[kind].singular : place_names[kind].plural));
+    }
+    if (report.stall_places && lines.empty()) return {"none: no program ran two threads at once"};
+    return lines;
+}
 
 constexpr std::uint32_t bit_of(event_kind kind) { return 1U << static_cast<unsigned>(kind); }
 
@@ -214,6 +237,14 @@ coverage_report coverage_of(const application& app, const fault_plan& plan,
             {app.commands[index].name, {{"ok", ok}, {"failed", failed}, {"unknown", unknown}}});
     }
     report.operations = only_if(!result.operations.empty(), keyed_operations(result.operations));
+    if (result.stalls) {
+        report.stall_places.emplace();
+        for (std::size_t kind = 0; kind < place_kinds; ++kind) {
+            const auto [reached, used] = result.stalls->at(kind);
+            report.stall_places->push_back(
+                {place_names[kind].key, {{"used", used}, {"reached", reached}}});
+        }
+    }
     // The effects on programs come last.
     const std::size_t effect_count =
         app.runs_programs ? std::size(effects) : std::size_t{trial_tally::killed};
@@ -247,17 +278,19 @@ std::string format_coverage(const coverage_report& report) {
         if (count != 0) totals.push_back(grouped(count) + " " + noun);
     }
     if (totals.empty()) totals = {"no message, node or disk faults"};
-    const std::string trials = "up to " + rounded_time(report.virtual_ms_max * 1ms) +
-                               " of virtual time, " + counted(report.clients_max, "command") +
-                               " at a time";
+    const std::string trials =
+        "up to " + rounded_time(report.virtual_ms_max * 1ms) + " of virtual time" +
+        (report.commands.empty() ? ""
+                                 : ", " + counted(report.clients_max, "command") + " at a time");
     const std::string coverage =
         counted(report.behaviours, "behaviour") + ", the last new one in trial " +
         grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");
     return fields("commands", commands) +
            fields("operations", report.operations ? operation_lines(*report.operations)
                                                   : std::vector<std::string>{}) +
-           fields("effects", {joined(totals)}) + fields("trials", {trials}) +
-           fields("coverage", {coverage}) + fields("not tried", report.not_tried);
+           fields("effects", {joined(totals)}) + fields("stalls", stall_lines(report)) +
+           fields("trials", {trials}) + fields("coverage", {coverage}) +
+           fields("not tried", report.not_tried);
 }
 
 }  // namespace partita::cli

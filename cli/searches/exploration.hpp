@@ -58,9 +58,11 @@ struct coverage_report {
     std::vector<std::string> not_tried;  ///< allowed by the plan, but in no trial
     /// By function and outcome, if programs print a history.
     std::optional<keyed<keyed<std::uint64_t>>> operations{};
+    /// By kind of place, those with a stall and those reached, if the plan allows stalls.
+    std::optional<keyed<keyed<std::uint64_t>>> stall_places{};
 };
 PARTITA_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour, saturated,
-                virtual_ms_max, clients_max, not_tried, operations)
+                virtual_ms_max, clients_max, not_tried, operations, stall_places)
 
 [[nodiscard]] coverage_report coverage_of(const application&, const fault_plan&,
                                           const explore_outcome&);

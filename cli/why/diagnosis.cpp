@@ -286,6 +286,8 @@ diagnosis diagnose(why_subject input) {
     const bool hangs = why.result.violation && why.result.violation->kind == "hang";
     if (!subject.recorded && !hangs && why.run.events.size() < neighbour_events_max)
         why.storage = storage_log_of(subject.app, subject.schedule, why.result, subject.isolation);
+    if (!subject.recorded)
+        why.threads = thread_lanes_of(subject.app, subject.schedule, subject.isolation);
     if (!why.is_deterministic) {
         why.subject.notices.emplace_back(
             "Two runs of this schedule differ, so no line was removed. Replay it for details.");

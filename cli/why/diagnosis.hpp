@@ -7,6 +7,7 @@
 #include <cli/options/replaying.hpp>
 #include <cli/why/causes.hpp>
 #include <cli/why/storage_log.hpp>
+#include <cli/why/thread_lanes.hpp>
 #include <cli/why/timeline.hpp>
 #include <partita/workers/isolation.hpp>
 
@@ -57,6 +58,7 @@ struct diagnosis {
     std::string replay{};                     ///< a shell command
     std::optional<storage_log> storage{};     ///< nullopt: unknown
     bool is_deterministic = true;             ///< if not, there are no neighbours
+    std::vector<thread_lanes> threads{};
 };
 
 /// Runs the trial and at most 32 neighbours in workers, fewer for a large trial. Adds a notice to

@@ -26,6 +26,9 @@ std::string why_text(const diagnosis& why) {
     std::string text = paragraph(why.headline);
     if (!why.because.empty()) text += paragraph("Because: " + why.because);
     for (const std::string& each : paragraphs_of(why)) text += "\n" + paragraph(each);
+    for (const thread_lanes& each : why.threads)
+        text += "\nThreads of " + each.node + " and their system calls (! stall):\n" +
+                format_lanes(each, 80);
     if (!why.chain.empty())
         text += "\nEvents that lead to it (! fault, > matches the violation):\n";
     for (const std::size_t number : why.chain) {
@@ -60,9 +63,10 @@ struct why_report : outcome_fields {
     std::vector<neighbour_report> neighbours = reports_on<neighbour_report>(why.neighbours);
     std::vector<chain_report> chain = reports_on<chain_report>(why.chain, why.run);
     std::vector<std::string> notices = why.subject.notices;
+    std::optional<std::vector<thread_lanes>> threads = only_if(!why.threads.empty(), why.threads);
 };
 PARTITA_PARTIAL_MESSAGE(why_report, application, verdict, violation, schedule, neighbours, chain,
-                        notices)
+                        notices, threads)
 
 std::string why_json(const diagnosis& why) {
     return as_json(why_report{{why.subject.schedule, why.result}, why}) + "\n";

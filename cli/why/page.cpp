@@ -153,6 +153,7 @@ void write_page(const std::string& file, const diagnosis& why) {
               whole(to_text(with_host_names(why.subject.app.host_names, why.subject.schedule))))
         .text("replay", whole(why.replay));
     data.text("debugger", whole(debugger_command(why.subject)));
+    data.raw("threads", as_json(why.threads));
     data.raw("runs", runs_data(why)).raw("exports", exports_data(why));
     write_file(file,
                joined(why_page_head, "") + for_script(data.done()) + joined(why_page_tail, ""));

@@ -9,6 +9,7 @@
  *   quote?: string, line?: string, fault?: boolean, verdict?: string, text?: string,
  *   active: number, difference?: number, original?: number}} Run
  * @typedef {{event: number, node: string, key: string, value?: string}} StoredValue
+ * @typedef {{time_ns: number, thread: number, text: string, is_stall: boolean}} Turn
  * @typedef {{name: string, file: string, text?: string}} Export
  */
 
@@ -17,7 +18,7 @@ const at = (id) => document.getElementById(id);
 /**
  * @type {{headline: string, because: string, paragraphs: string[], chain: number[],
  *   schedule: string, replay: string, debugger: string, runs: Run[], exports: Export[],
- *   storage: StoredValue[] | null}}
+ *   storage: StoredValue[] | null, threads: {node: string, turns: Turn[]}[]}}
  */
 const data = JSON.parse(at("data").textContent);
 const runChoice = /** @type {HTMLSelectElement} */ (at("run"));
@@ -287,6 +288,23 @@ at("because").textContent = data.because;
 at("schedule").textContent = data.schedule;
 at("replay").textContent = data.replay;
 for (const text of data.paragraphs) setProse(d3.select("#findings").append("p").node(), text);
+for (const { node, turns } of data.threads) {
+  const threads = d3.sort(new Set(turns.map((each) => each.thread).filter((each) => each !== 0)));
+  const card = d3.select("#threads").append("section").attr("class", "card");
+  card.append("h2").text(`Threads of ${node} and their system calls`);
+  const table = card.append("table");
+  const head = table.append("tr");
+  for (const title of ["ms", ...threads.map((each) => `thread ${each}`)])
+    head.append("th").attr("scope", "col").text(title);
+  for (const turn of turns) {
+    const row = table.append("tr");
+    row.append("td").text(turn.thread ? (turn.time_ns / 1e6).toFixed(3) : turn.text);
+    for (const thread of threads) {
+      const cell = row.append("td");
+      if (thread === turn.thread) cell.classed("stall", turn.is_stall).text(turn.text);
+    }
+  }
+}
 for (const { line, verdict } of data.runs)
   runChoice.add(new Option(line ? `without ${line} (${verdict})` : "original"));
 for (const format of data.exports)

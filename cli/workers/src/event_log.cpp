@@ -152,8 +152,16 @@ event_id event_sender::record(const trace_event& event) {
     return event_id{count_};
 }
 
+/// The number 0 is no event, and discards the earlier ones.
+void event_sender::discard_events() {
+    count_ = 0;
+    log_.append(frame_of(event_item, event_record{}).bytes(), pipe_);
+    log_.flush(pipe_);
+}
+
 void take_event(frame_reader& frame, trace& out) {
     const auto record = frame.take<event_record>();
+    if (record.number == 0) out = trace();
     if (record.number <= out.size()) return;
     const envelope message = record.message ? envelope_of(*record.message) : envelope{};
     out.append({.kind = record.kind,

@@ -303,7 +303,7 @@ struct process_runner::pool {
     /// only does not fail.
     void refuse_unusable_output() const {
         const trial_request& request = requests_[delivered_];
-        const bool is_search = request.what == wanted::tally || request.what == wanted::offers ||
+        const bool is_search = request.what >= wanted::tally || request.what == wanted::offers ||
                                !request.decisions.empty();
         if (is_search && report_.verdict == verdict::inconclusive && report_.violation &&
             report_.violation->property == output_property)

@@ -23,6 +23,7 @@ class hash_publisher final : public observer {
         publish();
         return id;
     }
+    void discard_events() override { trace_ = trace(trace_detail::notes); }
 
    private:
     void publish() { pulse_.trace_hash.store(trace_.hash(), std::memory_order_relaxed); }
@@ -64,8 +65,10 @@ class trial_server {
 
     void run_one(std::uint64_t number, std::uint32_t sentinel_every) {
         const trial_report report = run_guarded(number);
-        // Check only the bulk trials of a search.
-        if (sentinel_every != 0 && number % sentinel_every == 0 && request_.what != wanted::sites) {
+        // Check only the bulk trials of a search. Where a hang is noticed depends on real time.
+        if (sentinel_every != 0 && number % sentinel_every == 0 && request_.what != wanted::sites &&
+            !(report.violation && report.violation->kind == "hang")) {
+            request_.what = std::min(request_.what, wanted::tally);  // a survey is slow
             // Smaller than in check_determinism, because this runs often.
             const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
             if (run_guarded(number).trace_hash != report.trace_hash) {

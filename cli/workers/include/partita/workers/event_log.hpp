@@ -43,6 +43,7 @@ class event_sender final : public observer {
    public:
     event_sender(shared_log& log, const pipe_end& pipe) : log_(log), pipe_(pipe) {}
     event_id record(const trace_event&) override;
+    void discard_events() override;
 
    private:
     shared_log& log_;
