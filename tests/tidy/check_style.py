@@ -74,10 +74,12 @@ def library_of(path):
 
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
-           "runtime/processes/src/guest_process.cpp", "runtime/processes/src/launch.cpp")
+           "runtime/processes/src/guest_process.cpp", "runtime/processes/src/launch.cpp",
+           "examples/threads/")
 
 # The folders of the guest kernel. Each may include only earlier ones.
-GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "proc", "calls")
+GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "sites", "proc",
+                "calls")
 
 # The path prefixes that may include each third-party library.
 THIRD_PARTIES = {

@@ -5,15 +5,27 @@ import sys
 from pymongo import MongoClient  # type: ignore[import]
 from workload import main, retry
 
-database = MongoClient("db", journal=True, serverSelectionTimeoutMS=1000, socketTimeoutMS=1000).test
+HOSTS = ["db-1", "db-2", "db-3"]
+database = MongoClient(HOSTS, replicaSet="rs", w="majority", journal=True,
+                       readConcernLevel="linearizable" if sys.argv[1] == "read" else "local",
+                       serverSelectionTimeoutMS=1000, socketTimeoutMS=1000).test
 
 
-def ping() -> None:
-    database.command("ping")
+def initiate() -> None:
+    """Short timeouts let an election fit into a trial."""
+    first = MongoClient(HOSTS[0], directConnection=True, serverSelectionTimeoutMS=1000)
+    first.admin.command("replSetInitiate", {
+        "_id": "rs", "members": [{"_id": index, "host": it} for index, it in enumerate(HOSTS)],
+        "settings": {"electionTimeoutMillis": 2000, "heartbeatIntervalMillis": 500}})
 
 
-if sys.argv[1] == "ping":
-    retry(ping)
+def wait_for_primary() -> None:
+    database.ready.insert_one({})
+
+
+if sys.argv[1] == "initiate":
+    retry(initiate)
+    retry(wait_for_primary)
 else:
     main(lambda number: database.numbers.insert_one({"_id": number}),
          lambda: map(int, database.numbers.distinct("_id")))
