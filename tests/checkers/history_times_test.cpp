@@ -89,11 +89,41 @@ TEST(history_times, order_the_events_of_concatenated_logs) {
                R"({"process":1,"type":"ok","f":"read","value":null,)" + entry(end, 3) + "}\n";
     };
     EXPECT_EQ(judge(overlapping("time_ms", "time_ms")), "holds");
-    EXPECT_EQ(judge(overlapping("ts", "ts")), "holds");
+    EXPECT_THAT(judge(overlapping("ts", "ts")), HasSubstr(R"(h:3: "ts" looks like a time)"));
     EXPECT_EQ(judge(overlapping("tick", "tick"), true), "violated");
     EXPECT_THAT(judge(overlapping("tick", "tick")), HasSubstr(R"(h:3: "tick" looks like a time)"));
     EXPECT_EQ(judge(overlapping("start_ms", "end_ms")), "holds");
     EXPECT_EQ(judge(overlapping("attempt", "latency_ms")), "violated");
+}
+
+TEST(history_times, sort_by_ts_only_if_it_cannot_be_a_version) {
+    const auto history = [](std::int64_t epoch, bool has_index) {
+        std::string text;
+        int index = 0;
+        for (const auto& [record, time] :
+             {std::pair(R"("process":0,"type":"invoke","f":"write","value":1)", 1),
+              std::pair(R"("process":0,"type":"ok","f":"write","value":1)", 4),
+              std::pair(R"("process":1,"type":"invoke","f":"read")", 2),
+              std::pair(R"("process":1,"type":"ok","f":"read","value":null)", 3)}) {
+            text += "{" + std::string(record) + R"(,"ts":)" + std::to_string(epoch + time) +
+                    (has_index ? "," + entry("index", index++) : "") + "}\n";
+        }
+        return text;
+    };
+    EXPECT_EQ(judge(history(1'700'000'000, false)), "holds");
+    EXPECT_THAT(judge(history(1'700'000'000, true)), HasSubstr("use --line-order"));
+    EXPECT_THAT(judge(history(0, false)), HasSubstr("use --line-order"));
+}
+
+TEST(history_times, are_missed_in_a_single_record) {
+    const std::string first = R"({"process":0,"f":"write","value":1,"start":1,"end":2,"mtime":7})";
+    const std::string second = R"({"process":0,"f":"write","value":2,"start":3,)";
+    EXPECT_THAT(judge(first + "\n" + second + R"("end_tick":4})"), HasSubstr(R"("end_tick")"));
+    EXPECT_EQ(judge(first + "\n" + second + R"("mtime":8})"), "holds");
+    EXPECT_THAT(judge(R"({"process":9,"type":"invoke","f":"write","value":0,"time":0}
+{"process":9,"type":"ok","f":"write","value":0,"time":1}
+{"process":0,"type":"ok","f":"read","value":null,"time":3,"start_tick":2})"),
+                HasSubstr(R"("start_tick")"));
 }
 
 TEST(history_logs, may_end_with_the_results_of_jepsen) {

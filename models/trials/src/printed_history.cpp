@@ -4,7 +4,6 @@
 
 #include <partita/checkers/history_codec.hpp>
 #include <partita/checkers/operation_counts.hpp>
-#include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
@@ -44,10 +43,8 @@ result<client_history> printed_history(const trace& log, const name_map& hosts) 
     auto operations = parse_history(text, source, {.form = form_of(text), .line_order = true});
     if (operations) return operations;
     std::string& message = operations.error().message;
-    const std::string position = message.substr(std::min(source.size() + 1, message.size()));
-    const auto number = parse_number(position.substr(0, position.find(':')));
-    if (number && *number - 1 < lines.size()) {
-        const printed_line& line = lines[*number - 1];
+    if (const std::size_t index = operations.error().index; index < lines.size()) {
+        const printed_line& line = lines[index];
         message += "; " + host_name(hosts, line.node) + " printed " +
                    in_quotes(line.text.substr(0, quoted_bytes_max)) +
                    (line.text.size() > quoted_bytes_max ? "..." : "");

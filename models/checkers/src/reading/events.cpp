@@ -202,10 +202,11 @@ class event_reader {
 
     /// Call after the last record. Adds notes on what was assumed.
     std::deque<history_event> finish() {
-        if (invokers_.empty() && lost_start_) throw history_error{*lost_start_};
+        missing_starts_.finish();
         for (const required_entry* each : {&ends_, &arguments_, &results_}) {
             if (!each->exists && each->error) throw history_error{*each->error};
         }
+        missing_ends_.finish();
         if (assumed_unknown_ != 0) {
             file_.notes.push_back("outcome unknown for " + counted(assumed_unknown_, "operation") +
                                   " with an error, \"ok\":false or no end (first on line " +
@@ -241,10 +242,14 @@ class event_reader {
             if (const auto time = times_.find(time_role::instant))
                 record.entries[*time].second = {};
         } else {
-            event.time = times_.take_of_event(is_invocation ? time_role::start : time_role::end);
+            event.time = times_.take_of_event(is_invocation ? time_role::start : time_role::end,
+                                              event.index.has_value());
         }
-        if (event.type == event_type::ok && !invokers_.contains(event.process))
+        if (event.type == event_type::ok && invokers_.contains(event.process)) {
+            missing_starts_.add_complete(times_.unread());
+        } else if (event.type == event_type::ok) {
             check_response_alone(record);
+        }
         if (!event.time && !options_.line_order) times_.watch_order(is_invocation);
         count_value(record, event, event.result || entry(record, {"value"}) != nullptr);
         push(std::move(event));
@@ -259,8 +264,9 @@ class event_reader {
                                     " and no invocation: expected only whole operations, or only "
                                     "invocations and responses"};
         }
-        if (lost_start_ || !invokers_.empty() || times_.unread().empty()) return;
-        lost_start_ = {record.line, "expected an invocation, or start and end" + unread_times()};
+        missing_starts_.add_incomplete(
+            times_.unread(),
+            {record.line, "expected an invocation, or start and end" + unread_times()});
     }
 
     /// Writers may omit null values, but if all values are missing, the file uses another name.
@@ -321,6 +327,12 @@ class event_reader {
         if (!ends_.exists && !ends_.error && records_ > 1)
             ends_.error = {record.line, "no operation has an entry \"end\"" + unread_times()};
         response.time = times_.take(time_role::end);
+        if (response.time) {
+            missing_ends_.add_complete(times_.unread());
+        } else if (response.type == event_type::ok) {
+            missing_ends_.add_incomplete(
+                times_.unread(), {record.line, "expected an entry \"end\"" + unread_times()});
+        }
         if (response.time < invocation.time) {  // also if there is none
             if (response.time > 0)
                 throw history_error{record.line, "the end is earlier than the start"};
@@ -360,7 +372,8 @@ class event_reader {
     required_entry arguments_;
     required_entry results_;
     required_entry ends_;
-    std::optional<history_error> lost_start_;  // thrown if the file has no invocation
+    missing_times missing_starts_;
+    missing_times missing_ends_;
     std::size_t assumed_unknown_ = 0;
     std::size_t first_assumed_unknown_ = 0;  // its line
 };

@@ -350,10 +350,12 @@ result<history_file> read_history(std::string_view text, std::string_view source
     try {
         return detail::read_file(text, options);
     } catch (const detail::history_error& refusal) {
-        return fail(error_code::bad_input,
-                    std::string(source) + ":" + std::to_string(refusal.line) + ": " +
-                        refusal.reason.substr(0, reason_bytes_max) +
-                        (refusal.reason.size() > reason_bytes_max ? "..." : ""));
+        auto problem = fail(error_code::bad_input,
+                            std::string(source) + ":" + std::to_string(refusal.line) + ": " +
+                                refusal.reason.substr(0, reason_bytes_max) +
+                                (refusal.reason.size() > reason_bytes_max ? "..." : ""));
+        problem.value().index = refusal.line - 1;
+        return problem;
     }
 }
 

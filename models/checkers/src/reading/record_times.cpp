@@ -91,10 +91,18 @@ std::optional<long double> record_times::take(time_role role) {
     return take_at(*index);
 }
 
-std::optional<long double> record_times::take_of_event(time_role own_role) {
+bool record_times::may_be_version(std::size_t index, bool has_index) const {
+    constexpr long double unix_time_min = 1e9;
+    const auto& [name, value] = record_->entries[index];
+    return names_[index].role == time_role::instant && names_[index].unit_ns == 0 &&
+           !is_among(name, instant_names) && (has_index || *time_in(value) < unix_time_min);
+}
+
+std::optional<long double> record_times::take_of_event(time_role own_role, bool has_index) {
     for (const time_role role : {time_role::instant, own_role}) {
         const auto index = find(role);
-        if (index && time_in(record_->entries[*index].second)) return take_at(*index);
+        if (index && time_in(record_->entries[*index].second) && !may_be_version(*index, has_index))
+            return take_at(*index);
     }
     return std::nullopt;
 }
@@ -121,8 +129,8 @@ void record_times::watch_order(bool is_invocation) {
         if (!clock.descent && is_earlier(value, clock.latest)) {
             const std::string problem =
                 time_in(value)
-                    ? " looks like a time and is not in the order of the lines: expected "
-                      "the name \"time\" (or use --line-order)"
+                    ? " looks like a time and is not in the order of the lines: use "
+                      "--line-order to ignore it, or name it \"time\" if it is the real time"
                     : ": " + time_expectation + " (or use --line-order), found " + to_text(value);
             clock.descent = {record_->line, (time_in(value) ? shown(name) : name) + problem};
         }
@@ -139,6 +147,21 @@ std::vector<std::string> record_times::finish() const {
                         " are ignored; they are in the order of the lines");
     }
     return notes;
+}
+
+void missing_times::add_complete(std::string unread) {
+    if (complete_.size() < time_names_max) complete_.insert(std::move(unread));
+}
+
+void missing_times::add_incomplete(std::string unread, history_error problem) {
+    if (!unread.empty() && incomplete_.size() < time_names_max)
+        incomplete_.try_emplace(std::move(unread), std::move(problem));
+}
+
+void missing_times::finish() const {
+    for (const auto& [unread, problem] : incomplete_) {
+        if (!complete_.contains(unread)) throw history_error{problem};
+    }
 }
 
 }  // namespace partita::detail

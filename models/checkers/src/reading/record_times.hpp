@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,8 +26,8 @@ class record_times {
     /// Removes that entry and returns its time; times with units are converted to one unit.
     [[nodiscard]] std::optional<long double> take(time_role);
     /// Like take, for an invocation or a response, whose own role is `start` or `end`. A time in an
-    /// unknown notation stays in the record; see watch_order.
-    [[nodiscard]] std::optional<long double> take_of_event(time_role own_role);
+    /// unknown notation stays in the record, as does one that may be a version; see watch_order.
+    [[nodiscard]] std::optional<long double> take_of_event(time_role own_role, bool has_index);
 
     /// The entries of the current record that look like times and have not been taken, as
     /// `"a", "b"`. Empty if there are none.
@@ -45,6 +46,9 @@ class record_times {
     };
 
     [[nodiscard]] long double take_at(std::size_t index);
+    /// Many protocols call the version of a value `ts`. Sorting by that would hide stale reads.
+    /// Requires: the entry holds a time.
+    [[nodiscard]] bool may_be_version(std::size_t index, bool has_index) const;
 
     history_record* record_ = nullptr;
     std::vector<std::string> spellings_;
@@ -53,6 +57,21 @@ class record_times {
     std::map<std::string, unread_clock> unread_clocks_;
     std::string without_unit_;  // the name of a time that was taken and has no unit
     std::string with_unit_;     // likewise, with a unit other than nanoseconds
+};
+
+/// Finds a record that lacks its start or end although it may have it under an unknown name. An
+/// unread entry that complete records have too is something else.
+class missing_times {
+   public:
+    /// The arguments are results of record_times::unread().
+    void add_complete(std::string unread);
+    void add_incomplete(std::string unread, history_error);
+    /// Call after the last record. Throws history_error.
+    void finish() const;
+
+   private:
+    std::set<std::string> complete_;
+    std::map<std::string, history_error> incomplete_;  // the first of each
 };
 
 }  // namespace partita::detail
