@@ -15,7 +15,7 @@ while True:
 # argv: the process, then the functions. Failures have the type argv[2].
 CLIENT = IMPORTS + """import json
 def report(kind, function):
-    value = 1 if function == 'write' or kind == 'ok' else None
+    value = 1 if function in ('write', 'enqueue') or kind == 'ok' else None
     print(json.dumps({'process': int(sys.argv[1]), 'type': kind, 'f': function, 'value': value}),
           flush=True)
 for function in sys.argv[3:]:
@@ -109,12 +109,23 @@ time.sleep(1e6)""")
 
 class FinalClients(RecoveryCase):
     def test_a_server_that_never_serves_again_violates_recovers(self) -> None:
-        for final in ("fail read", "info write", "none write"):
+        for final in ("fail read", "info write", "none read"):
             with self.subTest(final=final):
                 file = self.checked(100_000, final)
                 violation = self.report("run", file, *CRASH, code=1)["violation"]
                 self.assertEqual(violation["property"], "recovers")
                 self.assertIn("no operation of reader succeeded", violation["explanation"])
+
+    def test_a_refused_connection_is_not_an_empty_queue(self) -> None:
+        file = self.store(100_000, "client: /usr/bin/python3 client.py 1 fail enqueue",
+                          "final: /usr/bin/python3 client.py 2 fail dequeue", "check: queue",
+                          "recovers: 5s")
+        self.assertEqual(self.report("run", file, *CRASH, code=1)["violation"]["property"],
+                         "recovers")
+
+    def test_an_open_update_is_not_repeated(self) -> None:
+        self.assertIn("such as `info`",
+                      self.text("run", self.checked(3, "none write"), *CRASH, code=4))
 
     def test_a_slow_recovery_holds(self) -> None:
         report = self.report("run", self.checked(100, "fail read"), *CRASH)
@@ -139,6 +150,14 @@ class Histories(RecoveryCase):
         self.assertEqual(report["tested"]["operations"],
                          {"add": {"ok": 0, "failed": 3, "unknown": 0},
                           "read": {"ok": 3, "failed": 0, "unknown": 0}})
+
+    def test_a_result_of_the_wrong_type_is_a_violation_after_a_fault(self) -> None:
+        write("lost.jsonl", *(f'{{"process": 1, "type": "{kind}", "f": "read", "value": null}}'
+                              for kind in ("invoke", "ok")))
+        file = self.cluster("node db: cat", "client: cat lost.jsonl", "check: counter")
+        self.assertIn("read returned null", self.text("run", file, code=2))
+        self.assertEqual(self.report("run", file, *CRASH, code=1)["violation"]["kind"],
+                         "unexpected result")
 
     def test_a_log_line_in_the_history_is_bad_input(self) -> None:
         for line in ("connecting to db", "2024-01-01 12:00:00 INFO connecting to db",

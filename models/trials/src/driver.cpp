@@ -260,8 +260,8 @@ evidence driver::collect_evidence() {
         down_.push_back(each.node);
         if (std::ranges::find(crashed_, each.node) == crashed_.end()) crashed_.push_back(each.node);
     }
-    return {schedule_.settings, output.history, events,   schedule_.nodes,
-            crashed_,           down_,          quiescent};
+    return {schedule_.settings, output.history, events,    schedule_.nodes,
+            crashed_,           down_,          quiescent, disturbed_};
 }
 
 /// Checks all properties, or only those enabled by default. At the first violation, sets the

@@ -5,6 +5,7 @@
 #include <cassert>
 #include <cerrno>
 
+#include <partita/processes/process_actor.hpp>
 #include <partita/runtime/context_access.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
@@ -503,3 +504,8 @@ void program_network::reset_connection(node_id peer) {
 }
 
 }  // namespace partita::detail
+
+bool partita::carries_data(const message_type& packet) {
+    return packet.hash == message_type_of<detail::wire::tcp_data>.hash ||
+           packet.hash == message_type_of<detail::wire::udp>.hash;
+}

@@ -4,6 +4,7 @@
 #include <array>
 
 #include <partita/checkers/operation_counts.hpp>
+#include <partita/processes/process_actor.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -42,15 +43,26 @@ std::vector<printed_operation> operations_of(const trace& log, node_id client,
     return own;
 }
 
-/// Whether a server has answered. For some functions, a refusal is an answer too.
-bool was_served(const printed_operation& each) {
-    constexpr std::array<std::string_view, 7> refusable{"cas",     "dequeue", "pop",     "drain",
+/// Whether the operation has failed in a way that a working server can cause.
+bool may_be_refusal(const printed_operation& each) {
+    constexpr std::array<std::string_view, 6> refusable{"cas",     "dequeue", "pop",
                                                         "acquire", "release", "transfer"};
-    const client_operation& operation = each.operation;
-    return operation.outcome == response_kind::ok ||
-           (operation.outcome == response_kind::fail &&
-            std::ranges::count(refusable, operation.function) != 0);
+    return each.operation.outcome == response_kind::fail &&
+           std::ranges::count(refusable, each.operation.function) != 0;
 }
+
+bool has_received_data(const trace& log, node_id client, time_point since) {
+    return std::ranges::any_of(log.events(), [&](const traced_event& it) {
+        return it.kind == event_kind::deliver && it.node == client && it.at >= since &&
+               carries_data(*it.type);
+    });
+}
+
+bool has_succeeded(const printed_operation& each) {
+    return each.operation.outcome == response_kind::ok;
+}
+
+bool is_open(const printed_operation& each) { return each.operation.response_line == 0; }
 
 bool may_take_effect(const printed_operation& each) {
     return each.operation.outcome == response_kind::unknown && is_update(each.operation);
@@ -230,27 +242,49 @@ class recovery {
     /// operations without an answer runs again, after a pause that doubles.
     void run_final_clients(std::vector<node_id> finals) {
         const time_point start = control_.now();
+        time_point run_start = start;
         std::size_t first_line = trial_.trace().notes<history_line>().size() + 1;
         trial_.take("final");
         duration pause = std::chrono::seconds(1);
         for (std::size_t attempts = 1; wait_for_clients(finals, control_.now()); ++attempts) {
-            std::erase_if(finals, [&](node_id it) {
-                const auto operations = operations_of(trial_.trace(), it, first_line);
-                return operations.empty() || std::ranges::any_of(operations, was_served);
-            });
+            std::erase_if(finals,
+                          [&](node_id it) { return was_served(it, first_line, run_start); });
             if (finals.empty() || !failed_exit_.empty()) return;
             const duration time_left = later(start, bound_) - control_.now();
             if (time_left <= duration{0}) return blame_final(finals.front(), first_line, attempts);
             trial_.take("wait " + to_text(std::min(pause, time_left)));
             pause *= 2;
+            run_start = control_.now();
             for (const node_id each : finals) {
-                // A checker could take the repetition of a failed update for the update itself.
-                const bool has_effect = std::ranges::any_of(
-                    operations_of(trial_.trace(), each, first_line), may_take_effect);
-                request(trial_, {each}, repeat_client{has_effect ? 0 : first_line});
+                if (!repeat(each, first_line)) return;
             }
             first_line = trial_.trace().notes<history_line>().size() + 1;
         }
+    }
+
+    /// Clients report both an empty queue and a refused connection as a failure, so a failure
+    /// counts only if the client has had an answer.
+    [[nodiscard]] bool was_served(node_id client, std::size_t first_line, time_point since) const {
+        const auto operations = operations_of(trial_.trace(), client, first_line);
+        return operations.empty() || std::ranges::any_of(operations, has_succeeded) ||
+               (std::ranges::any_of(operations, may_be_refusal) &&
+                has_received_data(trial_.trace(), client, since));
+    }
+
+    /// Starts a final client again. Returns false if that would make the history unreadable.
+    bool repeat(node_id client, std::size_t first_line) {
+        const auto operations = operations_of(trial_.trace(), client, first_line);
+        // A checker could take the repetition of a failed update for the update itself.
+        const bool has_effect = std::ranges::any_of(operations, may_take_effect);
+        if (has_effect && std::ranges::any_of(operations, is_open)) {
+            return give_up(client, {"final client is not served",
+                                    "no operation of " + name_of(client) +
+                                        " succeeded. It can run again only if it prints a response "
+                                        "to each invocation, such as `info`",
+                                    false});
+        }
+        request(trial_, {client}, repeat_client{has_effect ? 0 : first_line});
+        return true;
     }
 
     void blame_final(node_id client, std::size_t first_line, std::size_t attempts) {

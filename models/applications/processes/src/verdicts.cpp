@@ -60,6 +60,15 @@ std::optional<finding> check_recovery(const evidence& facts) {
     throw unusable_output(problem + "; a client prints only its history to standard output");
 }
 
+/// Whether the checker refuses the history only because of what its operations returned.
+bool has_unexpected_result(const history_checker& checker, client_history operations) {
+    for (client_operation& each : operations) {
+        each.outcome = response_kind::fail;
+        each.result = {};
+    }
+    return checker.check(operations, {}).has_value();
+}
+
 std::optional<finding> check_history(const history_checker* checker, const name_map& hosts,
                                      const evidence& facts) {
     const auto operations = printed_history(facts.trace, hosts);
@@ -74,6 +83,9 @@ std::optional<finding> check_history(const history_checker* checker, const name_
     }
     if (!operations) refuse_output(operations.error().message);
     const auto outcome = checker->check(*operations, {});
+    // A server that has lost its data may answer with null where a number belongs.
+    if (!outcome && facts.is_disturbed && has_unexpected_result(*checker, *operations))
+        return finding{"unexpected result", outcome.error().message};
     if (!outcome) throw unusable_output("output of the clients: " + outcome.error().message);
     if (outcome->verdict == verdict::violated) return finding_of(outcome);
     if (is_cut_short) return std::nullopt;

@@ -80,6 +80,7 @@ struct evidence {
     const std::vector<node_id>& crashed;  ///< that crashed at least once, each once
     const std::vector<node_id>& down;     ///< crashed and not restarted
     bool quiescent = true;                ///< no event was pending
+    bool is_disturbed = false;            ///< the schedule has a fault
 };
 
 /// A property failure: a short fixed phrase that equal failures share, and the details.

@@ -173,4 +173,7 @@ class process_actor : public behaviour {
     std::unique_ptr<session> session_;
 };
 
+/// Whether such a packet carries bytes that a program has sent.
+[[nodiscard]] bool carries_data(const message_type&);
+
 }  // namespace partita
