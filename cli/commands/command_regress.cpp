@@ -67,7 +67,8 @@ struct regression_report : replay_fields {
     counterexample_status status = status_of(entry.replay);
 };
 PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
-                        trace_changed, neighbours, undecided, verdict, violation, status)
+                        trace_changed, neighbours, undecided, overlapping, verdict, violation,
+                        status)
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {

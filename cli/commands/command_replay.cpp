@@ -51,8 +51,9 @@ struct replay_report : replay_fields {
     const partita::trace* trace = with_trace && answer.trial ? &answer.trial->trace : nullptr;
 };
 PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
-                        trace_hash, stored_trace_hash, same_trace, neighbours, undecided, trials,
-                        schedule, nondeterminism, not_controlled, notices, trace)
+                        trace_hash, stored_trace_hash, same_trace, neighbours, undecided,
+                        overlapping, trials, schedule, nondeterminism, not_controlled, notices,
+                        trace)
 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
     const traced_replay& answer = report.answer;

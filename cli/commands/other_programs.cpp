@@ -30,6 +30,8 @@ replayed answer_in(const json_reader& entry) {
         result.outcome.neighbours = static_cast<std::size_t>(entry["neighbours"].count());
     if (entry.has("undecided"))
         result.outcome.undecided = static_cast<std::size_t>(entry["undecided"].count());
+    if (entry.has("overlapping"))
+        result.outcome.overlapping = static_cast<std::size_t>(entry["overlapping"].count());
     if (entry.has("trace_changed")) {
         const bool* const is_changed = std::get_if<bool>(&entry["trace_changed"].value().is);
         result.outcome.trace_changed = is_changed != nullptr && *is_changed;

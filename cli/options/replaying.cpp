@@ -70,6 +70,13 @@ class finding_replay {
             if (fails_as_stored(outcome)) continue;
             outcome.neighbours += forms[index].neighbours;
             outcome.undecided += forms[index].undecided;
+            outcome.overlapping += forms[index].overlapping;
+        }
+        if (outcome.report.verdict == verdict::holds && outcome.neighbours != 0 &&
+            outcome.undecided == outcome.neighbours) {
+            outcome.report.verdict = verdict::inconclusive;
+            outcome.report.violation = {"bounds", "no neighbour holds",
+                                        "the schedule holds, but none near it does"};
         }
         if (chosen == 0) return outcome;
         outcome.fit = replay_fit::repaired;
@@ -104,7 +111,8 @@ class finding_replay {
             [&](const schedule& it) { return run_isolated(app_, it, isolation_); }, nearby_);
         outcome.trials += found.trials;
         outcome.neighbours = found.failing ? 0 : outcome.neighbours + found.neighbours;
-        outcome.undecided = found.failing ? 0 : found.undecided;
+        outcome.undecided = found.failing ? 0 : outcome.undecided + found.undecided;
+        outcome.overlapping = found.failing ? 0 : found.overlapping;
         // A fix often removes the very event at which a fault was placed. The fault has then been
         // tried at the other events of the program.
         const bool is_moved = is_stale && app_.has_slow_trials && found.fitting &&
@@ -207,8 +215,10 @@ std::string details_of(const replay_outcome& outcome) {
     std::string text;
     for (const std::string& edit : outcome.edits) text += "    " + edit + "\n";
     if (outcome.neighbours == 0) return text;
-    text += "    tried " + counted(outcome.neighbours, "neighbouring schedule") +
-            ": the failure does not occur\n";
+    text += "    tried " + counted(outcome.neighbours, "neighbouring schedule") + ": the failure " +
+            (outcome.overlapping == 0 ? "does not occur\n"
+                                      : "occurs only in " + grouped(outcome.overlapping) +
+                                            " whose faults overlap, unlike the stored ones\n");
     if (outcome.undecided == 0) return text;
     return text + "    inconclusive or failing in another way: " + grouped(outcome.undecided) +
            " of them\n";

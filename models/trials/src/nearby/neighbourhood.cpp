@@ -398,7 +398,9 @@ class neighbourhood_search {
             if (is_whole && !result_.fitting) result_.fitting = described();
         } else if (!report.violation || !same_failure(*report.violation, expected_)) {
             ++result_.undecided;
-        } else if (!adds_overlap(values, run)) {
+        } else if (adds_overlap(values, run)) {
+            ++result_.overlapping;
+        } else {
             result_.failing = described();
         }
         return run;

@@ -32,6 +32,8 @@ struct replay_outcome {
     std::size_t undecided = 0;
     /// The stored schedule gives another trace than replay_options::trace_hash.
     bool trace_changed = false;
+    /// Neighbours that fail as stored, but only because faults overlap that did not before.
+    std::size_t overlapping = 0;
 };
 
 struct replay_options {
