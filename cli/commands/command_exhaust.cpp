@@ -169,10 +169,12 @@ std::string workload_of(const subject& target) {
 
 /// The gaps that the table of faults has for the plan, and those of this search.
 std::vector<std::string> not_tried(const application& app, const fault_plan& plan,
-                                   const certificate& found) {
+                                   const certificate& found, bool has_overlay) {
     std::vector<fault_kind> kinds = all_fault_kinds(app);
     if (app.custom_faults.empty()) std::erase(kinds, fault_kind::custom);
-    std::vector<std::string> lines = gap_lines(gaps_of(plan, kinds));
+    std::vector<search_gap> gaps = gaps_of(plan, kinds);
+    if (has_overlay) std::ranges::move(gaps_at_overlay(plan), std::back_inserter(gaps));
+    std::vector<std::string> lines = gap_lines(gaps);
     if (found.stopped && found.uncontested != 0)
         lines.emplace_back("orders at nodes that have had one sender so far");
     return lines;
@@ -211,7 +213,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     frame.faults = bound_lines(bounds);
     if (!together.empty()) frame.faults.push_back(together);
     if (args.space == "static") frame.faults.emplace_back("only at sites of the undisturbed run");
-    frame.not_tried = not_tried(target.app, plan, result.found);
+    frame.not_tried = not_tried(target.app, plan, result.found, trials.overlay);
     frame.assumptions = assumptions_of(args, target, result.found);
     frame.settings = shared_settings(trials);
     frame.limits = format_limits(trials.limits);

@@ -85,6 +85,24 @@ std::vector<search_gap> gaps_of(const fault_plan& plan, std::span<const fault_ki
     return gaps;
 }
 
+std::vector<search_gap> gaps_at_overlay(const fault_plan& plan) {
+    std::vector<search_gap> gaps;
+    if (plan.membership) return gaps;
+    for (const fault_kind kind : all_fault_kinds()) {
+        const fault_row& row = row_of(kind);
+        if (!plan.includes(kind) || row.sites.empty()) continue;
+        const auto is_moment = [](const site_form& it) { return it.place == site_place::moment; };
+        if (std::ranges::none_of(row.sites, &site_form::at_node)) continue;
+        const std::string exception =
+            std::ranges::any_of(row.sites, is_moment) ? ", except with a restart at once" : "";
+        gaps.push_back({.subject = gap_subject::at_overlay,
+                        .text = std::string(row.plural) + " at events of the overlay" + exception +
+                                " (--membership)",
+                        .kind = kind});
+    }
+    return gaps;
+}
+
 std::vector<std::string> gap_lines(std::span<const search_gap> gaps) {
     std::vector<std::string_view> kinds;
     std::vector<std::string> lines;

@@ -134,6 +134,7 @@ struct written_line {
         case gap_subject::at_client:
             return event_after(line.words.site.text()).empty() &&
                    std::ranges::count(words_in(line.words.site.text()), "c1") != 0;
+        case gap_subject::at_overlay:  // the machines have none
         case gap_subject::other_node:
             return action.form->waits() && depends_on_other_node(line.words);
         case gap_subject::past_timer:  // see excludes_wait()

@@ -19,6 +19,7 @@ enum class gap_subject : std::uint8_t {
     argument,       ///< the word after the keyword is none that the search offers
     at_disk,        ///< the site is a disk operation
     at_client,      ///< the site is a packet from or to a client of programs
+    at_overlay,     ///< the site is an event of the overlay
     local_races,    ///< the races that `order` leaves to `local_order`
     other_node,     ///< the wait ends with an event of another node
     past_timer,     ///< the wait lasts beyond a timer of its node
@@ -43,6 +44,9 @@ struct search_gap {
 /// application accepts.
 [[nodiscard]] std::vector<search_gap> gaps_of(const fault_plan&,
                                               std::span<const fault_kind> applicable);
+
+/// Returns the further gaps of a search whose nodes run an overlay.
+[[nodiscard]] std::vector<search_gap> gaps_at_overlay(const fault_plan&);
 
 /// One line for all kinds, then one for each other gap.
 [[nodiscard]] std::vector<std::string> gap_lines(std::span<const search_gap>);
