@@ -66,6 +66,9 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
                                               isolation);
     ++result.outcome.trials;
     ++result.outcome.executions;
+    result.outcome.inconclusive += last.outcome.inconclusive;
+    if (!result.outcome.first_inconclusive)
+        result.outcome.first_inconclusive = last.outcome.first_inconclusive;
     result.outcome.found = last.outcome.found;
     result.outcome.report = last.outcome.report;
     result.smallest = last.smallest;

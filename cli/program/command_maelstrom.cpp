@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <filesystem>
 #include <map>
 
 #include <cli/commands/command_line.hpp>
@@ -261,7 +262,10 @@ maelstrom_extension::options extension_options_of(const maelstrom_arguments& arg
         !args.nemesis && !args.has("--kinds") && !args.has("--omissions") && !args.has("--crashes");
     options.time_limit = time_limit_of(args);
     options.notes = args.notes;
+    options.resumes = args.has("--resume");
     const double rate = rate_of(args);
+    if (rate == 0)
+        options.notes.emplace_back("--rate 0 sends no updates, so this checks little but start-up");
     if (args.exhaust || args.no_load || rate == 0) return options;
     const std::chrono::milliseconds time_max(std::llround(1'000 * load_requests_max / rate));
     options.load = std::min<duration>(test_time_of(args), time_max);
@@ -308,11 +312,14 @@ int run_maelstrom(const session& invocation, maelstrom_arguments args) {
     translate_parameters(args);
     maelstrom_extension::options options = extension_options_of(args);
     translate_search(args);
+    const std::string resumed = options.resumes ? args.values.at("--resume").back() : "";
+    const bool creates_file = options.resumes && !std::filesystem::exists(resumed);
     // This ends, because the extension asks only for parameters that are not set.
     for (;;) {
         try {
             return run_search(invocation, args, options);
         } catch (const needs_parameter& change) {
+            if (creates_file) std::filesystem::remove(resumed);  // it has the abandoned search
             options.notes.push_back(change.note);
             args.values["--set"].push_back(change.name + "=" + change.value);
         }

@@ -8,6 +8,7 @@
 
 #include <cli/options/reproduction.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
@@ -71,6 +72,25 @@ bool fails_like(const maelstrom::observation& trial, const violation& expected) 
     return trial.violation && same_failure(*trial.violation, expected);
 }
 
+/// Gives the commands and faults of each node to the next one, and those of the last to the first.
+schedule on_next_nodes(const application& app, const schedule& input) {
+    const std::vector<node_id> nodes = nodes_of(settings_of(app, input.application).value());
+    name_map names;
+    for (std::size_t index = 0; index < nodes.size(); ++index)
+        names.emplace(nodes[index].name(), nodes[(index + 1) % nodes.size()].name());
+    schedule moved = with_host_names(names, input);
+    for (step& each : moved.steps) {
+        auto* const request = std::get_if<command>(&each);
+        if (request != nullptr && names.contains(request->node))
+            request->node = names.at(request->node);
+    }
+    return moved;
+}
+
+bool is_storm(const maelstrom::observation& trial) {
+    return trial.violation && trial.violation->kind == maelstrom::storm_kind;
+}
+
 }  // namespace
 
 maelstrom::observation maelstrom_extension::observe(const schedule& input,
@@ -103,7 +123,8 @@ search_extension::preparation maelstrom_extension::prepare(const subject& target
     target_ = &target;
     isolation_ = isolation;
     preparation setup{.budget = options_.time_limit, .overrun = overrun_max, .suspect = {}};
-    if (options_.load == duration{0} || target.has_schedule) return setup;
+    const bool has_load = options_.load != duration{0};
+    if ((!has_load && !options_.resumes) || target.has_schedule) return setup;
     // Most wrong programs and unsuitable defaults show at once, which saves a load.
     const maelstrom::observation first = observe(target.base, overrun_max);
     check_defaults(target.base, first);
@@ -111,6 +132,7 @@ search_extension::preparation maelstrom_extension::prepare(const subject& target
         undisturbed_failure_ = first.violation;
         return setup;
     }
+    if (!has_load) return setup;
     // A schedule file without any step would get the usual workload.
     schedule input{target.base.application, {wait_step{1ms}}, {}};
     auto& parameters = input.application.parameters;
@@ -121,7 +143,8 @@ search_extension::preparation maelstrom_extension::prepare(const subject& target
     const auto start = std::chrono::steady_clock::now();
     const auto limit = std::chrono::ceil<seconds>(options_.time_limit.value_or(load_time_usual));
     load_ = observe(input, std::max(load_time_factor * limit, overrun_max));
-    if (load_->verdict == verdict::violated) setup.suspect = shortest_failing_load(input);
+    if (load_->verdict == verdict::violated || is_storm(*load_))
+        setup.suspect = shortest_failing_load(input);
     check_defaults(setup.suspect.value_or(input), *load_);
     // The load counts towards the time limit, but the search keeps half of it.
     if (setup.budget) {
@@ -163,20 +186,24 @@ void maelstrom_extension::check_defaults(const schedule& input,
     const bool may_renumber = options_.may_renumber && is_open("first-id");
     if (may_renumber && trial.addresses_n0) throw renumbering("a node addresses n0");
     if (trial.verdict != verdict::violated || has_ended_worker(trial)) return;
-    const auto throw_if_it_helps = [&](const needs_parameter& change) {
-        schedule changed = input;
+    const auto helps = [&](const needs_parameter& change, schedule changed) {
         changed.application.parameters[change.name] = change.value;
-        if (!fails_like(observe(changed), *trial.violation)) throw needs_parameter(change);
+        return !fails_like(observe(changed), *trial.violation);
     };
-    // A program can also rely on n0 without a message to it, as an index or as its leader.
-    if (may_renumber && options_.counts_nodes)
-        throw_if_it_helps(renumbering("a trial fails only if the first node is n1"));
+    // A program can also rely on n0 without a message to it, as an index or as its leader. One that
+    // is wrong on its n1 is wrong in both numberings, but on different nodes of the schedule.
+    if (may_renumber && options_.counts_nodes) {
+        const auto change = renumbering("a trial fails only if the first node is n1");
+        if (helps(change, input) && helps(change, on_next_nodes(target_->app, input)))
+            throw needs_parameter(change);
+    }
     // Programs that seed their random numbers with the date would all draw the same ones.
     if (is_open("clocks")) {
-        throw_if_it_helps(
-            {"clocks", "offset",
-             "a trial fails only if all clocks agree to the nanosecond, so they now "
-             "differ by microseconds, as those of real processes do (clocks=offset)"});
+        const needs_parameter change{
+            "clocks", "offset",
+            "a trial fails only if all clocks agree to the nanosecond, so they now "
+            "differ by microseconds, as those of real processes do (clocks=offset)"};
+        if (helps(change, input)) throw needs_parameter(change);
     }
 }
 

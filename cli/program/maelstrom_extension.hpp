@@ -25,6 +25,7 @@ class maelstrom_extension final : public search_extension {
         bool may_renumber = false;    ///< the user has not listed the nodes by name
         bool counts_nodes = false;    ///< Maelstrom would name the first node n0
         bool assumes_faults = false;  ///< the user has not asked for the faults of the search
+        bool resumes = false;         ///< the defaults should be settled before a file records them
         duration load{0};             ///< 0: no statistics
         std::string load_rate;
         std::size_t load_clients = 1;

@@ -210,6 +210,15 @@ class Fidelity(CommandTest):
         self.partita(f"maelstrom {self.BROADCAST} greets-n0 --exhaust --node-count 1")
         self.search(f"{self.BROADCAST} greets-n0 --first-id 1 --no-shrink --no-load", 1)
 
+    def test_a_mistake_on_n1_is_not_excused_by_the_numbering(self) -> None:
+        self.partita(f"maelstrom {self.BROADCAST} wrong-on-n1 --node-count 3 --nemesis none "
+                     "--trials 1 --no-shrink --with 'n1 broadcast 1'", 1)
+
+    def test_a_search_that_starts_again_can_be_resumed(self) -> None:
+        for _ in range(2):
+            self.partita(f"maelstrom {self.BROADCAST} greets-n0 --exhaust --node-count 1 "
+                         "--resume search.db")
+
     def test_equal_clocks_are_not_the_fault_of_a_program(self) -> None:
         report = self.search("-w unique-ids --bin defective.py none --trials 3")
         self.assertIn("clocks=offset", report["notes"][0])

@@ -50,6 +50,8 @@ def answer(body: Object) -> Object:
                 send("n0", type="hello")
             if defect == "counts-from-0":
                 assert names[int(name[1:])] == name
+            if defect == "wrong-on-n1":
+                assert name != "n1"
             if defect == "needs-order":
                 tell_peers(type="announce", message=body["message"])
             tell_peers(type="gossip", message=body["message"])

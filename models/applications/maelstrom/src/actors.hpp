@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include <partita/applications/maelstrom.hpp>
 #include <partita/processes/process_actor.hpp>
 
 #include "protocol.hpp"
@@ -39,9 +40,6 @@ struct heavy_traffic {
     std::string type;  ///< the most frequent among them
 };
 PARTITA_MESSAGE(heavy_traffic, type)
-
-/// The kind of an inconclusive trial whose programs sent too many messages.
-inline constexpr std::string_view storm_kind = "message storm";
 
 /// Client cK sends its requests to node K modulo the number of nodes, counted from 1.
 [[nodiscard]] std::optional<node_id> node_of_client(const std::string& client,

@@ -32,6 +32,9 @@ struct statistics {
 };
 PARTITA_MESSAGE(statistics, load_ms, operations, messages, request_latency, stable_latency)
 
+/// The violation::kind of a trial that is inconclusive because the nodes send too much.
+inline constexpr std::string_view storm_kind = "message storm";
+
 struct observation {
     partita::verdict verdict = verdict::holds;
     std::optional<partita::violation> violation;
