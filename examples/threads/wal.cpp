@@ -86,7 +86,7 @@ int main(int count, char** arguments) {
     const std::string integrity = database.value("pragma integrity_check");
     std::remove(file);
     if (rows == std::to_string(committed) && integrity == "ok") return 0;
-    std::fprintf(stderr, "SQLite %s: %d rows committed, %s found\n", sqlite3_libversion(),
-                 committed.load(), rows.c_str());
+    std::fprintf(stderr, "SQLite %s: %d rows committed, %s found; integrity: %.60s\n",
+                 sqlite3_libversion(), committed.load(), rows.c_str(), integrity.c_str());
     return 1;
 }
