@@ -93,6 +93,7 @@ int guest_process::open_socket() {
 
 std::unique_ptr<guest_process> guest_process::fork() const {
     std::unique_ptr<guest_process> child(new guest_process);
+    child->processor_->add(group_);
     const int other_end = child->open_socket();
     char byte = 0;
     iovec part{&byte, 1};
@@ -123,6 +124,7 @@ std::unique_ptr<guest_process> guest_process::from_snapshot(const std::string& s
         process->send_encoded(setup);
         if (process->receive().as<protocol::snapshot>().can_fork == 0) return process;
         if (snapshots.size() == snapshots_max) snapshots.erase(snapshots.begin());
+        process->processor_.reset();
         snapshots[setup] = std::move(process);
     }
     return snapshots[setup]->fork();

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "../protocol/records.hpp"
+#include "shared_processor.hpp"
 
 namespace partita::detail {
 
@@ -48,6 +49,8 @@ class guest_process {
     void write_outgoing();
     [[nodiscard]] std::string_view take(std::size_t size);
 
+    // A snapshot has none, because it outlives its trial.
+    std::shared_ptr<const shared_processor> processor_ = shared_processor::of_this_thread();
     int parent_;
     int group_ = 0;
     int socket_ = -1;

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <sched.h>
+
+#include <memory>
+
+namespace partita::detail {
+
+/// Keeps the calling thread on its current processor. The simulator and its guests take turns, so
+/// they gain nothing from a second processor, and waking a process there costs twice as much. If
+/// the system refuses, trials are only slower.
+class shared_processor {
+   public:
+    /// The thread stays until the last result for it is released. Its children inherit that.
+    [[nodiscard]] static std::shared_ptr<const shared_processor> of_this_thread();
+    shared_processor(const shared_processor&) = delete;
+    shared_processor& operator=(const shared_processor&) = delete;
+    ~shared_processor();
+
+    /// Moves an earlier child to the processor.
+    void add(int process) const;
+
+   private:
+    shared_processor();
+
+    cpu_set_t allowed_{};  // before
+    cpu_set_t chosen_{};
+    bool is_pinned_ = false;
+    bool is_batch_ = false;
+};
+
+}  // namespace partita::detail
