@@ -93,6 +93,8 @@ TEST(history_times, order_the_events_of_concatenated_logs) {
     EXPECT_EQ(judge(overlapping("tick", "tick"), true), "violated");
     EXPECT_THAT(judge(overlapping("tick", "tick")), HasSubstr(R"(h:3: "tick" looks like a time)"));
     EXPECT_EQ(judge(overlapping("start_ms", "end_ms")), "holds");
+    for (const std::string name : {"hlc", "elapsed", "now"})
+        EXPECT_THAT(judge(overlapping(name, name)), HasSubstr('"' + name + "\" looks like a time"));
     EXPECT_EQ(judge(overlapping("attempt", "latency_ms")), "violated");
 }
 

@@ -7,6 +7,7 @@
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
+#include "hidden_clocks.hpp"
 #include "record_times.hpp"
 
 namespace partita::detail {
@@ -141,8 +142,8 @@ event_type outcome_of(history_record& record, const history_value& output) {
         refuse_entry(record.line, "status: expected ok, fail or info", status);
     if (type) return *type;
     if (!is_zero(member(output, {"clienterror"}))) return event_type::fail;
-    for (const char* name :
-         {"error", "err", "unknown", "timeout", "partialresponse", "persisted"}) {
+    for (const char* name : {"error", "err", "exception", "failed", "unknown", "timeout",
+                             "partialresponse", "persisted"}) {
         for (const history_value& sign : {member(output, {name}), take_entry(record, {name})}) {
             const bool is_setting =
                 std::string_view(name) == "timeout" && sign != history_value{true};
@@ -214,6 +215,7 @@ class event_reader {
                                   "); `status` sets the outcome");
         }
         for (std::string& note : times_.finish()) file_.notes.push_back(std::move(note));
+        hidden_clocks_.finish();
         file_.ignored.assign(ignored_.begin(), ignored_.end());
         return std::move(events_);
     }
@@ -250,7 +252,10 @@ class event_reader {
         } else if (event.type == event_type::ok) {
             check_response_alone(record);
         }
-        if (!event.time && !options_.line_order) times_.watch_order(is_invocation);
+        if (!event.time && !options_.line_order) {
+            times_.watch_order(is_invocation);
+            if (!event.index) hidden_clocks_.add(record, times_, event.process, is_invocation);
+        }
         count_value(record, event, event.result || entry(record, {"value"}) != nullptr);
         push(std::move(event));
     }
@@ -313,6 +318,11 @@ class event_reader {
 
         history_event response = invocation;
         response.type = type == event_type::invoke ? outcome_of(record, output) : type;
+        // What a query returns may be any word.
+        if (type == event_type::invoke && response.type == event_type::ok &&
+            !is_query(response.function) && is_model_function(response.function) &&
+            is_among(word_of(output), {"error", "timeout", "unknown"}))
+            response.type = event_type::info;
         if (!has_output && !has_input && is_query(response.function) && !response.is_keyed)
             invocation.value = {};
         if (has_output) response.result = output;
@@ -372,6 +382,7 @@ class event_reader {
     required_entry arguments_;
     required_entry results_;
     required_entry ends_;
+    hidden_clocks hidden_clocks_;
     missing_times missing_starts_;
     missing_times missing_ends_;
     std::size_t assumed_unknown_ = 0;

@@ -17,11 +17,6 @@ const plain_names start_names{"start",  "call",       "starttime", "calltime",
 const plain_names end_names{"end",          "return", "endtime", "returntime", "complete",
                             "completetime", "finish", "endns",   "stop",       "ret"};
 
-std::optional<long double> time_in(const history_value& value) {
-    if (value.number() != nullptr) return static_cast<long double>(*value.number());
-    return value.text() != nullptr ? parse_timestamp(*value.text()) : std::nullopt;
-}
-
 bool is_earlier(const history_value& one, const history_value& other) {
     const auto time = time_in(one);
     const auto other_time = time_in(other);
@@ -29,6 +24,11 @@ bool is_earlier(const history_value& one, const history_value& other) {
 }
 
 }  // namespace
+
+std::optional<long double> time_in(const history_value& value) {
+    if (value.number() != nullptr) return static_cast<long double>(*value.number());
+    return value.text() != nullptr ? parse_timestamp(*value.text()) : std::nullopt;
+}
 
 void record_times::begin(history_record& record) {
     record_ = &record;
@@ -129,8 +129,7 @@ void record_times::watch_order(bool is_invocation) {
         if (!clock.descent && is_earlier(value, clock.latest)) {
             const std::string problem =
                 time_in(value)
-                    ? " looks like a time and is not in the order of the lines: use "
-                      "--line-order to ignore it, or name it \"time\" if it is the real time"
+                    ? std::string(unordered_time)
                     : ": " + time_expectation + " (or use --line-order), found " + to_text(value);
             clock.descent = {record_->line, (time_in(value) ? shown(name) : name) + problem};
         }

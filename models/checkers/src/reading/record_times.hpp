@@ -11,6 +11,14 @@
 
 namespace partita::detail {
 
+/// Follows the name of an entry in an error.
+inline constexpr std::string_view unordered_time =
+    " looks like a time and is not in the order of the lines: use --line-order to ignore it, or "
+    "name it \"time\" if it is the real time";
+
+/// The value of a number or a date.
+[[nodiscard]] std::optional<long double> time_in(const history_value&);
+
 /// Reads the times in the records of one file, and makes sure that no order in real time is lost:
 /// where an entry that looks like a time is left unread and matters, the file is refused. Functions
 /// throw history_error.

@@ -25,12 +25,12 @@ const plain_names request_words{"request", "requested", "req",   "send",   "sent
 const plain_names reply_words{"response", "resp", "reply", "replied", "receive",
                               "received", "recv", "ack",   "acked",   "done",
                               "after",    "to",   "until"};
-const plain_names clock_words{"time", "timestamp", "stamp", "ts",      "t",    "at",
-                              "when", "unix",      "epoch", "utc",     "mono", "monotonic",
-                              "wall", "wallclock", "date",  "datetime"};
+const plain_names clock_words{"time", "timestamp", "stamp", "ts",       "t",    "at",
+                              "when", "unix",      "epoch", "utc",      "mono", "monotonic",
+                              "wall", "wallclock", "date",  "datetime", "now",  "instant"};
 const plain_names filler_words{"op", "operation", "event", "in", "real", "clock"};
-const plain_names other_time_words{"clock",  "tick", "ticks",    "times",
-                                   "timing", "span", "interval", "window"};
+const plain_names other_time_words{"clock", "tick",     "ticks",  "times", "timing",
+                                   "span",  "interval", "window", "t2"};
 const plain_names duration_words{"duration", "dur", "latency", "elapsed", "took", "rtt"};
 const plain_names setting_words{"timeout", "ttl",   "deadline", "expires", "expiry",
                                 "lease",   "delay", "backoff",  "sleep"};
