@@ -116,6 +116,8 @@ bool fault_offers::is_unobservable(action_id id, const site_action& action,
     // When the world is quiet also depends on the steps, and on the timers that a handler began.
     const bool awaits_quiet = action.form->argument == fault_word::own;
     if (action.kind != fault_kind::crash || awaits_quiet || !waits_.empty()) return false;
+    // A program's sync can end in any of its events.
+    if (context.machine != nullptr) return false;
     // Sends and disk operations are counted before their site is reached.
     const bool is_counted =
         context.operation != nullptr || (context.is_sent() && context.message.ordinal != 0);

@@ -230,6 +230,13 @@ print('synced')"""
             self.assertEqual(lines[-1], f"size {size}")
 
 
+class CrashesAfterSyncs(ThreadCase):
+    def test_exhaust_tries_the_moment_between_a_sync_and_its_return(self) -> None:
+        write("server.sh", "[ -e started ] && exit 1", "touch started; sync; exec sleep 1000")
+        file = self.cluster("node a: sh server.sh", "client: sleep 1")
+        self.report("exhaust", file, "--kinds=crash=1:once", code=1)
+
+
 class FaultyClients(ThreadCase):
     def setUp(self):
         super().setUp()
