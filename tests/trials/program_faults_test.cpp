@@ -201,7 +201,7 @@ TEST_F(program_faults, shrinking_prefers_the_mildest_even_outside_the_plan) {
         return all.find("boot") != all.npos || all.find("start") != all.npos;
     };
     EXPECT_EQ(shrunk("fault crash n1\nfault restart n1", fault_plan::of(fault_kind::crash)),
-              "fault stop n1\nfault restart n1\n");
+              "fault kill n1\nfault restart n1\n");
     fail_on("n1 boot");
     EXPECT_EQ(shrunk("fault crash n1\nfault restart n1", fault_plan::of(fault_kind::crash)),
               "restart n1 at end #1\n");

@@ -18,9 +18,8 @@ constexpr std::array kill_windows{window_form{
                        [](const fault_arguments& arguments, nemesis& injector) {
                            injector.restart(arguments.node);
                        }},
-    .weaker = [](const fault_arguments& arguments, const std::vector<node_id>&) {
-        return std::vector{fault_step{"stop", {arguments.node.name()}}};
-    }}};
+    // A stop is not weaker: it runs the program's handler, which a small edit can change.
+    .weaker = nothing_weaker}};
 
 constexpr std::array kill_sites{site_form{
     .verb = "kill",
@@ -38,9 +37,8 @@ constexpr std::array kill_sites{site_form{
         },
     .weaker =
         [](const fault_arguments& arguments, const site_label& site, const site_label&) {
-            if (arguments.time == duration{0})
-                return std::vector<deviation>{{"stop", site, {}}, {"kill", site, {"for", "5s"}}};
-            return std::vector{deviation{"stop", site, {"for", to_text(arguments.time)}}};
+            if (arguments.time != duration{0}) return std::vector<deviation>{};
+            return std::vector{deviation{"kill", site, {"for", "5s"}}};
         }}};
 
 /// A supervisor's restart, which peers hardly notice, and one that outlasts their usual timeouts.

@@ -203,7 +203,8 @@ bool fits_plan(const fault_plan& plan, const schedule& input) {
         if (fault == nullptr) continue;
         const auto spec = parse_fault(*fault);
         // `restart` belongs to the kind crash, but also ends a kill or a stop.
-        if (spec && spec->ends && spec->kind == fault_kind::crash && plan.allows(fault_kind::stop))
+        if (spec && spec->ends && spec->kind == fault_kind::crash &&
+            (plan.allows(fault_kind::kill) || plan.allows(fault_kind::stop)))
             continue;
         if (spec && !plan.allows(spec->kind)) return false;
     }
@@ -213,10 +214,9 @@ bool fits_plan(const fault_plan& plan, const schedule& input) {
     });
 }
 
-/// A system that should survive a power loss should also survive the milder ends of a program.
+/// A system that should survive a power loss should also survive a kill.
 fault_plan with_milder_kinds(fault_plan plan) {
     if (plan.allows(fault_kind::crash)) (void)plan.allow(fault_kind::kill);
-    if (plan.allows(fault_kind::kill)) (void)plan.allow(fault_kind::stop);
     if (plan.allows(fault_kind::pause)) (void)plan.allow(fault_kind::freeze);
     return plan;
 }

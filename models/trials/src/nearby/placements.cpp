@@ -1,9 +1,11 @@
 // No single rule follows every edit, so four take turns: the place that the landmarks indicate, the
-// stored place with a changed number, the adjacent events, and one event of every class.
+// stored place with a changed number, the adjacent events, and one event of every class. Sites
+// have a fifth: unusual surroundings.
 
 #include "placements.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <tuple>
 
@@ -208,6 +210,40 @@ std::vector<std::size_t> indicated_sites(const site_question& question,
     return best_of(std::move(scored));
 }
 
+/// Groups sites by the events of their node around them, and returns the first of each group, the
+/// smallest group first. A full buffer or a compaction shows like that, at whichever ordinal.
+std::vector<std::size_t> unusual_among(std::vector<std::size_t> indexes,
+                                       const std::vector<marked_site>& sites,
+                                       const marked_run& probe) {
+    constexpr std::size_t events_around = 4;
+    constexpr std::size_t marks_around = 64;
+    const auto& marks = probe.marks();
+    const auto append_events = [&](std::vector<std::uint32_t>& events, std::size_t centre,
+                                   bool is_later) {
+        const std::size_t limit = events.size() + events_around;
+        const std::size_t reach =
+            std::min(marks_around, is_later ? marks.size() - 1 - centre : centre);
+        for (std::size_t step = 1; step <= reach && events.size() < limit; ++step) {
+            const mark& each = marks[is_later ? centre + step : centre - step];
+            if (each.node == marks[centre].node && !each.is_minor)
+                events.push_back(each.classes.back().digest);
+        }
+    };
+    std::ranges::sort(indexes);
+    std::map<std::vector<std::uint32_t>, std::vector<std::size_t>> groups;
+    for (const std::size_t index : indexes) {
+        std::vector<std::uint32_t> events;
+        append_events(events, sites[index].mark, false);
+        append_events(events, sites[index].mark, true);
+        groups[events].push_back(index);
+    }
+    std::set<std::pair<std::size_t, std::size_t>> by_size;
+    for (const auto& [events, members] : groups) by_size.emplace(members.size(), members.front());
+    indexes.clear();
+    for (const auto& [size, first] : by_size) indexes.push_back(first);
+    return indexes;
+}
+
 }  // namespace
 
 std::vector<duration> times_for(const time_question& question, const marked_run& probe) {
@@ -277,7 +313,7 @@ std::vector<std::string> sites_for(const site_question& question, const marked_r
     std::vector<std::string> labels;
     for (const std::size_t index :
          in_turns<std::size_t>({indicated, renumbered, by_class(marks, centre, probe), renumbered,
-                                outwards(marks, centre)}))
+                                outwards(marks, centre), unusual_among(renumbered, sites, probe)}))
         labels.push_back(sites[index].label);
     return labels;
 }
