@@ -41,6 +41,11 @@ void record_nondeterminism(const std::optional<nondeterminism>& leak, unit_outco
     result.found.clear();
 }
 
+void record_empty_search(const violation& reason, unit_outcome& result) {
+    result.unit.end = unit_end::cut_short;
+    result.unit.note = "proves nothing: " + reason.kind + ": " + reason.explanation;
+}
+
 /// Returns the command of a line with `added` in place of the named flags and their values.
 std::string command_of(const campaign_line& line, const std::vector<std::string>& flags,
                        const std::vector<std::string>& added) {
@@ -84,6 +89,12 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
         result.found = {undated(counterexample_of(app, shrunk->smallest, shrunk->report, "random",
                                                   std::to_string(seed)))};
     }
+    // The first trial has no fault of the search.
+    const auto& undecided = summary.outcome.first_inconclusive;
+    if (!summary.outcome.found && undecided && undecided->second.violation &&
+        (summary.outcome.inconclusive == summary.outcome.trials ||
+         (app.runs_programs && fault_count(undecided->first) == 0)))
+        record_empty_search(*undecided->second.violation, result);
     record_nondeterminism(leak_in(app, summary, isolation), result);
     return result;
 }
@@ -122,6 +133,8 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
     } catch (const trial_diverged& problem) {
         cause = cause_of(setup, trials, problem);
     }
+    if (found.failing == 0 && found.first_inconclusive && found.inconclusive == found.trials)
+        record_empty_search(*found.first_inconclusive, result);
     if (found.lost != 0) {
         result.unit.end = unit_end::cut_short;
         result.unit.note =

@@ -38,7 +38,9 @@ std::string digest_of_file(const std::filesystem::path& path) {
     constexpr std::size_t block_bytes = 1 << 20;
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0) return "missing";
-    if (!S_ISREG(status.st_mode)) return "no regular file";
+    std::error_code no_link;
+    if (!S_ISREG(status.st_mode))
+        return "no regular file" + std::filesystem::read_symlink(path, no_link).string();
     std::ifstream file(path, std::ios::binary);
     if (!file) return "unreadable";
     std::uint64_t digest = status.st_mode & S_IXUSR;
@@ -132,8 +134,10 @@ std::string system_identity(const application& app, const schedule& input,
     if (!app.has_slow_trials) return description;
     input_recorder recorder(".");
     (void)run_isolated(app, input, isolation);
-    std::set<std::string> digests;
-    for (const auto& [path, digest] : recorder.take_new()) digests.insert(digest);
+    // The directories differ between copies of a project.
+    std::multiset<std::string> digests;
+    for (const auto& [path, digest] : recorder.take_new())
+        digests.insert(std::filesystem::path(path).filename().string() + " " + digest);
     return description + joined({digests.begin(), digests.end()});
 }
 

@@ -67,6 +67,23 @@ class Shards(ProjectCase):
                 edit(f"project/{name}")
                 self.assertNotIn("up to date", self.shard(1))
 
+    def test_run_again_after_a_folder_has_gone_or_an_empty_file_has_come(self) -> None:
+        script("project/settings.sh", "[ -d data ]; [ -e one ]; [ -e other ]; :")
+        pathlib.Path("project/one").touch()
+        pathlib.Path("project/data").mkdir()
+        self.shard(1)
+        pathlib.Path("project/data").rmdir()
+        self.assertNotIn("up to date", self.shard(1))
+        pathlib.Path("project/other").touch()
+        self.assertNotIn("up to date", self.shard(1))
+
+    def test_that_prove_nothing_do_not_pass(self) -> None:
+        with open("project/a.cluster", "a") as file:
+            file.write("setup a: false\n")
+        self.campaign("explore a.cluster --trials 3")
+        self.assertIn("proves nothing",
+                      self.partita("campaign", "run", "project/a.campaign", "--jobs=1", code=4))
+
     def test_of_two_versions_are_not_merged(self) -> None:
         self.shard(1)
         edit("project/recovery.sh")

@@ -56,9 +56,9 @@ class overlay final : public file_system {
             return make_image(path, image_attributes(S_IFDIR | S_ISVTX | ACCESSPERMS));
         if (error != 0) return error;
         if (!is_visible(path, status.st_mode & S_IFMT)) return -ENOENT;
-        // A file of the project counts even if it is not opened: a link selects another file, and
-        // an interpreter may read its cache of a source instead of the source.
-        if (!S_ISDIR(status.st_mode) && without_home(path) != path)
+        // These count even if they are not opened: a link selects another file, a program may test
+        // for a directory, and an interpreter may read its cache of a source instead of the source.
+        if (S_ISLNK(status.st_mode) || (without_home(path) != path && path != machine().home))
             send(protocol::input_used{}, path);
         inode_pointer image = make_image(path, attributes_of(status));
         if (image->is_regular()) {
