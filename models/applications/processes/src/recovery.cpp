@@ -177,11 +177,15 @@ class recovery {
         const node_id client = stuck == running.end() ? running.front() : *stuck;
         const program_waits waits = waits_of(client);
         std::string text = name_of(client) + " did not exit " + bound_text();
+        std::string hint;
         if (!have_faults_ended) {
             text = name_of(client) + " had not exited, but a fault was still delaying packets";
         } else if (stuck == running.end()) {
             text += ", but its operations still succeed";
         }
+        if (waits.has_timeout &&
+            std::ranges::any_of(operations_of(trial_.trace(), client, 1), has_succeeded))
+            hint = "; if its workload is that long, raise `recovers`";
         if (running.size() > 1) {
             text += " (still running: " +
                     joined_names(running, [this](node_id it) { return name_of(it); }) + ")";
@@ -189,7 +193,8 @@ class recovery {
         // Without a fault, a client that has a timer may only have a long workload.
         const bool is_violation = have_faults_ended && stuck != running.end() &&
                                   (trial_.is_disturbed() || !waits.has_timeout);
-        return give_up(client, {"client does not exit", text + ": " + waits.text, is_violation});
+        return give_up(client,
+                       {"client does not exit", text + ": " + waits.text + hint, is_violation});
     }
 
     // ---- servers ----
