@@ -20,21 +20,24 @@ std::size_t draw_weighted(const std::array<std::uint64_t, Size>& weights, random
     return index;
 }
 
-/// From 0 to `count` - 1. Half of the draws favour small numbers: many races are at a first use.
+}  // namespace
+
 std::uint64_t draw_offset(std::uint64_t count, random_source& random) {
     if (random.chance(1, 2)) return random.below(count);
     return random.below(
         std::min(count, std::uint64_t{1} << random.below(std::bit_width(count) + 1U)));
 }
 
-}  // namespace
+site_label label_of(const place_visits& visits, std::uint64_t ordinal) {
+    return site_label(to_text(thread_site{visits.node, visits.thread, visits.place, ordinal}));
+}
 
 void place_table::add(const place_visits& visits) {
     surveyed_place& place = places_[visits.place];
     if (place.empty()) {
         groups_.at(visits.kind)[visits.group].push_back(&place);
         if (visits.is_own_code) own_groups_.at(visits.kind)[visits.group].push_back(&place);
-        ++counts_.at(visits.kind);
+        lists_.at(visits.kind).push_back(&place);
     }
     const auto slot = std::ranges::lower_bound(place, visits.thread, {}, &place_visits::thread);
     if (slot == place.end() || slot->thread != visits.thread)
@@ -44,10 +47,14 @@ void place_table::add(const place_visits& visits) {
     slot->has_more = slot->has_more || visits.has_more;
 }
 
+bool place_table::has_own_code() const {
+    return std::ranges::any_of(own_groups_, [](const place_groups& it) { return !it.empty(); });
+}
+
 place_kind place_table::draw_kind(random_source& random) const {
     std::array<std::uint64_t, place_kinds> weights{3, 2, 2, 3};
     for (std::size_t kind = 0; kind < place_kinds; ++kind) {
-        if (counts_[kind] == 0) weights[kind] = 0;
+        if (lists_[kind].empty()) weights[kind] = 0;
     }
     return static_cast<place_kind>(draw_weighted(weights, random));
 }
@@ -66,6 +73,11 @@ const surveyed_place& place_table::draw_place(place_kind kind, random_source& ra
     for (std::uint64_t roll = random.below(total); roll >= weight_of(*group); ++group)
         roll -= weight_of(*group);
     return *group->second[random.below(group->second.size())];
+}
+
+const surveyed_place& place_table::draw_any_place(place_kind kind, random_source& random) const {
+    const auto& list = lists_.at(index_of(kind));
+    return *list[random.below(list.size())];
 }
 
 // A stall must last about as long as the other threads need for an operation. Computing takes no
@@ -95,8 +107,7 @@ std::vector<site_label> draw_visits(const surveyed_place& place, std::uint64_t c
         visits.first + draw_offset(std::max(range, count) - count + 1, random);
     std::vector<site_label> labels;
     for (std::uint64_t ordinal = first; ordinal < first + count; ++ordinal)
-        labels.emplace_back(
-            to_text(thread_site{visits.node, visits.thread, visits.place, ordinal}));
+        labels.push_back(label_of(visits, ordinal));
     return labels;
 }
 

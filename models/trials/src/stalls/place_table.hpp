@@ -21,13 +21,18 @@ class place_table {
     void add(const place_visits&);
 
     [[nodiscard]] const std::map<std::string, surveyed_place>& places() const { return places_; }
-    [[nodiscard]] std::size_t count(place_kind kind) const { return counts_.at(index_of(kind)); }
+    [[nodiscard]] std::size_t count(place_kind kind) const {
+        return lists_.at(index_of(kind)).size();
+    }
+    [[nodiscard]] bool has_own_code() const;
     /// Requires: it has a place.
     [[nodiscard]] place_kind draw_kind(random_source&) const;
     /// Draws a group first, often of the program's own code, so that the runtime of its language
     /// does not get most stalls.
     /// Requires: it has a place of this kind.
     [[nodiscard]] const surveyed_place& draw_place(place_kind, random_source&) const;
+    /// Each place of the kind is equally likely. Requires: it has one.
+    [[nodiscard]] const surveyed_place& draw_any_place(place_kind, random_source&) const;
 
    private:
     using place_groups = std::map<std::uint64_t, std::vector<const surveyed_place*>>;
@@ -40,12 +45,16 @@ class place_table {
     // By kind: all places, and those of the program's own code.
     std::array<place_groups, place_kinds> groups_;
     std::array<place_groups, place_kinds> own_groups_;
-    std::array<std::size_t, place_kinds> counts_{};
+    std::array<std::vector<const surveyed_place*>, place_kinds> lists_;
 };
 
 /// The shortest of a range of lengths, which ends at eight times that.
 [[nodiscard]] duration draw_stall_scale(random_source&);
 [[nodiscard]] duration draw_stall_length(duration scale, random_source&);
+
+/// From 0 to `count` - 1. Half of the draws favour small numbers: many races are at a first use.
+[[nodiscard]] std::uint64_t draw_offset(std::uint64_t count, random_source&);
+[[nodiscard]] site_label label_of(const place_visits&, std::uint64_t ordinal);
 
 /// Returns the labels of one visit, or of up to `count_max` successive ones.
 [[nodiscard]] std::vector<site_label> draw_visits(const surveyed_place&, std::uint64_t count_max,

@@ -6,6 +6,8 @@
 #include <partita/faults/thread_site.hpp>
 #include <partita/runtime/trace_event.hpp>
 
+#include "crowd.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -34,15 +36,16 @@ stall_generator::stall_generator(const application& application, const schedule&
     });
 }
 
-/// Later surveys have stalls and other seeds, so they reach the code for contention too.
+/// Later surveys have stalls and other seeds, so they reach the code for contention and for other
+/// orders too. One costs about 25 trials, so the gaps between them grow.
 std::optional<schedule> stall_generator::next_survey() {
-    constexpr std::uint64_t trials_per_survey = 128;
+    constexpr std::uint64_t trials_per_survey = 16;
     if (tables_.front().empty()) return std::nullopt;
     schedule draft = base_;
     if (surveys_ == 1 && varies_processors_) {
         draft.application.parameters[std::string(processors_parameter)] = several_processors;
-    } else if (trials_ >= trials_per_survey * surveys_ * surveys_) {
-        add_stalls(draft);
+    } else if (trials_ >= trials_per_survey * surveys_ * (surveys_ - 1) + trials_per_survey) {
+        add_stalls(draft, true);
     } else {
         return std::nullopt;
     }
@@ -91,7 +94,7 @@ void stall_generator::vary_world(schedule& draft) {
     auto& parameters = draft.application.parameters;
     if (varies_processors_) {
         parameters.erase(std::string(processors_parameter));
-        if (!tables_.back().empty() && random_.chance(1, 2))
+        if (!tables_.back().empty() && random_.chance(3, 4))
             parameters.emplace(processors_parameter, several_processors);
     }
     if (random_.chance(1, 4)) return;
@@ -137,6 +140,36 @@ void stall_generator::add_at_places(const place_table& table, schedule& draft) {
     }
 }
 
+/// A large program passes a window many times, but few of those passes can fail. So this takes few
+/// places, and many visits of each.
+void stall_generator::add_at_accesses(const place_table& table, schedule& draft) {
+    using namespace std::chrono_literals;
+    constexpr std::uint64_t stalls_max = 128;
+    const std::uint64_t places = 3 + random_.below(6);
+    const duration scale = random_.chance(3, 4) ? 2ms : 10ms;
+    for (std::uint64_t index = 0; index < places; ++index) {
+        const place_visits& visits = table.draw_any_place(place_kind::access, random_).front();
+        const std::uint64_t share = stalls_max / places;
+        const std::uint64_t first =
+            visits.first + (visits.has_more ? draw_offset(share, random_) : 0);
+        const std::uint64_t last =
+            visits.has_more ? first + share - 1 : std::min(visits.last, first + share - 1);
+        for (std::uint64_t ordinal = first; ordinal <= last; ++ordinal)
+            add_stall(draft, label_of(visits, ordinal), draw_length(scale));
+    }
+}
+
+/// Returns whether it has added any stall.
+bool stall_generator::add_crowd(const place_table& table, schedule& draft) {
+    using namespace std::chrono_literals;
+    // CPython passes its lock to another thread after 5 ms.
+    constexpr std::array<duration, 4> scales{200us, 2ms, 6ms, 6ms};
+    const duration scale = scales.at(random_.below(scales.size()));
+    const std::vector<site_label> sites = draw_crowd(table, random_);
+    for (const site_label& each : sites) add_stall(draft, each, draw_length(scale));
+    return !sites.empty();
+}
+
 /// Otherwise a process often ends before its other threads have run.
 void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
     const auto exit = table.places().find("exit_group");
@@ -145,12 +178,22 @@ void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
               draw_length(std::chrono::seconds(1)));
 }
 
-void stall_generator::add_stalls(schedule& draft) {
+void stall_generator::add_stalls(schedule& draft) { add_stalls(draft, false); }
+
+void stall_generator::add_stalls(schedule& draft, bool is_survey) {
     vary_world(draft);
     const bool is_parallel = varies_processors_ && has_several_processors(draft);
     const place_table& table = draw_node(tables_.at(is_parallel ? 1 : 0)).second;
     const std::size_t others = draft.deviations.size();
-    add_at_places(table, draft);
+    // A crowd finds its bugs early, and accesses need many trials.
+    constexpr std::uint64_t many_accesses = 1'000;
+    constexpr std::uint64_t early_trials = 512;
+    const bool is_large = table.count(place_kind::access) > many_accesses;
+    if (is_large && !is_survey && random_.chance(trials_ < early_trials ? 1 : 3, 8)) {
+        add_at_accesses(table, draft);
+    } else if (!(is_survey || random_.chance(1, 2)) || !add_crowd(table, draft)) {
+        add_at_places(table, draft);
+    }
     add_at_exit(table, draft);
     const std::size_t allowed = plan_.most_of(fault_kind::stall);
     while (draft.deviations.size() - others > allowed) {

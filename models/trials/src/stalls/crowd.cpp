@@ -1,0 +1,94 @@
+#include "crowd.hpp"
+
+#include <algorithm>
+
+namespace partita::detail {
+namespace {
+
+constexpr std::uint64_t crowd_max = 128;
+
+using thread_visits_list = std::vector<const place_visits*>;
+
+std::uint64_t count_of(const place_visits& visits) { return visits.last - visits.first + 1; }
+
+/// Which places a crowd has.
+class place_filter {
+   public:
+    place_filter(const place_table& table, random_source& random)
+        : takes_only_calls_(random.chance(1, 3)),
+          takes_calls_(random.chance(1, 8)),
+          takes_accesses_(random.chance(1, 4)),
+          is_own_only_(table.has_own_code() && random.chance(2, 3)) {}
+
+    [[nodiscard]] bool takes(const place_visits& place, random_source& random) const {
+        const auto kind = static_cast<place_kind>(place.kind);
+        // A window opens if one thread waits at a call while the others pass different ones.
+        if (takes_only_calls_) return kind == place_kind::call && random.chance(1, 6);
+        if (kind == place_kind::call) return takes_calls_;
+        return (place.is_own_code || !is_own_only_) &&
+               (kind != place_kind::access || takes_accesses_);
+    }
+
+   private:
+    bool takes_only_calls_;
+    bool takes_calls_;
+    bool takes_accesses_;
+    bool is_own_only_;
+};
+
+/// Returns the places of each thread. Goroutines move between threads, so sometimes all threads
+/// count as one.
+std::vector<thread_visits_list> draw_places(const place_table& table, random_source& random) {
+    const place_filter filter(table, random);
+    const bool is_by_thread = random.chance(1, 2);
+    std::map<std::uint32_t, thread_visits_list> by_thread;
+    for (const auto& [name, place] : table.places()) {
+        if (!filter.takes(place.front(), random)) continue;
+        for (const place_visits& each : place) {
+            if ((each.thread != 0) == is_by_thread) by_thread[each.thread].push_back(&each);
+        }
+    }
+    std::vector<thread_visits_list> threads;
+    threads.reserve(by_thread.size());
+    for (auto& [number, places] : by_thread) threads.push_back(std::move(places));
+    return threads;
+}
+
+/// Adds all visits if they fit into `share`, and otherwise a sample in which each place counts
+/// the same.
+void add_visits(const thread_visits_list& places, std::uint64_t share, random_source& random,
+                std::vector<site_label>& labels) {
+    std::uint64_t total = 0;
+    for (const place_visits* each : places) total += count_of(*each);
+    if (total > share) {
+        for (std::uint64_t index = 0; index < share; ++index) {
+            const place_visits& each = *places[random.below(places.size())];
+            labels.push_back(label_of(each, each.first + draw_offset(count_of(each), random)));
+        }
+        return;
+    }
+    // A thread that skips some stalls overtakes the others.
+    const bool skips = random.chance(1, 2);
+    for (const place_visits* each : places) {
+        for (std::uint64_t ordinal = each->first; ordinal <= each->last; ++ordinal) {
+            if (!skips || random.chance(1, 2)) labels.push_back(label_of(*each, ordinal));
+        }
+    }
+}
+
+}  // namespace
+
+// Threads that race were often started together, and after those of the runtime.
+std::vector<site_label> draw_crowd(const place_table& table, random_source& random) {
+    const std::vector<thread_visits_list> threads = draw_places(table, random);
+    if (threads.empty()) return {};
+    const std::uint64_t count = std::min<std::uint64_t>(2 + random.below(3), threads.size());
+    const std::uint64_t first_max = threads.size() - count;
+    const std::uint64_t first = first_max - draw_offset(first_max + 1, random);
+    std::vector<site_label> labels;
+    for (std::uint64_t index = first; index < first + count; ++index)
+        add_visits(threads[index], crowd_max / count, random, labels);
+    return labels;
+}
+
+}  // namespace partita::detail
