@@ -116,6 +116,12 @@ class FinalClients(RecoveryCase):
                 self.assertEqual(violation["property"], "recovers")
                 self.assertIn("no operation of reader succeeded", violation["explanation"])
 
+    def test_a_search_waits_for_a_busy_server_as_long_as_a_run_does(self) -> None:
+        write("store.py", STORE.replace("time.sleep(int(sys.argv[1]))",
+                                        "[time.sleep(0.002) for _ in range(99_000)]"))
+        self.report("explore", self.checked(0, "fail read", "recovers: 150s"), *CRASH, "--trials=1",
+                    "--no-shrink", code=1)
+
     def test_a_refused_connection_is_not_an_empty_queue(self) -> None:
         file = self.store(100_000, "client: /usr/bin/python3 client.py 1 fail enqueue",
                           "final: /usr/bin/python3 client.py 2 fail dequeue", "check: queue",

@@ -8,6 +8,7 @@
 #include <partita/runtime/machine_port.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/explore.hpp>
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_control.hpp"
@@ -95,6 +96,13 @@ class recovery {
     void end_faults() {
         control_.allow_deviations(false);
         trial_.take("fault resolve_all");
+    }
+
+    /// A random search abandons a trial that is busy during one long wait.
+    void wait(duration time) {
+        constexpr duration piece = long_wait / 2;
+        for (; time > duration{0}; time -= piece)
+            trial_.take("wait " + to_text(std::min(time, piece)));
     }
 
     [[nodiscard]] const std::string& name_of(node_id id) const {
@@ -257,7 +265,7 @@ class recovery {
             if (finals.empty() || !failed_exit_.empty()) return;
             const duration time_left = later(start, bound_) - control_.now();
             if (time_left <= duration{0}) return blame_final(finals.front(), first_line, attempts);
-            trial_.take("wait " + to_text(std::min(pause, time_left)));
+            wait(std::min(pause, time_left));
             pause *= 2;
             run_start = control_.now();
             for (const node_id each : finals) {
