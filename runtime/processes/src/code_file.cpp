@@ -201,8 +201,8 @@ void code_file::arrange_functions() {
 
 bool code_file::is_runtime_library() const {
     constexpr std::array<std::string_view, 11> prefixes{
-        "ld-",       "libc.",  "libc-",     "libpthread", "libm.", "libgcc_s",
-        "libstdc__", "libc__", "libunwind", "libdl.",     "librt."};
+        "ld-linux",  "libc.so", "libc-2.",   "libpthread", "libm.so", "libgcc_s",
+        "libstdc__", "libc__",  "libunwind", "libdl.",     "librt."};
     return std::ranges::any_of(prefixes,
                                [&](std::string_view it) { return name_.starts_with(it); });
 }

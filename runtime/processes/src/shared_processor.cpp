@@ -13,8 +13,8 @@ std::shared_ptr<const shared_processor> shared_processor::of_this_thread() {
 }
 
 shared_processor::shared_processor() {
-    // Reading from a socket wakes its writer. Under this policy that preempts nobody, which saves
-    // a third of the switches.
+    // Reading from a socket wakes its writer. Under this policy that preempts no process, which
+    // saves a third of the switches.
     const sched_param no_priority{};
     is_batch_ = sched_getscheduler(0) == SCHED_OTHER &&
                 sched_setscheduler(0, SCHED_BATCH, &no_priority) == 0;

@@ -140,6 +140,8 @@ bool advance(thread& self) {
         deliver_signal(self, *take_signal(self, signal_bit(signal)));
     } else if (self.mask_after_call) {
         set_mask(*std::exchange(self.mask_after_call, {}));
+    } else if (std::exchange(self.yields_after_call, false)) {
+        yield();
     } else {
         for (const auto& [id, each] : owner.timers) each->check_processor_time();
         if (next_signal(self) != 0) return false;
@@ -199,6 +201,9 @@ void save_registers(thread& self, const ucontext_t& context) {
 
 void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& context) {
     save_registers(self, context);
+    // The site of its loop may lie inside a lock. The waiter that it wakes must run before it takes
+    // that lock again.
+    self.yields_after_call = self.spin.since != never && self.registers[REG_RAX] == SYS_futex;
     self.spin = {};
     if (details.si_signo == SIGSYS) {
         if (details.si_arch != AUDIT_ARCH_X86_64)

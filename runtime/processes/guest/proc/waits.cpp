@@ -154,7 +154,7 @@ void check_mutex_cycle(const thread& self) {
     // The chain may lead into an earlier cycle.
     for (std::size_t left = thread_count(); left > 0 && next != nullptr && next != &self; --left)
         next = holder_for(*next);
-    if (next != &self || self.number == 0) return;
+    if (next != &self || self.number == 0 || has_timer(*self.owner)) return;
     do {
         report_wait(*next);
         next = holder_for(*next);

@@ -218,9 +218,20 @@ bool repair_copied_breakpoint(long address) {
     return true;
 }
 
+bool is_pinned(const thread& each) { return (each.affinity & (each.affinity - 1)) == 0; }
+
+/// Threads that are pinned to one processor use it to exclude each other.
+bool may_run_in_parallel(const thread& self) {
+    if (machine().processors == 1) return false;
+    return !is_pinned(self) || std::ranges::any_of(self.owner->threads, [&](const thread* it) {
+        return is_pinned(*it) && it->affinity != self.affinity;
+    });
+}
+
 /// With several processors, another one can write between the read and the write of `add [x], 1`.
-void read_operand(breakpoint_stop& stop, const watched_point& point, const greg_t* registers) {
-    if (point.operand_bytes == 0 || machine().processors == 1) return;
+void read_operand(thread& self, const watched_point& point, const greg_t* registers) {
+    if (point.operand_bytes == 0 || !may_run_in_parallel(self)) return;
+    breakpoint_stop& stop = self.stop;
     long address = point.displacement;
     if (point.base != protocol::no_register) address += registers[point.base];
     if (point.index != protocol::no_register) address += registers[point.index] * point.scale;
@@ -269,7 +280,7 @@ trap_outcome visit_breakpoint(thread& self, ucontext_t& context) {
         return trap_outcome::continues;
     }
     self.stop = {address};
-    if (pending_stall > 0) read_operand(self.stop, *point, registers);
+    if (pending_stall > 0) read_operand(self, *point, registers);
     return trap_outcome::schedules;
 }
 

@@ -32,7 +32,7 @@ constexpr long working_ticks = 50;
 struct probe_step {
     std::array<greg_t, protocol::position_registers> registers{};
     std::uint64_t state = 0;
-    /// The flags if it is a conditional jump, and the vector registers.
+    /// The flags if it depends on them, and the floating-point and vector registers.
     std::uint64_t decision = 0;
 
     [[nodiscard]] long address() const { return registers[REG_RIP]; }
@@ -43,6 +43,7 @@ struct probe_state {
     long silent_ticks = 0;
     std::size_t steps_max = 0;  ///< 0: no probe is running
     std::size_t steps = 0;
+    std::size_t string_steps = 0;
     bool has_pause = false;  ///< the instruction that marks a spin loop
     long working_site = 0;   ///< of the previous long probe
 };
@@ -114,18 +115,38 @@ void judge_probe() {
                               std::exchange(probe.working_site, site.address()) == site.address();
     const bool is_long = probe.silent_ticks >= working_ticks;
     // A working loop that has used up the patience of its site is probably a long computation.
-    const bool is_due = is_waiting
-                            ? can_help || is_long
-                            : is_overdue() || (is_long && is_same_loop && can_help && level == 0);
+    // One that counts may be finite too, so only the watchdog makes it a hang.
+    const bool is_due =
+        is_overdue() || (is_waiting ? can_help || (is_cycle && is_long)
+                                    : is_long && is_same_loop && can_help && level == 0);
     if (!is_due) return;
     report_loop(site.registers, {.counts = !is_cycle,
                                  .is_hang = !can_help || (!is_waiting && !is_same_loop),
-                                 .is_waiting = is_waiting});
+                                 .is_waiting = is_cycle});
 }
 
-/// Returns false for an instruction that would notice the step, or needs many.
+/// Conditional jumps, `setcc` and `cmovcc`.
+bool reads_flags(std::span<const std::uint8_t> code) {
+    if ((code[0] & 0xf0) == 0x40) code = code.subspan(1);  // a REX prefix
+    const int family = code[1] & 0xf0;
+    return (code[0] & 0xf0) == 0x70 ||
+           (code[0] == 0x0f && (family == 0x80 || family == 0x90 || family == 0x40));
+}
+
+std::uint64_t with_float_registers(std::uint64_t hash, const _libc_fpstate& registers) {
+    for (const _libc_xmmreg& each : registers._xmm) {
+        for (const std::uint32_t part : each.element) hash = mix_bits(hash ^ part);
+    }
+    for (const _libc_fpxreg& each : registers._st) {
+        for (const unsigned short part : each.significand) hash = mix_bits(hash ^ part);
+    }
+    return hash;
+}
+
+/// Returns false for an instruction that would notice the step, or needs too many.
 bool record_step(const ucontext_t& context) {
     constexpr long arithmetic_flags = 0x8d5;
+    constexpr std::size_t string_steps_per_step = 16;
     const greg_t* const registers = context.uc_mcontext.gregs;
     std::array<std::uint8_t, 3> code{};
     if (registers[REG_RIP] >= kernel_address ||
@@ -133,21 +154,19 @@ bool record_step(const ucontext_t& context) {
         return false;
     const bool has_repeat_prefix = code[0] == 0xf2 || code[0] == 0xf3;
     const std::uint8_t operation = code[(code[1] & 0xf0) == 0x40 ? 2 : 1];
-    const bool is_string_loop = has_repeat_prefix && operation >= 0xa4 && operation <= 0xaf;
+    // A string instruction takes a step for each element, and cannot be a site.
+    if (has_repeat_prefix && operation >= 0xa4 && operation <= 0xaf)
+        return ++probe.string_steps < string_steps_per_step * probe.steps_max;
     const bool is_system_call = code[0] == 0x0f && code[1] == 0x05;
     const bool pushes_flags = code[0] == 0x9c;
-    if (is_string_loop || is_system_call || pushes_flags) return false;
+    if (is_system_call || pushes_flags) return false;
     probe.has_pause = probe.has_pause || (code[0] == 0xf3 && code[1] == 0x90);
-    const bool is_branch =
-        (code[0] & 0xf0) == 0x70 || (code[0] == 0x0f && (code[1] & 0xf0) == 0x80);
     probe_step& step = probe_steps[probe.steps++];
     std::copy_n(registers, step.registers.size(), step.registers.begin());
     step.state = state_of(context);
-    step.decision = is_branch ? as<std::uint64_t>(registers[REG_EFL] & arithmetic_flags) : 0;
-    for (const _libc_xmmreg& each : context.uc_mcontext.fpregs->_xmm) {
-        for (const std::uint32_t part : each.element)
-            step.decision = mix_bits(step.decision ^ part);
-    }
+    step.decision = with_float_registers(
+        reads_flags(code) ? as<std::uint64_t>(registers[REG_EFL] & arithmetic_flags) : 0,
+        *context.uc_mcontext.fpregs);
     return true;
 }
 
@@ -160,7 +179,8 @@ void continue_probe(ucontext_t& context) {
     }
     registers[REG_EFL] &= ~trap_flag;
     probe.steps_max = 0;
-    if (has_step) {
+    constexpr std::size_t steps_min = 64;
+    if (has_step || (probe.string_steps > probe.steps && probe.steps >= steps_min)) {
         judge_probe();
     } else if (is_overdue()) {
         report_loop({registers, protocol::position_registers}, {.is_hang = 1});
@@ -177,7 +197,7 @@ void on_tick(ucontext_t& context) {
         ticks == long_probe_ticks || ticks % probe_interval_ticks == 0 || is_overdue();
     if ((!is_short && !is_long) || has(context.uc_mcontext.gregs[REG_EFL], trap_flag)) return;
     probe.steps_max = is_long ? long_probe_steps : short_probe_steps;
-    probe.steps = 0;
+    probe.steps = probe.string_steps = 0;
     probe.has_pause = false;
     continue_probe(context);
 }

@@ -173,6 +173,7 @@ struct thread {
     bool has_started = false;  ///< it has passed the site of its start
     breakpoint_stop stop;
     spin_state spin;
+    bool yields_after_call = false;
 
     signal_set mask = 0;
     signal_set awaited = 0;  ///< by sigtimedwait
