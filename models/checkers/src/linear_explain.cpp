@@ -323,9 +323,15 @@ class order_explainer {
     }
 
     /// Sets `unreachable_state_` if the illegal operation needs a state that no operation can
-    /// produce.
+    /// produce. If only a refusal rules that out, the explanation must cite the refusal instead.
     void find_unreachable_state() {
-        const linear_search search(context_, claims_, context_.options.reductions);
+        operation_constraints claims = claims_;
+        for (operation_constraint& each : claims) {
+            const client_operation& operation = context_.history[each.index];
+            if (each.index != illegal_ && each.required && operation.result == history_value{false})
+                each = unknown(each);
+        }
+        const linear_search search(context_, claims, context_.options.reductions);
         const search_problem& problem = search.problem();
         for (const search_operation& each : problem.operations) {
             if (each.claim.index != illegal_ || each.needs == none) continue;

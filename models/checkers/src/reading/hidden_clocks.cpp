@@ -16,6 +16,7 @@ std::map<std::string, long double> numbers_in(const history_record& record,
     };
     for (std::size_t index = 0; index < record.entries.size(); ++index) {
         const history_value& value = record.entries[index].second;
+        if (times.is_setting(index) || record.entries[index].first.ends_with("id")) continue;
         add(times.spelling(index), value);
         if (!is_map(value)) continue;
         for (const history_value& each : *value.list())

@@ -8,7 +8,7 @@
 
 namespace partita::detail {
 
-/// Recognises a time by its values, whatever its name: a number in every event that never descends
+/// Recognises a time by its values, under any name: a number in every event that never descends
 /// within a process, and that is neither an operation's id nor a count of events.
 class hidden_clocks {
    public:

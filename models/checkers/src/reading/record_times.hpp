@@ -28,6 +28,8 @@ class record_times {
     void begin(history_record&);
     /// The name of an entry of the current record as the file has it.
     [[nodiscard]] const std::string& spelling(std::size_t index) const { return spellings_[index]; }
+    /// Whether its name is that of a timeout or a similar setting.
+    [[nodiscard]] bool is_setting(std::size_t index) const { return names_[index].is_setting; }
 
     /// The index of the entry that has the role, unless there is none or it is ambiguous.
     [[nodiscard]] std::optional<std::size_t> find(time_role) const;
