@@ -153,7 +153,8 @@ std::vector<std::string> stall_lines(const coverage_report& report) {
                         " reached " +
                         (reached == 1 ? place_names[kind].singular : place_names[kind].plural));
     }
-    if (report.stall_places && lines.empty()) return {"none: no program ran two threads at once"};
+    if (report.stall_places && lines.empty())
+        return {"none: no finished trial ran two threads at once"};
     return lines;
 }
 

@@ -28,8 +28,13 @@ constexpr std::array stall_sizes{duration(std::chrono::milliseconds(25))};
 std::vector<search_gap> stall_gaps(const fault_plan&) {
     return {
         {gap_subject::argument, "stalls while a program has only one thread"},
+        {gap_subject::no_schedule, "weak orders of memory"},
         {gap_subject::argument,
          "stalls at instructions that touch only the stack, or are in the C library"},
+        {gap_subject::argument,
+         "stalls at string instructions, or after a label of a computed goto"},
+        {gap_subject::argument,
+         "stalls inside an update such as x += 1, unless processor-count > 1"},
         {gap_subject::argument, "stalls at most memory accesses of a very large system library"},
         {gap_subject::argument,
          "stalls after the first 256 visits of an instruction (fewer in a large file), or "

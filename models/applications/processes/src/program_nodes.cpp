@@ -34,11 +34,11 @@ std::optional<std::pair<std::string, std::string>> add_loop_site(const trace& ev
                                                                  const settings& parameters) {
     const auto found = events.notes<loop_site>();
     if (found.empty()) return std::nullopt;
-    std::vector<loop_site> loops = parse_loop_sites(parameters.value("loops")).value();
+    std::vector<loop_site> loops = parse_loop_sites(parameters.value("loop-sites")).value();
     std::erase_if(loops,
                   [&](const loop_site& it) { return it.place == found.front().value.place; });
     loops.push_back(found.front().value);
-    return std::pair(std::string("loops"), to_text(loops));
+    return std::pair(std::string("loop-sites"), to_text(loops));
 }
 
 }  // namespace
@@ -50,30 +50,33 @@ result<void> check_processors(const std::string& value) {
 }
 
 result<void> check_program_settings(const settings& parameters) {
-    const auto time = parse_duration(parameters.value("sync_time"));
+    const auto time = parse_duration(parameters.value("sync-time"));
     if (!time || *time > std::chrono::hours(1)) {
         return fail(
             error_code::bad_input,
-            "sync_time: found " + shown(parameters.value("sync_time")) + ", expected 0s to 1h");
+            "sync-time: found " + shown(parameters.value("sync-time")) + ", expected 0s to 1h");
     }
     return check_processors(parameters.value(processors_parameter)).and_then([&] {
-        return parse_loop_sites(parameters.value("loops")).map([](const auto&) {});
+        return parse_loop_sites(parameters.value("loop-sites")).map([](const auto&) {});
     });
 }
 
+// A cluster file cannot declare a name with a hyphen, so new parameters have one.
 application with_programs(application app) {
     app.parameters.insert(
         app.parameters.end(),
         {{"calls", "off", "record every system call in the trace", {"off", "on"}},
          {"disk", "ext4", "what survives a power loss; posix is stricter", {"ext4", "posix"}},
          {"limits", "off", "print harmless differences from Linux", {"off", "on"}},
-         {"sync_time", "1ms", "how long a thread waits for each sync of the disk"},
-         {"processors", "auto", "of each machine; auto is 1, but a search of stalls also tries 4"},
-         {"start",
+         {"sync-time", "1ms", "how long a thread waits for each sync of the disk"},
+         {std::string(processors_parameter), "auto",
+          "of each machine; auto is 1, but a search of stalls also tries 4"},
+         {std::string(start_parameter),
           "auto",
           "fresh: random bytes during a program's start depend on the whole seed",
           {"auto", "shared", "fresh"}},
-         {"loops", "none", "the sites of loops without system calls; a trial adds them itself"}});
+         {"loop-sites", "none",
+          "the sites of loops without system calls; a trial adds them itself"}});
     const application formats =
         define_application(app.name)
             .tells<program_limit>([](const program_limit& it) { return it.text; })
@@ -99,7 +102,7 @@ application with_programs(application app) {
     app.minor_messages = {"tcp_ack"};
     app.detail_parameter = "calls";
     app.limits_parameter = "limits";
-    app.former_defaults = {{"disk", "posix"}, {"sync_time", "0s"}};
+    app.former_defaults = {{"disk", "posix"}, {"sync-time", "0s"}};
     return app;
 }
 
@@ -107,10 +110,10 @@ void apply_settings(const settings& parameters, program& target) {
     target.traces_calls = parameters.is("calls", "on");
     target.disk = parameters.is("disk", "posix") ? disk_model::posix : disk_model::ext4;
     target.notes_limits = parameters.is("limits", "on");
-    target.sync_time = parse_duration(parameters.value("sync_time")).value();
+    target.sync_time = parse_duration(parameters.value("sync-time")).value();
     target.processors = processors_in(parameters.value(processors_parameter)).value();
     target.has_fresh_start = parameters.is(start_parameter, "fresh");
-    target.loops = parse_loop_sites(parameters.value("loops")).value();
+    target.loops = parse_loop_sites(parameters.value("loop-sites")).value();
 }
 
 std::optional<std::string> first_gap(const name_map& hosts, const trace& events,

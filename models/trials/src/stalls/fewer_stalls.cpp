@@ -35,16 +35,14 @@ void lengthen_stall(std::size_t index, shrink_outcome& current, runner& trials) 
     }
 }
 
-}  // namespace
-
-shrink_outcome with_fewer_stalls(shrink_outcome current, runner& trials,
-                                 const shrink_options& options) {
-    if (!current.minimal || !current.report.violation) return current;
+void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options& options) {
     // Many failures need two stalls, so a search for fewer than that would often be in vain.
     constexpr std::size_t few = 2;
+    constexpr std::size_t trials_max = 128;
     for (std::size_t count = 1; count <= few && stall_count(current.smallest) > few; ++count) {
-        const nearby_stalls fewer = search_nearby_stalls(
-            current.smallest, *current.report.violation, trials, {.stalls_max = count});
+        const nearby_stalls fewer =
+            search_nearby_stalls(current.smallest, *current.report.violation, trials,
+                                 {.stalls_max = count, .trials_max = trials_max});
         const std::size_t spent = current.trials + fewer.trials;
         current.trials = 0;
         if (fewer.failing) current = shrink(*fewer.failing, trials, options);
@@ -60,6 +58,18 @@ shrink_outcome with_fewer_stalls(shrink_outcome current, runner& trials,
         schedule candidate = current.smallest;
         if (candidate.application.parameters.erase(std::string(name)) != 0)
             (void)try_instead(std::move(candidate), current, trials);
+    }
+}
+
+}  // namespace
+
+shrink_outcome with_fewer_stalls(shrink_outcome current, runner& trials,
+                                 const shrink_options& options) {
+    if (!current.minimal || !current.report.violation) return current;
+    try {
+        reduce_stalls(current, trials, options);
+    } catch (const interrupted&) {
+        current.minimal = false;
     }
     return current;
 }

@@ -103,9 +103,8 @@ void stall_generator::vary_world(schedule& draft) {
 }
 
 duration stall_generator::draw_length(duration scale) {
-    const auto sizes = plan_.sizes_of(fault_kind::stall);
-    if (std::ranges::equal(sizes, row_of(fault_kind::stall).sizes))
-        return draw_stall_length(scale, random_);
+    const auto& sizes = plan_.sizes[static_cast<std::size_t>(fault_kind::stall)];
+    if (sizes.empty()) return draw_stall_length(scale, random_);
     return sizes[random_.below(sizes.size())];
 }
 

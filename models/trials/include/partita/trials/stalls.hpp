@@ -13,8 +13,8 @@
 namespace partita {
 
 /// A search of stalls varies these parameters of programs, unless they are set.
-inline constexpr std::string_view processors_parameter = "processors";
-inline constexpr std::string_view start_parameter = "start";
+inline constexpr std::string_view processors_parameter = "processor-count";
+inline constexpr std::string_view start_parameter = "start-bytes";
 /// The default of both.
 inline constexpr std::string_view automatic_value = "auto";
 
