@@ -166,8 +166,16 @@ std::optional<divergence> isolated_determinism(const application& application,
                                                const isolation_options& options) {
     const auto found = call_in_worker<std::optional<divergence>>(
         [&] { return check_determinism(application, schedule); }, options.watchdog);
-    if (!found || !*found) return std::nullopt;
-    return with_source(**found, application, schedule, options);
+    if (!found) return std::nullopt;
+    if (*found) return with_source(**found, application, schedule, options);
+    if (application.detail_parameter.empty()) return std::nullopt;
+    // The runs in one worker share the start of their programs, which may be what differs.
+    partita::schedule detailed = schedule;
+    detailed.application.parameters[application.detail_parameter] = "on";
+    const outcome first = run_isolated(application, detailed, options);
+    const outcome second = run_isolated(application, detailed, options);
+    if (first.trace_hash == second.trace_hash) return std::nullopt;
+    return first_divergence(first.trace, second.trace);
 }
 
 }  // namespace partita::cli
