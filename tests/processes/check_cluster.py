@@ -61,7 +61,7 @@ class Input(ClusterCase):
 
     def test_a_line_that_is_not_an_event_is_quoted(self) -> None:
         file = self.cluster("node: cat", "client: echo {starting", "check: register")
-        self.assertIn('c1 printed "{starting"', self.text("run", file, code=1))
+        self.assertIn('c1 printed "{starting"', self.text("run", file, code=2))
 
     def test_why_shows_the_history_that_clients_print(self) -> None:
         events = ["1 :invoke :write 4", "1 :ok :write 4", "1 :invoke :read nil", "1 :ok :read 5"]
@@ -324,7 +324,8 @@ class Storing(ClusterCase):
         self.partita("corpus", "import", exported, "--corpus=copy.db")
         copy = self.report("corpus", "show", entry, "--corpus=copy.db")
         self.assertTrue(copy["inputs"].pop("landmarks"))
-        self.assertEqual(copy["inputs"], {"cluster": file.read_text(), "disk": "ext4"})
+        self.assertEqual(copy["inputs"], {"cluster": file.read_text(), "disk": "ext4",
+                                          "sync-time": "1ms"})
         self.assertNotIn("has changed", self.text("replay", entry, code=1))
         write(str(file), "app processes", "node: cat")
         for target in entry, exported:

@@ -13,7 +13,8 @@ FEW = ("--neighbours", "12")
 
 
 class EditCase(Case):
-    def store(self, bug: str, *lines: str, command: tuple[str, ...] = ("shrink", "--save")) -> None:
+    def store(self, bug: str, *lines: str, command: tuple[str, ...] = ("shrink", "--save"),
+              parameters: str = "") -> None:
         """Saves a counterexample of a bug in edited_store.cpp."""
         shutil.copy(STORE, "store")
         servers = ["primary", "backup"] if bug == "gives-up" else ["primary"]
@@ -22,7 +23,7 @@ class EditCase(Case):
                      "check: set-full")
         pathlib.Path("edit").write_text("none 0")
         pathlib.Path("a.schedule").write_text(
-            "\n".join(["app processes cluster=a.cluster", *lines]))
+            "\n".join([f"app processes cluster=a.cluster {parameters}", *lines]))
         self.partita(*command, "a.schedule", code=int(command[0] == "shrink"))
 
     def export(self) -> pathlib.Path:
@@ -89,7 +90,8 @@ class Neighbours(EditCase):
             "    tried 12 neighbouring schedules: the failure does not occur"])
 
     def test_a_fix_may_remove_the_site_of_a_fault(self) -> None:
-        self.store("early-ack", "restart n1 at timer program_timeout #1", command=("corpus", "add"))
+        self.store("early-ack", "restart n1 at timer program_timeout #1", command=("corpus", "add"),
+                   parameters="sync-time=0s")
         entry = self.regress("fix 1", *FEW, code=0)
         self.assertEqual((entry["replay"], entry["status"]), ("repaired", "fixed"))
 

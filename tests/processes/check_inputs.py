@@ -45,8 +45,8 @@ class ProjectCase(Case):
 class Shards(ProjectCase):
     def setUp(self) -> None:
         super().setUp()
-        self.campaign("explore a.cluster --seeds 1..2 --trials 1 --with 'fault crash a' "
-                      "--with 'fault restart a'")
+        self.campaign("explore a.cluster --seeds 1..2 --trials 1 --with 'wait 1s' "
+                      "--with 'fault crash a' --with 'fault restart a'")
 
     def campaign(self, line: str) -> None:
         pathlib.Path("project/a.campaign").write_text(line + "\n")

@@ -82,10 +82,11 @@ class Isolation(Case):
     def keep_changing(self, name: str) -> None:
         """Replaces a file of the machine every millisecond, until the test ends."""
         has_ended = threading.Event()
+        os.mkdir("staging")  # so that a listing of the folder stays the same
 
         def change() -> None:
-            pathlib.Path("next").write_text(f"{time.monotonic_ns()}"[::-1] + "\n")
-            os.replace("next", name)
+            pathlib.Path("staging/next").write_text(f"{time.monotonic_ns()}"[::-1] + "\n")
+            os.replace("staging/next", name)
 
         def repeat() -> None:
             while not has_ended.wait(0.001):

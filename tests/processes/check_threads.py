@@ -1,6 +1,7 @@
 """check_threads.py PARTITA [TEST...]: stalls, loops without calls, deadlocks, faulty clients."""
 import itertools
 import re
+import shutil
 import subprocess
 import unittest
 
@@ -95,9 +96,10 @@ class Sites(ThreadCase):
     def test_bad_lines_and_values_are_refused(self):
         self.build(SHOP % "")
         for option in ("--with=stall program at futex #1", "--with=stall n2 at futex #1 for 1s",
-                       "--with=stall program thread 0 at futex #1 for 1s", "--set=processors=65",
-                       "--with=stall program at futex #1 for 0s", "--set=loops=spin",
-                       "--set=sync_time=soon"):
+                       "--with=stall program thread 0 at futex #1 for 1s",
+                       "--set=processor-count=65",
+                       "--with=stall program at futex #1 for 0s", "--set=loop-sites=spin",
+                       "--set=sync-time=soon"):
             with self.subTest(option=option):
                 self.assertRegex(self.partita("run", option, "--", "./test", code=2), r"^.*\n\Z")
         self.assertIn("no program", self.text("explore", "--", "./missing", code=2))
@@ -108,7 +110,7 @@ class Sites(ThreadCase):
                             "open('/sys/devices/system/cpu/online').read())")
         self.assertIn("prints 1 1 1 0 ", self.text("run", file, "--set=logs=on"))
         self.assertIn("prints 4 4 4 0-3",
-                      self.text("run", file, "--set=logs=on", "--set=processors=4"))
+                      self.text("run", file, "--set=logs=on", "--set=processor-count=4"))
 
 
 class Searches(ThreadCase):
@@ -124,7 +126,29 @@ class Searches(ThreadCase):
                 self.search("./races", name, "fixed", code=0, trials=100)
 
     def test_a_race_in_python_is_found(self):
-        self.search("/usr/bin/python3", str(EXAMPLES / "races.py"), "wake-up", code=1, trials=2000)
+        report = self.search("/usr/bin/python3", str(EXAMPLES / "races.py"), "wake-up", code=1,
+                             trials=2000, options=["--no-shrink"])
+        self.assertEqual(report["violation"]["kind"], "deadlock")
+
+    def expect_race(self, *command, trials):
+        self.report("run", "program", f"--set=command={' '.join(command)}", code=0)
+        report = self.search(*command, code=1, trials=trials, options=["--no-shrink"])
+        self.assertIn("stall", [it["action"] for it in report["schedule"]["deviations"]])
+
+    def test_a_race_in_go_is_found(self):
+        if shutil.which("go"):
+            subprocess.run(["go", "build", "-o", "races", EXAMPLES / "races.go"], check=True)
+            self.expect_race("./races", "gap", trials=2000)
+
+    def test_a_race_in_java_is_found(self):
+        if shutil.which("javac"):
+            subprocess.run(["javac", "-d", ".", EXAMPLES / "Races.java"], check=True)
+            self.expect_race("java", "-cp", ".", "Races", "gap", trials=2000)
+
+    def test_the_example_of_sqlite_holds_without_stalls(self):
+        subprocess.run(["g++", "-std=c++20", EXAMPLES / "wal.cpp", "-o", "test", "-lsqlite3"],
+                       check=True)
+        self.assertIn("verdict: holds", self.trial())
 
     def test_a_stripped_static_program_has_places(self):
         self.build(SHOP % "", "-static", "-s")
@@ -132,7 +156,7 @@ class Searches(ThreadCase):
         self.assertGreater(report["tested"]["stall_places"]["atomics"]["reached"], 0)
 
     def test_a_program_with_one_thread_is_not_stalled(self):
-        self.assertIn("no program ran two threads",
+        self.assertIn("no finished trial ran two threads",
                       self.text("explore", "--trials=3", "--", "sh", "-c", "/bin/true; /bin/true"))
 
     def test_each_stall_that_can_be_written_has_an_outcome_of_exhaust(self):
@@ -165,7 +189,8 @@ class Searches(ThreadCase):
     def test_an_edit_does_not_fix_a_race_and_the_fix_does(self):
         self.build(SHOP % "")
         stored = self.search("./test", code=1)["counterexamples"][0]
-        self.assertRegex(self.partita("why", stored), r"(?s)Threads of program.*thread 2.*! stalls")
+        self.assertRegex(self.partita("why", stored, code=1),
+                         r"(?s)Threads of program.*thread 2.*! stalls")
         self.build(SHOP % 'dprintf(2, "selling\\n"); usleep(10);')
         self.assertIn("reproduces", self.text("regress", code=1))
         self.build((SHOP % "").replace("!is_sold", "!is_sold && !value"))
@@ -182,7 +207,7 @@ class Loops(ThreadCase):
     def test_a_counterexample_stores_the_site_of_its_loop(self):
         self.build(SPIN % ("++rounds", "abort()"))
         parameters = self.search("./test", code=1)["schedule"]["application"]["parameters"]
-        self.assertRegex(parameters["loops"], r"^spin\+0x\w+/counting$")
+        self.assertRegex(parameters["loop-sites"], r"^spin\+0x\w+/counting$")
 
     def test_a_loop_that_nothing_ends_is_a_hang(self):
         self.build(SPIN % ("", ""))
@@ -192,6 +217,30 @@ class Loops(ThreadCase):
         self.build(SPIN.replace("while (!value)", "while (rounds < 200000000)")
                    % ("value = ++rounds", "usleep(1)"))
         self.assertIn("prints 200000000 rounds (0.000 ms)", self.trial("--set=logs=on"))
+
+    def test_a_finite_loop_behind_a_function_is_left_alone(self):
+        self.build("""__attribute__((noipa)) _Bool is_below(long one, long other) {
+                          return one < other;
+                      }
+                      void* count(void* it) { for (long i = 0; is_below(i, 1e8); ++i); return it; }
+                      void* nap(void* it) { usleep(500); return it; }
+                      int main(void) { together(count, nap); dprintf(2, "done\\n"); }""")
+        self.assertRegex(self.trial("--set=logs=on"), r"prints done \(0\.\d+ ms\)")
+
+    def test_a_flag_that_is_polled_under_a_mutex_is_seen(self):
+        self.build("""void* set(void* it) {
+                          usleep(100);
+                          pthread_mutex_lock(&one); value = 1; pthread_mutex_unlock(&one);
+                          return it;
+                      }
+                      void* poll(void* it) {
+                          for (int seen = 0; !seen;) {
+                              pthread_mutex_lock(&one); seen = value; pthread_mutex_unlock(&one);
+                          }
+                          return it;
+                      }
+                      int main(void) { together(poll, set); }""")
+        self.trial()
 
 
 class Deadlocks(ThreadCase):

@@ -45,7 +45,7 @@ TEST(sqlite, is_also_crashed_after_its_last_operation) {
     };
     EXPECT_TRUE(failing("n1 at end #1")) << "nothing happened after the commit";
     local_runner trials(app, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
-    EXPECT_EQ(exhaust_dynamic(trials, base, {}).failing, 1U);
+    EXPECT_EQ(exhaust_dynamic(trials, base, {}).failing, 3U) << "also after two events";
 }
 
 /// SQLite keeps process-wide random state, statistics and caches.

@@ -20,7 +20,7 @@ namespace partita {
 [[nodiscard]] std::string legible_lines(std::string_view bytes);
 
 /// A command line for a person to copy. Like shell_line(), but a word with characters that are not
-/// legible has the form `$'a\x1b'`, which bash, zsh and POSIX.1-2024 read.
+/// legible has the form `$'...'`, which bash, zsh and POSIX.1-2024 read.
 [[nodiscard]] std::string legible_command(const std::vector<std::string>& words);
 
 }  // namespace partita
