@@ -55,7 +55,7 @@ def lock_inversion(is_fixed: bool) -> bool:
 def lost_wake_up(is_fixed: bool) -> bool:
     """The signal can come between the check and the wait."""
     changed = threading.Condition()
-    items = []
+    items: list[int] = []
 
     def consume() -> None:
         with changed:

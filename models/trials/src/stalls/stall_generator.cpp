@@ -6,8 +6,6 @@
 #include <partita/faults/thread_site.hpp>
 #include <partita/runtime/trace_event.hpp>
 
-#include "crowd.hpp"
-
 namespace partita::detail {
 namespace {
 
@@ -45,7 +43,7 @@ std::optional<schedule> stall_generator::next_survey() {
     if (surveys_ == 1 && varies_processors_) {
         draft.application.parameters[std::string(processors_parameter)] = several_processors;
     } else if (trials_ >= trials_per_survey * surveys_ * (surveys_ - 1) + trials_per_survey) {
-        add_stalls(draft, true);
+        add_stalls(draft, trial_purpose::survey);
     } else {
         return std::nullopt;
     }
@@ -158,15 +156,14 @@ void stall_generator::add_at_accesses(const place_table& table, schedule& draft)
     }
 }
 
-/// Returns whether it has added any stall.
-bool stall_generator::add_crowd(const place_table& table, schedule& draft) {
+void stall_generator::add_interleaving(const place_table& table, trial_purpose purpose,
+                                       schedule& draft) {
     using namespace std::chrono_literals;
     // CPython passes its lock to another thread after 5 ms.
     constexpr std::array<duration, 4> scales{200us, 2ms, 6ms, 6ms};
     const duration scale = scales.at(random_.below(scales.size()));
-    const std::vector<site_label> sites = draw_crowd(table, random_);
+    const std::vector<site_label> sites = draw_interleaving(table, purpose, random_);
     for (const site_label& each : sites) add_stall(draft, each, draw_length(scale));
-    return !sites.empty();
 }
 
 /// Otherwise a process often ends before its other threads have run.
@@ -177,22 +174,24 @@ void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
               draw_length(std::chrono::seconds(1)));
 }
 
-void stall_generator::add_stalls(schedule& draft) { add_stalls(draft, false); }
+void stall_generator::add_stalls(schedule& draft) { add_stalls(draft, trial_purpose::test); }
 
-void stall_generator::add_stalls(schedule& draft, bool is_survey) {
+void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
+    const bool is_survey = purpose == trial_purpose::survey;
     vary_world(draft);
     const bool is_parallel = varies_processors_ && has_several_processors(draft);
     const place_table& table = draw_node(tables_.at(is_parallel ? 1 : 0)).second;
     const std::size_t others = draft.deviations.size();
-    // A crowd finds its bugs early, and accesses need many trials.
+    // An interleaving finds its bugs early, and accesses need many trials.
     constexpr std::uint64_t many_accesses = 1'000;
     constexpr std::uint64_t early_trials = 512;
     const bool is_large = table.count(place_kind::access) > many_accesses;
     if (is_large && !is_survey && random_.chance(trials_ < early_trials ? 1 : 3, 8)) {
         add_at_accesses(table, draft);
-    } else if (!(is_survey || random_.chance(1, 2)) || !add_crowd(table, draft)) {
-        add_at_places(table, draft);
+    } else if (is_survey || random_.chance(1, 2)) {
+        add_interleaving(table, purpose, draft);
     }
+    if (draft.deviations.size() == others) add_at_places(table, draft);
     add_at_exit(table, draft);
     const std::size_t allowed = plan_.most_of(fault_kind::stall);
     while (draft.deviations.size() - others > allowed) {

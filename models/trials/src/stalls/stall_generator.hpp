@@ -7,6 +7,7 @@
 #include <partita/faults/plan.hpp>
 #include <partita/trials/stalls.hpp>
 
+#include "interleaving.hpp"
 #include "place_table.hpp"
 
 namespace partita::detail {
@@ -38,10 +39,10 @@ class stall_generator {
     using node_tables = std::map<std::string, place_table>;
 
     [[nodiscard]] const node_tables::value_type& draw_node(const node_tables&);
-    void add_stalls(schedule&, bool is_survey);
+    void add_stalls(schedule&, trial_purpose);
     void vary_world(schedule&);
     void add_at_places(const place_table&, schedule&);
-    [[nodiscard]] bool add_crowd(const place_table&, schedule&);
+    void add_interleaving(const place_table&, trial_purpose, schedule&);
     void add_at_accesses(const place_table&, schedule&);
     void add_at_exit(const place_table&, schedule&);
     [[nodiscard]] duration draw_length(duration scale);

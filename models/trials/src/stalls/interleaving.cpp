@@ -1,24 +1,27 @@
-#include "crowd.hpp"
+#include "interleaving.hpp"
 
 #include <algorithm>
 
 namespace partita::detail {
 namespace {
 
-constexpr std::uint64_t crowd_max = 128;
+constexpr std::uint64_t interleaved_max = 128;
 
 using thread_visits_list = std::vector<const place_visits*>;
 
 std::uint64_t count_of(const place_visits& visits) { return visits.last - visits.first + 1; }
 
-/// Which places a crowd has.
+/// Which places an interleaving has.
 class place_filter {
    public:
-    place_filter(const place_table& table, random_source& random)
-        : takes_only_calls_(random.chance(1, 3)),
-          takes_calls_(random.chance(1, 8)),
-          takes_accesses_(random.chance(1, 4)),
-          is_own_only_(table.has_own_code() && random.chance(2, 3)) {}
+    place_filter(const place_table& table, trial_purpose purpose, random_source& random)
+        : is_own_only_(table.has_own_code()) {
+        if (purpose == trial_purpose::survey) return;
+        takes_only_calls_ = random.chance(1, 3);
+        takes_calls_ = random.chance(1, 8);
+        takes_accesses_ = random.chance(1, 4);
+        is_own_only_ = is_own_only_ && random.chance(2, 3);
+    }
 
     [[nodiscard]] bool takes(const place_visits& place, random_source& random) const {
         const auto kind = static_cast<place_kind>(place.kind);
@@ -30,16 +33,17 @@ class place_filter {
     }
 
    private:
-    bool takes_only_calls_;
-    bool takes_calls_;
-    bool takes_accesses_;
+    bool takes_only_calls_ = false;
+    bool takes_calls_ = false;
+    bool takes_accesses_ = false;
     bool is_own_only_;
 };
 
 /// Returns the places of each thread. Goroutines move between threads, so sometimes all threads
 /// count as one.
-std::vector<thread_visits_list> draw_places(const place_table& table, random_source& random) {
-    const place_filter filter(table, random);
+std::vector<thread_visits_list> draw_places(const place_table& table, trial_purpose purpose,
+                                            random_source& random) {
+    const place_filter filter(table, purpose, random);
     const bool is_by_thread = random.chance(1, 2);
     std::map<std::uint32_t, thread_visits_list> by_thread;
     for (const auto& [name, place] : table.places()) {
@@ -79,15 +83,16 @@ void add_visits(const thread_visits_list& places, std::uint64_t share, random_so
 }  // namespace
 
 // Threads that race were often started together, and after those of the runtime.
-std::vector<site_label> draw_crowd(const place_table& table, random_source& random) {
-    const std::vector<thread_visits_list> threads = draw_places(table, random);
+std::vector<site_label> draw_interleaving(const place_table& table, trial_purpose purpose,
+                                          random_source& random) {
+    const std::vector<thread_visits_list> threads = draw_places(table, purpose, random);
     if (threads.empty()) return {};
     const std::uint64_t count = std::min<std::uint64_t>(2 + random.below(3), threads.size());
     const std::uint64_t first_max = threads.size() - count;
     const std::uint64_t first = first_max - draw_offset(first_max + 1, random);
     std::vector<site_label> labels;
     for (std::uint64_t index = first; index < first + count; ++index)
-        add_visits(threads[index], crowd_max / count, random, labels);
+        add_visits(threads[index], interleaved_max / count, random, labels);
     return labels;
 }
 
