@@ -39,14 +39,17 @@ void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options
     // Many failures need two stalls, so a search for fewer than that would often be in vain.
     constexpr std::size_t few = 2;
     constexpr std::size_t trials_max = 128;
-    for (std::size_t count = 1; count <= few && stall_count(current.smallest) > few; ++count) {
-        const nearby_stalls fewer =
-            search_nearby_stalls(current.smallest, *current.report.violation, trials,
-                                 {.stalls_max = count, .trials_max = trials_max});
-        const std::size_t spent = current.trials + fewer.trials;
-        current.trials = 0;
-        if (fewer.failing) current = shrink(*fewer.failing, trials, options);
-        current.trials += spent;
+    for (const std::size_t places : {1U, 1U, 2U}) {
+        if (stall_count(current.smallest) <= few) break;
+        const nearby_stalls other = search_nearby_stalls(
+            current.smallest, *current.report.violation, trials,
+            {.places_max = places, .trials_max = trials_max, .seed = current.trials});
+        current.trials += other.trials;
+        if (!other.failing) continue;
+        shrink_outcome shrunk = shrink(*other.failing, trials, options);
+        current.trials = shrunk.trials += current.trials;
+        if (stall_count(shrunk.smallest) < stall_count(current.smallest))
+            current = std::move(shrunk);
     }
     for (std::size_t index = 0; index < current.smallest.deviations.size(); ++index) {
         if (current.smallest.deviations[index].action == "stall")

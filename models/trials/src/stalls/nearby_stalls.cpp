@@ -25,7 +25,8 @@ struct stored_stall {
 
 class nearby_stall_search {
    public:
-    nearby_stall_search(const schedule& input, runner& trials) : base_(input) {
+    nearby_stall_search(const schedule& input, runner& trials, std::uint64_t seed)
+        : base_(input), random_(name_hash("nearby stalls") + seed) {
         std::erase_if(base_.deviations, [](const deviation& it) { return it.action == "stall"; });
         // With its stalls, because a place may be reached only after another stall.
         const trial_report report = trials.run_one({&input, {}, wanted::survey});
@@ -58,7 +59,7 @@ class nearby_stall_search {
     }
 
     /// Requires: can_draw().
-    [[nodiscard]] schedule draw(std::size_t stalls_max) {
+    [[nodiscard]] schedule draw(std::size_t places_max) {
         constexpr std::uint64_t seeds = 1'000'000;
         schedule draft = base_;
         if (random_.chance(1, 2))
@@ -68,13 +69,15 @@ class nearby_stall_search {
             if (each.table != nullptr) order.push_back(&each);
         }
         random_.shuffle(order);
-        order.resize(std::min(order.size(), stalls_max));
-        const std::uint64_t visits_max = stalls_max / order.size();
+        // After a shrink, the longest stall is usually the cause, and the others only set it up.
+        if (order.size() > places_max && random_.chance(2, 3))
+            std::ranges::stable_sort(order, std::greater{}, &stored_stall::length);
+        order.resize(std::min(order.size(), places_max));
         for (const stored_stall* const each : order) {
             if (each->same != nullptr && order.size() > 1 && random_.chance(1, 2)) {
                 add_stall(draft, each->line.site, each->length);
             } else {
-                add_replacement(*each, visits_max, draft);
+                add_replacement(*each, draft);
             }
         }
         return canonical(std::move(draft));
@@ -99,7 +102,7 @@ class nearby_stall_search {
         return stall;
     }
 
-    void add_replacement(const stored_stall& stall, std::uint64_t visits_max, schedule& draft) {
+    void add_replacement(const stored_stall& stall, schedule& draft) {
         constexpr std::uint64_t visit_doublings = 6;
         const surveyed_place* place = stall.same;
         if (place == nullptr || random_.chance(1, 2)) {
@@ -107,8 +110,7 @@ class nearby_stall_search {
                         ? stall.nearby[random_.below(stall.nearby.size())]
                         : &stall.table->draw_place(stall.table->draw_kind(random_), random_);
         }
-        const std::uint64_t count =
-            std::min(visits_max, std::uint64_t{1} << random_.below(visit_doublings));
+        const std::uint64_t count = std::uint64_t{1} << random_.below(visit_doublings);
         const bool keeps_length = random_.chance(1, 2);
         const duration scale = draw_stall_scale(random_);
         for (const site_label& each : draw_visits(*place, count, random_))
@@ -119,7 +121,7 @@ class nearby_stall_search {
     std::map<std::string, place_table> tables_;
     std::vector<stored_stall> stalls_;
     std::uint64_t work_ = 0;
-    random_source random_{name_hash("nearby stalls")};
+    random_source random_;
 };
 
 }  // namespace
@@ -133,7 +135,7 @@ std::size_t stall_count(const schedule& input) {
 nearby_stalls search_nearby_stalls(const schedule& input, const violation& expected, runner& trials,
                                    const nearby_stall_options& options) {
     constexpr std::size_t trials_at_once = 4;
-    detail::nearby_stall_search search(input, trials);
+    detail::nearby_stall_search search(input, trials, options.seed);
     nearby_stalls found{.failing = {}, .has_places = search.has_places()};
     const std::size_t trials_max = options.trials_max.value_or(search.affordable_trials());
     while (search.can_draw() && !found.failing && found.trials < trials_max) {
@@ -141,7 +143,7 @@ nearby_stalls search_nearby_stalls(const schedule& input, const violation& expec
         std::vector<trial_request> requests;
         requests.reserve(batch.size());
         for (schedule& each : batch) {
-            each = search.draw(options.stalls_max);
+            each = search.draw(options.places_max);
             requests.push_back({&each, {}, wanted::verdict});
         }
         found.trials += batch.size();

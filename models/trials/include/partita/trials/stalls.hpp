@@ -38,9 +38,10 @@ struct nearby_stalls {
 };
 
 struct nearby_stall_options {
-    std::size_t stalls_max = SIZE_MAX;
+    std::size_t places_max = SIZE_MAX;  ///< a schedule may stall at several visits of each
     /// Without a number, the visits and events of a trial determine it.
     std::optional<std::size_t> trials_max{};
+    std::uint64_t seed = 0;
 };
 
 /// Replaces the stalls of a schedule by others, mostly in the same functions and calls, and varies
