@@ -272,7 +272,7 @@ TEST(gossiped_mesh, a_nodes_own_record_overrides_corrupt_gossip) {
 
 /// Nodes join, leave, remove others, crash, restart and lose connections while messages are
 /// reordered, lost and duplicated. After the heal, the members of each cluster agree.
-RC_GTEST_PROP(gossiped_mesh, agrees_once_the_network_heals, (std::uint64_t seed)) {
+void assert_agreement_after_faults(std::uint64_t seed) {
     constexpr int count = 5;
     random_source random(seed);
     cluster it;
@@ -326,6 +326,15 @@ RC_GTEST_PROP(gossiped_mesh, agrees_once_the_network_heals, (std::uint64_t seed)
             if (member) RC_ASSERT(view == it.members(other));
         }
     }
+}
+
+RC_GTEST_PROP(gossiped_mesh, agrees_once_the_network_heals, (std::uint64_t seed)) {
+    assert_agreement_after_faults(seed);
+}
+
+/// With these seeds, a node that believes its peer to be in sync answers it, and the answer is lost.
+RC_GTEST_PROP(gossiped_mesh, answers_again_after_a_lost_answer, ()) {
+    assert_agreement_after_faults(*rc::gen::element<std::uint64_t>(10'102, 1'648'346'487));
 }
 
 /// Once all nodes know of a leave, no old message restores the node.

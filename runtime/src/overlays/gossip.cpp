@@ -322,8 +322,10 @@ void gossip_overlay::on_message(node_id source, const membership_news& message,
         other.pending_digest = 0;
         return send_equal(source, out);
     }
-    // If both sides sent news at once, only one answers.
-    if (!answered && other.pending_digest != 0 && self_.id < source) return;
+    // If both sides sent news at once, only one answers. This node repeats lost news only while it
+    // believes that the peer is out of date, so otherwise it cannot wait for an answer.
+    const bool awaits_answer = other.pending_digest != 0 && other.synced != log_end();
+    if (!answered && awaits_answer && self_.id < source) return;
     // The delta was not enough, so send the full state.
     if (answered && message.answers == digest_ && log_end() == before) set_synced(other, 0);
     send_news(source, other, message.digest, out);
