@@ -1,4 +1,4 @@
-"""Client N uses one server. Until 15 s, it publishes numbers and reads the last message."""
+"""Client N uses one server. It creates the stream, then publishes and reads numbers for 15 s."""
 import base64
 import sys
 import time
@@ -21,10 +21,13 @@ def create_stream(turn: int) -> bool:
 
 
 # Turns that differ by a multiple of 3 select the same server.
-turn, end = int(sys.argv[1]), time.monotonic() + 15
+turn = int(sys.argv[1])
 time.sleep(1 + turn / 10)
-while time.monotonic() < end and not create_stream(turn):
+for _ in range(20):
+    if create_stream(turn):
+        break
     time.sleep(0.5)
+end = time.monotonic() + 15
 while time.monotonic() < end:
     time.sleep(0.5)
     turn += 3
