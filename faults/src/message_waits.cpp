@@ -173,6 +173,7 @@ action_id message_waits::choose(waiting_message& entry) {
     }
     entry.events_min = entry.events + 1;
     entry.progress = progress_;
+    entry.all_events = all_events_;
     return answer;
 }
 
@@ -197,6 +198,7 @@ void message_waits::begin(waiting_message& entry, action_id answer) {
 }
 
 void message_waits::happened(const event_label& event) {
+    ++all_events_;
     if (delays_allowed_ || event.kind == event_kind::fire || event.kind == event_kind::invoke)
         ++progress_;
     site_id id;
@@ -223,7 +225,11 @@ void message_waits::happened(const event_label& event) {
 void message_waits::lose(node_id node) {
     const auto drop = [&](const waiting_message& each) {
         if (each.node != node) return false;
-        const bool is_unchanged = each.events < each.events_min || each.needs_overtake;
+        // An earlier crash loses the message too, but not those that were sent in the meantime.
+        const bool is_later =
+            each.all_events != all_events_ && (delays_allowed_ || each.alone || each.is_local());
+        const bool is_unchanged =
+            (each.events < each.events_min && !is_later) || each.needs_overtake;
         if (each.condition == waits_for::chooser && is_unchanged) waited_in_vain(node);
         if (each.is_local()) return true;  // the trace never shows that these are lost
         const envelope& message = *each.message;

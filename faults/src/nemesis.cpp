@@ -111,6 +111,7 @@ result<void> nemesis::inject(const read_fault& fault) {
         if (auto status = environment_.custom(fault); !status) return status;
     }
     if (fault.ends) {
+        if (environment_.has_programs) waits_.program_continued();
         end(fault);
     } else {
         begin(fault);

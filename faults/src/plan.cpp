@@ -91,7 +91,8 @@ std::string details_of(const fault_plan& plan, fault_kind kind) {
     } else {
         sizes = joined_names(plan.sizes_of(kind), [](duration it) { return in_words(it); });
     }
-    const std::string scope(row_of(kind).scope);
+    const bool is_slow_only = kind == fault_kind::disk && plan.has_only_slow_disks;
+    const std::string scope(is_slow_only ? "slow" : row_of(kind).scope);
     const std::string separator = scope.empty() || sizes.empty() ? "" : "; ";
     return scope.empty() && sizes.empty() ? "" : " (" + scope + separator + sizes + ")";
 }

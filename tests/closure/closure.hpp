@@ -200,6 +200,23 @@ class closure_check {
         return nullptr;
     }
 
+    /// A wait that only `delay` tries counts against the bound of that kind, not that of `order`.
+    [[nodiscard]] bool exceeds_delays(const line_list& lines) {
+        if (!plan_.reverses(fault_kind::delay)) return false;
+        const std::vector<search_gap> gaps =
+            gaps_of(fault_plan::of(fault_kind::order), all_fault_kinds(machine_));
+        const schedule written = schedule_with(lines);
+        const label_list sites = sites_in(lines);
+        const auto is_delay = [&](const written_line& line) {
+            if (line.action.kind == fault_kind::local_order)
+                return !plan_.allows(fault_kind::local_order);
+            return std::ranges::any_of(
+                gaps, [&](const auto& it) { return excludes_wait(it, line, written, sites); });
+        };
+        return std::cmp_greater(std::ranges::count_if(lines, is_delay),
+                                plan_.most_of(fault_kind::delay));
+    }
+
     /// --symmetry assumes that this is false, and says so.
     [[nodiscard]] bool is_asymmetric(schedule written, std::uint64_t outcome) {
         const name_map swapped{{"n2", "n3"}, {"n3", "n2"}};
@@ -220,6 +237,7 @@ class closure_check {
                 ++tally_.excused[gap->text];
                 return;
             }
+            if (exceeds_delays(lines)) return;
             if (used == reduction::symmetry && is_asymmetric(written, digest->under(used)))
                 continue;
             if (!has_failed_.insert(used).second) return;

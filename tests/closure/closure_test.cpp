@@ -116,6 +116,18 @@ TEST(closure, each_pair_of_lines_is_tried_or_named) {
     expect_closed(tally);
 }
 
+/// Machines on which a long run has found a gap between the language and the search.
+TEST(closure, holds_on_the_machines_that_once_failed) {
+    closure_tally tally;
+    for (const std::uint64_t seed : {155U, 706U, 1'079U, 1'811U, 1'922U, 2'601U, 2'927U}) {
+        const machine_shape small{seed, true};
+        check_each_pair(small, pair_for(small), false, tally);
+    }
+    closure_check({1'650}, fault_plan::of(fault_kind::crash, 1), 1, tally)
+        .run_each_line(fault_kind::crash);
+    expect_closed(tally);
+}
+
 /// A gap that excluded a whole kind of the plan would make the tests above pass without any search.
 TEST(closure, no_gap_excludes_a_whole_kind_of_the_plan) {
     label_list labels;

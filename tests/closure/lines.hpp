@@ -117,6 +117,7 @@ struct written_line {
     const auto size = size_of(action);
     switch (gap.subject) {
         case gap_subject::kind:
+        case gap_subject::kind_part:
         case gap_subject::local_races:
             return true;
         case gap_subject::size:

@@ -1,4 +1,5 @@
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
 
 namespace partita {
@@ -42,6 +43,16 @@ disposition fail_with(const fault_arguments&, const passing& context, nemesis&) 
     return disposition::pass();
 }
 
+std::vector<fault_arguments> offered_failure(const site_offer& offer) {
+    return std::vector<fault_arguments>(offer.plan.has_only_slow_disks ? 0 : 1);
+}
+
+std::vector<search_gap> disk_gaps(const fault_plan& plan) {
+    if (!plan.has_only_slow_disks) return {};
+    const std::string text = "disks that fail or are full (disk)";
+    return {{gap_subject::kind_part, text, "fail"}, {gap_subject::kind_part, text, "fill"}};
+}
+
 constexpr std::array disk_sites{
     site_form{.verb = "slow",
               .place = site_place::disk,
@@ -66,7 +77,7 @@ constexpr std::array disk_sites{
               .required = false,
               .own = nullptr,
               .about = "the operation fails; after a failed sync, later syncs skip its data",
-              .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
+              .offered = offered_failure,
               .fits = fits_every_message,
               .act = fail_with<disk_error::failed>,
               .weaker = nothing_weaker},
@@ -77,7 +88,7 @@ constexpr std::array disk_sites{
               .required = false,
               .own = nullptr,
               .about = "the operation fails because the disk is full",
-              .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
+              .offered = offered_failure,
               .fits = fits_every_message,
               .act = fail_with<disk_error::full>,
               .weaker = nothing_weaker}};
@@ -95,9 +106,11 @@ constinit const fault_row disk_row{
     .sizes = disk_sizes,
     .windows = disk_windows,
     .sites = disk_sites,
-    .gaps = no_gaps,
+    .gaps = disk_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
-        const window_form& form = disk_windows[draw.bits % disk_windows.size()];
+        const window_form& form = draw.plan.has_only_slow_disks
+                                      ? disk_windows.front()
+                                      : disk_windows[draw.bits % disk_windows.size()];
         return fault_step{std::string(form.name), {draw.node.name()}};
     }};
 

@@ -13,9 +13,15 @@ inline constexpr duration usual_grace = std::chrono::seconds(10);
     return context.machine != nullptr && context.machine->is_running();
 }
 
-/// Ends the program at a site, and starts it again after `downtime` unless that is 0.
+[[nodiscard]] inline bool runs_program(node_id here, nemesis& injector) {
+    const machine_port* const machine = injector.programs().machine_of(here);
+    return machine != nullptr && machine->is_running();
+}
+
+/// Ends the program at a site, if it runs, and starts it again after `downtime` unless that is 0.
 inline disposition end_program_here(program_action action, duration downtime, node_id here,
                                     nemesis& injector) {
+    if (!runs_program(here, injector)) return disposition::pass();
     injector.note((action == program_action::kill ? "kill " : "stop ") + here.name());
     if (injector.end_program(here, action, usual_grace) && downtime > duration{0})
         injector.restart_after(here, downtime);
@@ -43,7 +49,9 @@ disposition alter_stream_here(const fault_arguments& arguments, const passing& c
     injector.note(verb + context.here.name());
     injector.programs().alter_stream(context.here, action, context.message,
                                      arguments.bit.value_or(0));
-    return disposition::pass();
+    // Otherwise the peer could read the packet before the reset arrives.
+    return action == stream_action::reset && context.is_sent() ? disposition::drop("reset")
+                                                               : disposition::pass();
 }
 
 }  // namespace partita

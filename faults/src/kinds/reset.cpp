@@ -24,7 +24,7 @@ constexpr std::array reset_sites{
               .argument = fault_word::none,
               .required = false,
               .own = nullptr,
-              .about = "both ends of the packet's TCP connection see a reset",
+              .about = "both ends of the packet's TCP connection see a reset in its place",
               .offered = offered_by_size<fault_kind::reset>,
               .fits = fits_stream<stream_action::reset>,
               .act = alter_stream_here<stream_action::reset>,

@@ -13,6 +13,7 @@ namespace partita {
 /// What distinguishes the lines of a gap from those that a search tries.
 enum class gap_subject : std::uint8_t {
     kind,           ///< all lines of a kind that the plan does not include
+    kind_part,      ///< all lines with one verb of a kind
     size,           ///< the duration is none of the plan's sizes
     fixed_time,     ///< a message is late `by` a time, and the search waits for events
     events,         ///< a message waits for events, and the search has fixed times

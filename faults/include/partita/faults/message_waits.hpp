@@ -71,6 +71,8 @@ class message_waits {
     /// Drops the timer if it waits.
     void cancel(timer_id);
     void happened(const event_label&);
+    /// Call when the fault of a program ends. That is no event, but a waiting message can miss it.
+    void program_continued() { progress_ += delays_allowed_ ? 1 : 0; }
     /// The next message for that node whose wait is over, or null.
     [[nodiscard]] envelope_ptr take_next(node_id);
     /// Drops the messages for a node that crashed.
@@ -113,6 +115,7 @@ class message_waits {
         std::uint64_t events = 0;      ///< of its node since it was first asked
         std::uint64_t events_min = 0;  ///< that end the wait
         std::uint64_t progress = 0;    ///< progress_ when it was last asked
+        std::uint64_t all_events = 0;  ///< all_events_ then
         event_label last_event{};
         bool alone = false;           ///< later messages of its lane overtake it
         bool needs_overtake = false;  ///< unless one does, it repeats a wait of the whole lane
@@ -150,11 +153,12 @@ class message_waits {
     digest_table<node_id> past_;          // where events happened, if the schedule names any
     digest_table<std::uint64_t> copies_;  // by message: how many have arrived
     std::vector<deviation> named_;
-    std::uint64_t progress_ = 0;  // timers and commands of all nodes; with delays, all events
-    std::uint64_t holds_ = 0;     // waits of remote messages that block their lane
-    std::uint64_t locals_ = 0;    // waits of local messages
-    std::uint64_t delays_ = 0;    // holds that passed a timer
-    std::uint64_t reorders_ = 0;  // waits that can be overtaken
+    std::uint64_t progress_ = 0;    // timers and commands of all nodes; with delays, all events
+    std::uint64_t all_events_ = 0;  // of all nodes
+    std::uint64_t holds_ = 0;       // waits of remote messages that block their lane
+    std::uint64_t locals_ = 0;      // waits of local messages
+    std::uint64_t delays_ = 0;      // holds that passed a timer
+    std::uint64_t reorders_ = 0;    // waits that can be overtaken
     bool delays_allowed_ = false;
     bool may_begin_ = true;
     bool expects_steps_ = false;

@@ -36,6 +36,8 @@ struct fault_plan {
     /// Whether a dynamic search leaves out faults without an observable effect: those of a message
     /// for a node that is down, a crash equal to the previous one, a wait where one node sends.
     bool skips_unobservable = false;
+    /// Whether the kind `disk` only slows operations down. Few programs survive one that fails.
+    bool has_only_slow_disks = false;
 
     [[nodiscard]] std::uint32_t most_of(fault_kind kind) const {
         return most[static_cast<std::size_t>(kind)];
