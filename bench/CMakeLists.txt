@@ -27,6 +27,9 @@ file(COPY echo DESTINATION .)
 target_link_libraries(processes_bench PRIVATE partita::processes)
 target_compile_definitions(
     processes_bench PRIVATE PARTITA_ECHO_DIRECTORY="${CMAKE_CURRENT_BINARY_DIR}/echo")
+add_executable(null_calls echo/null_calls.cpp)
+set_target_properties(null_calls PROPERTIES RUNTIME_OUTPUT_DIRECTORY echo)
+add_dependencies(processes_bench null_calls)
 find_program(PARTITA_GO go)
 if(PARTITA_GO)
     add_custom_command(

@@ -57,14 +57,13 @@ void run_trials(benchmark::State& state, const std::string& command, int request
     const application echo =
         define_application("echo")
             .nodes({.usual = 1})
-            .bounds({.settle_max = std::chrono::milliseconds(2 * requests)})
+            .bounds({.settle_max = std::chrono::seconds(10) + std::chrono::milliseconds(20 * requests)})
             .on_start([&](node& here, const settings&) {
                 here.spawn_behaviour("echo", std::make_unique<echo_node>(command, remaining));
             });
     const auto holds = [&] {
         return !run(echo, undisturbed(echo), {.record_sites = false}).violation;
     };
-    (void)holds();  // takes the snapshot
     for ([[maybe_unused]] const auto iteration : state) {
         remaining = requests;
         if (!holds() || remaining != 0) return state.SkipWithError("a request has no reply");
@@ -75,7 +74,7 @@ void run_trials(benchmark::State& state, const std::string& command, int request
 void deliveries(benchmark::State& state, const char* command) {
     run_trials(state, command, 10'000);
 }
-void fork_and_end(benchmark::State& state, const char* command) { run_trials(state, command, 0); }
+void start_and_end(benchmark::State& state, const char* command) { run_trials(state, command, 0); }
 
 void without_simulator(benchmark::State& state, const char* command) {
     int sockets[2] = {};
@@ -107,9 +106,14 @@ void without_simulator(benchmark::State& state, const char* command) {
 #define PARTITA_RUNTIME(name, command)                                  \
     BENCHMARK_CAPTURE(deliveries, name, command)->UseRealTime();        \
     BENCHMARK_CAPTURE(without_simulator, name, command)->UseRealTime(); \
-    BENCHMARK_CAPTURE(fork_and_end, name, command)->UseRealTime()
+    BENCHMARK_CAPTURE(start_and_end, name, command)->UseRealTime()
 PARTITA_RUNTIME(python, "python3 echo.py");
 PARTITA_RUNTIME(node, "node echo.js");
 PARTITA_RUNTIME(go, "./echo");
+
+// Each request causes 10,000 system calls that do nothing.
+void null_calls(benchmark::State& state) { run_trials(state, "./null_calls", 200); }
+BENCHMARK(null_calls)->UseRealTime();
+BENCHMARK_CAPTURE(without_simulator, null_calls, "./null_calls")->UseRealTime();
 
 }  // namespace

@@ -18,8 +18,7 @@ struct configure {
     std::uint32_t real_user = 0;  ///< who runs Partita
     std::uint8_t traces_calls = 0;
     std::uint8_t reports_limits = 0;
-    std::uint8_t is_snapshot = 0;  ///< it sends `snapshot` when it first needs the simulator
-    std::uint8_t is_shared = 0;    ///< trials will be forks of that snapshot
+    std::uint16_t is_first = 0;  ///< it sends `start_ended` when it first needs the simulator
     std::uint32_t processors = 1;
     std::uint32_t hang_ms = 0;  ///< of real processor time without a system call
 };
@@ -70,18 +69,43 @@ struct list_waits {
     std::uint32_t job = 0;
 };
 
-// ---- to the simulator ----
-
-/// Ends the part of the start that all trials share.
-struct snapshot {
-    static constexpr record_kind kind = machine_record(8);
-    std::uint8_t can_fork = 0;
+/// Turns the real processes into a snapshot, if they can be forked. Allowed in place of the answer
+/// to `idle` or `start_ended`. The answer is `frozen`.
+struct freeze {
+    static constexpr record_kind kind = machine_record(22);
 };
 
-/// The first record of a fork of a snapshot.
+/// Asks a snapshot for a fork. It follows one byte that carries the fork's socket. Data: the real
+/// descriptors that any snapshot with the same table of descriptors needs, as ascending int32_t.
+struct fork_snapshot {
+    static constexpr record_kind kind = machine_record(23);
+};
+
+// ---- to the simulator ----
+
+/// Ends the part of the start that does not depend on the world's seed.
+struct start_ended {
+    static constexpr record_kind kind = machine_record(8);
+};
+
+/// Data: the real descriptors that the snapshot needs, as int32_t.
+struct frozen {
+    static constexpr record_kind kind = machine_record(24);
+    std::uint8_t is_snapshot = 0;  ///< 0: the guest kernel continues as before
+    /// Real processes that share descriptors must have forks that do so too, which is possible only
+    /// with the table of the snapshot.
+    std::uint8_t shares_descriptors = 0;
+};
+
+struct forked_process {
+    std::int32_t parent = 0;
+    std::int32_t child = 0;
+    std::int64_t parent_bytes = 0;  ///< an estimate of the memory that only the parent keeps
+};
+
+/// A snapshot's answer. Data: a forked_process for each real process.
 struct forked {
     static constexpr record_kind kind = machine_record(9);
-    std::int32_t process = 0;
 };
 
 /// A real process is about to exit, and the simulator must reap it.
@@ -94,6 +118,7 @@ struct carrier_ended {
 struct idle {
     static constexpr record_kind kind = machine_record(11);
     std::int64_t deadline = never;  ///< monotonic
+    std::uint64_t calls = 0;        ///< system calls since the previous `idle`
 };
 
 /// Data: bytes written to standard output (1) or standard error (2).

@@ -10,7 +10,7 @@
 /// runs at a time. A record is a header, the bytes of one struct, and optional data.
 namespace partita::protocol {
 
-inline constexpr int control_descriptor = 3;
+inline constexpr int control_descriptor = 3;  ///< a fork of a snapshot has another one
 inline constexpr std::int64_t never = INT64_MAX;
 inline constexpr std::uint32_t data_bytes_max = 1 << 20;
 
@@ -62,6 +62,20 @@ void append_record(std::string& buffer, const Body& body, std::string_view data 
     buffer.append(reinterpret_cast<const char*>(&header), sizeof header)
         .append(reinterpret_cast<const char*>(&body), header.body_bytes)
         .append(data);
+}
+
+/// Returns the size of the record that `bytes` begins with. Requires: they include its header.
+inline std::size_t record_bytes(std::string_view bytes) {
+    record_header header;
+    bytes.copy(reinterpret_cast<char*>(&header), sizeof header);
+    return sizeof header + header.body_bytes + header.data_bytes;
+}
+
+/// Requires: `bytes` is one whole record.
+inline record record_in(std::string_view bytes) {
+    record_header header;
+    bytes.remove_prefix(bytes.copy(reinterpret_cast<char*>(&header), sizeof header));
+    return {header.kind, bytes.substr(0, header.body_bytes), bytes.substr(header.body_bytes)};
 }
 
 /// The simulator's answer to a request of any subject. Other records may precede it.

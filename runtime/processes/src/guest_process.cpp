@@ -9,9 +9,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstring>
-#include <map>
+#include <span>
 
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/progress.hpp>
@@ -44,6 +45,38 @@ namespace {
 
 [[noreturn]] void lose_process() {
     cannot_simulate("process lost: the system ended the node's process or did not start it");
+}
+
+void send_descriptor(int socket, int descriptor) {
+    char byte = 0;
+    iovec part{&byte, 1};
+    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
+    msghdr message{};
+    message.msg_iov = &part;
+    message.msg_iovlen = 1;
+    message.msg_control = control.data();
+    message.msg_controllen = control.size();
+    cmsghdr* const header = CMSG_FIRSTHDR(&message);
+    header->cmsg_len = CMSG_LEN(sizeof(int));
+    header->cmsg_level = SOL_SOCKET;
+    header->cmsg_type = SCM_RIGHTS;
+    std::memcpy(CMSG_DATA(header), &descriptor, sizeof descriptor);
+    sendmsg(socket, &message, MSG_NOSIGNAL);
+}
+
+template <typename Item>
+std::vector<Item> items_in(std::string_view data) {
+    std::vector<Item> items(data.size() / sizeof(Item));
+    data.copy(reinterpret_cast<char*>(items.data()), items.size() * sizeof(Item));
+    return items;
+}
+
+template <protocol::record_body Body>
+std::string encoded(const Body& body, std::span<const std::int32_t> numbers = {}) {
+    std::string record;
+    protocol::append_record(record, body,
+                            {reinterpret_cast<const char*>(numbers.data()), numbers.size_bytes()});
+    return record;
 }
 
 }  // namespace
@@ -82,6 +115,7 @@ guest_process::~guest_process() {
         while (waitpid(-group_, nullptr, 0) > 0 || errno == EINTR) continue;
     }
     close(socket_);
+    if (descriptors_) descriptors_->is_in_use = false;
 }
 
 int guest_process::open_socket() {
@@ -91,92 +125,102 @@ int guest_process::open_socket() {
     return ends[1];
 }
 
-std::unique_ptr<guest_process> guest_process::fork() const {
-    std::unique_ptr<guest_process> child(new guest_process);
-    child->processor_->add(group_);
-    const int other_end = child->open_socket();
-    char byte = 0;
-    iovec part{&byte, 1};
-    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
-    msghdr message{};
-    message.msg_iov = &part;
-    message.msg_iovlen = 1;
-    message.msg_control = control.data();
-    message.msg_controllen = control.size();
-    cmsghdr* const header = CMSG_FIRSTHDR(&message);
-    header->cmsg_len = CMSG_LEN(sizeof(int));
-    header->cmsg_level = SOL_SOCKET;
-    header->cmsg_type = SCM_RIGHTS;
-    std::memcpy(CMSG_DATA(header), &other_end, sizeof other_end);
-    sendmsg(socket_, &message, MSG_NOSIGNAL);
-    close(other_end);
-    child->group_ = child->receive().as<protocol::forked>().process;
-    return child;
-}
-
-std::unique_ptr<guest_process> guest_process::from_snapshot(const std::string& setup) {
-    constexpr std::size_t snapshots_max = 128;
-    // Per thread, because a guest dies with the thread that started it.
-    static thread_local std::map<std::string, std::unique_ptr<guest_process>> snapshots;
-    if (!snapshots.empty() && snapshots.begin()->second->parent_ != getpid()) snapshots.clear();
-    if (!snapshots.contains(setup)) {
-        auto process = start();
-        process->send_encoded(setup);
-        if (process->receive().as<protocol::snapshot>().can_fork == 0) return process;
-        if (snapshots.size() == snapshots_max) snapshots.erase(snapshots.begin());
-        process->processor_.reset();
-        snapshots[setup] = std::move(process);
-    }
-    return snapshots[setup]->fork();
-}
-
-void guest_process::send_encoded(std::string_view records) {
-    constexpr std::size_t buffered_bytes_max = 256 << 10;
-    outgoing_ += records;
-    if (outgoing_.size() > buffered_bytes_max) write_outgoing();
-}
-
-void guest_process::write_outgoing() {
-    for (std::string_view rest = outgoing_; !rest.empty();) {
-        const ssize_t count = ::send(socket_, rest.data(), rest.size(), MSG_NOSIGNAL);
+void guest_process::write(std::string_view records) {
+    while (!records.empty()) {
+        const ssize_t count = ::send(socket_, records.data(), records.size(), MSG_NOSIGNAL);
         if (count < 0 && errno != EINTR) lose_process();
-        rest.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
+        records.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
     }
-    outgoing_.clear();
 }
 
-std::string_view guest_process::take(std::size_t size) {
+bool guest_process::was_killed() const {
+    siginfo_t end{};
+    return waitid(P_PGID, static_cast<id_t>(group_), &end, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+           end.si_pid != 0;
+}
+
+std::string_view guest_process::peek(std::size_t size) {
     while (incoming_.size() - position_ < size) {
         incoming_.erase(0, std::exchange(position_, 0));
         std::array<char, 1 << 16> buffer;
         const ssize_t count = read(socket_, buffer.data(), buffer.size());
         if (count > 0) {
             incoming_.append(buffer.data(), static_cast<std::size_t>(count));
-        } else if (count == 0 || errno != EINTR) {
+        } else if (count == 0 || (errno == EAGAIN ? was_killed() : errno != EINTR)) {
             lose_process();
         }
     }
-    position_ += size;
-    return {incoming_.data() + position_ - size, size};
+    return {incoming_.data() + position_, size};
 }
 
-protocol::record guest_process::receive() {
-    constexpr std::size_t body_bytes_max = 256;
-    write_outgoing();
+std::string_view guest_process::receive() {
+    constexpr std::size_t record_bytes_max = protocol::data_bytes_max + 256;
     for (;;) {
         count_progress();
-        protocol::record_header header;
-        std::memcpy(&header, take(sizeof header).data(), sizeof header);
-        if (header.body_bytes > body_bytes_max || header.data_bytes > protocol::data_bytes_max)
-            lose_process();
-        const std::string_view bytes = take(header.body_bytes + header.data_bytes);
-        const protocol::record next{header.kind, bytes.substr(0, header.body_bytes),
-                                    bytes.substr(header.body_bytes)};
+        const std::size_t size = protocol::record_bytes(peek(sizeof(protocol::record_header)));
+        if (size > record_bytes_max) lose_process();
+        const std::string_view bytes = peek(size);
+        position_ += size;
+        const protocol::record next = protocol::record_in(bytes);
         if (next.is<protocol::still_computing>()) continue;
-        if (!next.is<protocol::carrier_ended>()) return next;
+        if (!next.is<protocol::carrier_ended>()) return bytes;
         const int ended = next.as<protocol::carrier_ended>().process;
         while (waitpid(ended, nullptr, 0) < 0 && errno == EINTR) continue;
     }
+}
+
+// ---- snapshots ----
+
+std::unique_ptr<guest_snapshot> guest_snapshot::take(std::unique_ptr<guest_process>& process) {
+    process->write(encoded(protocol::freeze{}));
+    const protocol::record answer = protocol::record_in(process->receive());
+    if (!answer.is<protocol::frozen>()) lose_process();
+    if (answer.as<protocol::frozen>().is_snapshot == 0) return nullptr;
+    std::unique_ptr<guest_snapshot> snapshot(new guest_snapshot);
+    snapshot->shares_descriptors_ = answer.as<protocol::frozen>().shares_descriptors != 0;
+    snapshot->descriptors_ = items_in<std::int32_t>(answer.data);
+    snapshot->table_ = std::exchange(process->descriptors_, nullptr);
+    if (!snapshot->table_) snapshot->table_ = std::make_shared<shared_descriptors>();
+    snapshot->table_->is_in_use = false;
+    snapshot->table_->needed.insert(snapshot->descriptors_.begin(), snapshot->descriptors_.end());
+    process->processor_.reset();
+    process->incoming_ = {};
+    process->position_ = 0;
+    snapshot->frozen_ = std::move(process);
+    return snapshot;
+}
+
+guest_snapshot::~guest_snapshot() {
+    for (const std::int32_t each : descriptors_) table_->needed.erase(table_->needed.find(each));
+}
+
+std::unique_ptr<guest_process> guest_snapshot::fork() {
+    std::unique_ptr<guest_process> child(new guest_process);
+    for (const int each : processes_) child->processor_->add(each);
+    const int other_end = child->open_socket();
+    send_descriptor(frozen_->socket_, other_end);
+    close(other_end);
+    std::vector<std::int32_t> needed;
+    if (shares_descriptors_) {
+        std::ranges::unique_copy(table_->needed, std::back_inserter(needed));
+        child->descriptors_ = table_;
+        table_->is_in_use = true;
+        // The snapshot keeps the fork's end open, so a killed fork shows only as silence.
+        constexpr timeval silence_max{1, 0};
+        setsockopt(child->socket_, SOL_SOCKET, SO_RCVTIMEO, &silence_max, sizeof silence_max);
+    }
+    frozen_->write(encoded(protocol::fork_snapshot{}, needed));
+    const protocol::record answer = protocol::record_in(frozen_->receive());
+    if (!answer.is<protocol::forked>()) lose_process();
+    const bool is_first = processes_.empty();
+    for (const protocol::forked_process& each : items_in<protocol::forked_process>(answer.data)) {
+        if (child->group_ == 0) child->group_ = each.child;
+        setpgid(each.child, child->group_);
+        if (!is_first) continue;
+        processes_.push_back(each.parent);
+        bytes_ += static_cast<std::size_t>(each.parent_bytes);
+    }
+    return child;
 }
 
 }  // namespace partita::detail

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "../protocol/records.hpp"
 #include "shared_processor.hpp"
@@ -20,43 +22,72 @@ namespace partita::detail {
 /// Ends the trial as inconclusive, or for the kind `hang` as violated. `reason` is `KIND: DETAILS`.
 [[noreturn]] void cannot_simulate(std::string reason);
 
+/// A table of real descriptors that snapshots share with each other and with one running fork.
+struct shared_descriptors {
+    std::multiset<std::int32_t> needed;  ///< by the snapshots
+    bool is_in_use = false;              ///< by a fork
+};
+
 /// Owns the real processes of one node and the socket to their guest kernel.
 class guest_process {
    public:
     /// Starts the guest kernel, which waits for records up to `run`.
     [[nodiscard]] static std::unique_ptr<guest_process> start();
-    /// Returns a process that has received `setup`, has run until it first needs the simulator, and
-    /// waits for another `run`. Where possible it is a fork of an earlier one with the same setup.
-    [[nodiscard]] static std::unique_ptr<guest_process> from_snapshot(const std::string& setup);
     guest_process(const guest_process&) = delete;
     guest_process& operator=(const guest_process&) = delete;
     ~guest_process();
 
-    // These may buffer until the next receive(). Requires: the guest kernel waits for records.
-    template <protocol::record_body Body>
-    void send(const Body& body) {
-        protocol::append_record(outgoing_, body);
-    }
-    void send_encoded(std::string_view records);
-    /// The record is valid until the next call. Reaps the real processes that have ended.
-    [[nodiscard]] protocol::record receive();
+    /// Requires: the guest kernel waits for records, or they fit into the socket's buffer.
+    void write(std::string_view records);
+    /// Returns one encoded record, valid until the next call. Reaps the real processes that have
+    /// ended.
+    [[nodiscard]] std::string_view receive();
 
    private:
+    friend class guest_snapshot;
+
     guest_process();
-    [[nodiscard]] std::unique_ptr<guest_process> fork() const;
     /// Returns the guest's end.
     [[nodiscard]] int open_socket();
-    void write_outgoing();
-    [[nodiscard]] std::string_view take(std::size_t size);
+    /// Returns the next bytes and leaves them unread.
+    [[nodiscard]] std::string_view peek(std::size_t size);
+    [[nodiscard]] bool was_killed() const;
 
     // A snapshot has none, because it outlives its trial.
     std::shared_ptr<const shared_processor> processor_ = shared_processor::of_this_thread();
+    std::shared_ptr<shared_descriptors> descriptors_;  // null: it has a table of its own
     int parent_;
     int group_ = 0;
     int socket_ = -1;
-    std::string outgoing_;
     std::string incoming_;
     std::size_t position_ = 0;  // in incoming_
+};
+
+/// A node that has stopped, and can be forked any number of times.
+class guest_snapshot {
+   public:
+    /// Takes the process, or returns null and leaves it as it was. Requires: its last record was
+    /// `idle` or `start_ended`.
+    [[nodiscard]] static std::unique_ptr<guest_snapshot> take(std::unique_ptr<guest_process>&);
+    guest_snapshot(const guest_snapshot&) = delete;
+    guest_snapshot& operator=(const guest_snapshot&) = delete;
+    ~guest_snapshot();
+
+    [[nodiscard]] bool can_fork() const { return !shares_descriptors_ || !table_->is_in_use; }
+    /// The fork waits for the answer to that last record. Requires: can_fork().
+    [[nodiscard]] std::unique_ptr<guest_process> fork();
+    /// An estimate of its real memory, known after the first fork.
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+   private:
+    guest_snapshot() = default;
+
+    std::unique_ptr<guest_process> frozen_;
+    std::shared_ptr<shared_descriptors> table_;
+    std::vector<std::int32_t> descriptors_;
+    bool shares_descriptors_ = false;
+    std::vector<int> processes_;
+    std::size_t bytes_ = 0;
 };
 
 }  // namespace partita::detail

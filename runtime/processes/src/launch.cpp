@@ -130,7 +130,7 @@ std::string directory_of(const program& target) {
     return fs::canonical(original_path(target.directory), ignored).string();
 }
 
-std::string configuration_records(const program& target, node_id self, const boot_options& boot) {
+std::string configuration_records(const program& target, node_id self, bool is_first) {
     const auto owner = account_of(target.user);
     if (!owner) cannot_simulate("no user: " + owner.error().message);
     std::string records;
@@ -141,8 +141,7 @@ std::string configuration_records(const program& target, node_id self, const boo
                             .real_user = getuid(),
                             .traces_calls = target.traces_calls,
                             .reports_limits = target.notes_limits,
-                            .is_snapshot = boot.is_first,
-                            .is_shared = boot.is_shared,
+                            .is_first = is_first,
                             .processors = target.processors,
                             .hang_ms = static_cast<std::uint32_t>(program_hang_time.count())},
         directory_of(target));

@@ -11,13 +11,8 @@ namespace partita::detail {
 /// The absolute working directory of a program.
 [[nodiscard]] std::string directory_of(const program&);
 
-struct boot_options {
-    bool is_first = false;   ///< it begins with a snapshot; see docs/guest-kernel.md
-    bool is_shared = false;  ///< with other trials
-};
-
-/// Returns the `configure` record and those of the hosts.
-[[nodiscard]] std::string configuration_records(const program&, node_id self, const boot_options&);
+/// Returns the `configure` record and those of the hosts. See protocol::configure for `is_first`.
+[[nodiscard]] std::string configuration_records(const program&, node_id self, bool is_first);
 /// Returns the `start_job` record for a command of the program's node.
 [[nodiscard]] std::string job_record(const program&, const std::vector<std::string>& command,
                                      job_id, bool is_program);

@@ -11,7 +11,7 @@
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
 
-#include "guest_process.hpp"
+#include "conversation.hpp"
 #include "job_output.hpp"
 #include "launch.hpp"
 #include "program_disk.hpp"
@@ -79,12 +79,12 @@ class process_actor::session final : public machine_port {
             detail::cannot_simulate("no disk: programs run only in the simulator");
         const std::uint64_t identity =
             mix_bits(name_hash(self.node().name()) + node_->incarnation());
-        // Many runtimes seed their generator before the snapshot, so each node has several.
-        constexpr std::uint64_t snapshots_per_node = 3;
-        const std::uint64_t variant = mix_bits(identity ^ self.random().below(snapshots_per_node));
-        snapshot_seed_ = {variant, variant};
+        // Many runtimes seed their generator early in the start, so each node has several.
+        constexpr std::uint64_t starts_per_node = 3;
+        const std::uint64_t variant = mix_bits(identity ^ self.random().below(starts_per_node));
+        start_seed_ = {variant, variant};
         seed_ = {mix_bits(identity ^ self.random().next()), self.random().next()};
-        if (program_.has_fresh_start) snapshot_seed_ = {mix_bits(~seed_.random), seed_.listing};
+        if (program_.has_fresh_start) start_seed_ = {mix_bits(~seed_.random), seed_.listing};
         // Machines have been up for different times when a trial begins, and boot in seconds.
         const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
         clock_.emplace(node_->real_clock(), node_->incarnation() > 1
@@ -232,30 +232,33 @@ class process_actor::session final : public machine_port {
         // A later start differs from trial to trial, in its time and its files.
         const bool is_first = node_->incarnation() == 1 &&
                               node_->real_clock().now() == time_point{} && disk_->is_blank();
-        std::string watch;
-        const bool is_shared =
-            is_first && !threads_->take_records(watch) && !program_.has_fresh_start;
-        std::string setup = detail::configuration_records(
-            program_, self.node(), {.is_first = is_first, .is_shared = is_shared});
+        process_.emplace(node_->resources() != nullptr ? node_->resources()->cache : nullptr);
+        std::string setup = detail::configuration_records(program_, self.node(), is_first);
         if (is_first) {
-            protocol::append_record(setup += watch, snapshot_seed_);
+            threads_->take_records(setup);  // this trial's sites may lie inside the start
+            protocol::append_record(setup, start_seed_);
             protocol::append_record(setup += std::exchange(requests_, {}), run_record(self));
-        }
-        if (is_shared) {
-            process_ = detail::guest_process::from_snapshot(setup);
-        } else if (is_first) {
-            // The same start as that of a snapshot, but this trial's sites may lie inside it.
-            process_ = detail::guest_process::start();
             process_->send_encoded(setup);
-            for (auto next = process_->receive(); !next.is<protocol::snapshot>();
-                 next = process_->receive())
+            for (auto next = receive_record(); !next.is<protocol::start_ended>();
+                 next = receive_record())
                 apply(self, next);
         } else {
-            process_ = detail::guest_process::start();
             process_->send_encoded(setup);
             disk_->restore([this](std::string_view records) { process_->send_encoded(records); });
         }
         process_->send(seed_);
+    }
+
+    [[nodiscard]] protocol::record receive_record() {
+        constexpr std::uint64_t record_work = 16;
+        // A program that opens a file of the real machine usually loads code.
+        constexpr std::uint64_t file_work = 256;
+        const protocol::record next = process_->receive();
+        if (trial_resources* const resources = node_->resources()) {
+            resources->work += next.is<protocol::input_used>() ? file_work : record_work;
+            if (next.is<protocol::idle>()) resources->work += next.as<protocol::idle>().calls;
+        }
+        return next;
     }
 
     void send_requests() {
@@ -298,7 +301,7 @@ class process_actor::session final : public machine_port {
         send_requests();
         process_->send(run_record(self));
         for (;;) {
-            const protocol::record next = process_->receive();
+            const protocol::record next = receive_record();
             if (next.is<protocol::idle>())
                 return set_timer(self, next.as<protocol::idle>().deadline);
             apply(self, next);
@@ -378,8 +381,11 @@ class process_actor::session final : public machine_port {
 
     detail::job_output::line_sink line_sink_of(context& self, job_id job) {
         return [this, &self, job](output_stream stream, std::string_view line) {
-            if (job == program_job_) return owner_.on_line(self, stream, line);
-            owner_.on_job_line(self, job, stream, line);
+            if (job != program_job_) return owner_.on_job_line(self, job, stream, line);
+            if (const trial_resources* const resources = node_->resources();
+                resources != nullptr && resources->output != nullptr)
+                resources->output->on_line(self.node(), line);
+            owner_.on_line(self, stream, line);
         };
     }
 
@@ -415,12 +421,12 @@ class process_actor::session final : public machine_port {
     std::optional<detail::program_network> network_;
     std::optional<detail::program_disk> disk_;
     std::optional<detail::program_threads> threads_;
-    protocol::set_seed snapshot_seed_;
+    protocol::set_seed start_seed_;
     protocol::set_seed seed_;
 
-    std::unique_ptr<detail::guest_process> process_;  // null until the first job
-    std::string requests_;                            // records that the guest kernel has not got
-    bool must_run_ = false;                           // even without a record
+    std::optional<detail::conversation> process_;  // from the first job on
+    std::string requests_;                         // records that the guest kernel has not got
+    bool must_run_ = false;                        // even without a record
     bool is_in_run_ = false;
     std::int64_t deadline_ = protocol::never;
     timer_id timer_;

@@ -86,8 +86,7 @@ thread_wait wait_in(const protocol::record& next, std::int64_t uptime) {
 program_threads::program_threads(const program& target, node_id id, thread_site_port* sites)
     : program_(target), node_(id), sites_(sites) {}
 
-bool program_threads::take_records(std::string& records) {
-    const std::size_t old_size = records.size();
+void program_threads::take_records(std::string& records) {
     if (!std::exchange(has_sent_loops_, true) && !program_.loops.empty())
         protocol::append_record(records, protocol::watch_loops{});
     if (const auto watch = sites_ == nullptr ? std::nullopt : sites_->watch(node_)) {
@@ -109,7 +108,6 @@ bool program_threads::take_records(std::string& records) {
                                              .asks = depth_ == survey_depth::offers,
                                              .has_instructions = has_instructions});
     }
-    return records.size() != old_size;
 }
 
 // ---- code ----

@@ -20,9 +20,8 @@ class program_threads {
     /// `sites` may be null. All arguments must outlive this.
     program_threads(const program&, node_id, thread_site_port* sites);
 
-    /// Adds the records that tell the guest kernel what to watch, once that is known. Returns
-    /// whether it has added any.
-    bool take_records(std::string& records);
+    /// Adds the records that tell the guest kernel what to watch, once that is known.
+    void take_records(std::string& records);
     /// Handles any record of subject::threads. Emits the reply, if it has one. `uptime` is the
     /// machine's monotonic clock.
     void apply(context&, const protocol::record&, std::int64_t uptime, const record_sink&);

@@ -4,6 +4,8 @@
 
 #include <memory>
 
+#include "cycle_counter.hpp"
+
 namespace partita::detail {
 
 /// Keeps the calling thread on its current processor. The simulator and its guests take turns, so
@@ -27,6 +29,7 @@ class shared_processor {
     cpu_set_t chosen_{};
     bool is_pinned_ = false;
     bool is_batch_ = false;
+    forbidden_cycle_counter cycle_counter_;
 };
 
 }  // namespace partita::detail

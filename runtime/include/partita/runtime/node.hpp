@@ -18,6 +18,7 @@ class clock_port;
 class interposition;
 class machine_port;
 class thread_site_port;
+struct trial_resources;
 class overlay;
 
 /// The application's interface to a node: actors, names, hooks and clock. The world or process that
@@ -93,6 +94,9 @@ class node {
     /// Null unless the trial needs sites in the threads of the node's program.
     [[nodiscard]] thread_site_port* thread_sites() const { return thread_sites_; }
     void set_thread_sites(thread_site_port* port) { thread_sites_ = port; }
+    /// Null unless the node is part of a simulated trial.
+    [[nodiscard]] trial_resources* resources() const { return resources_; }
+    void set_resources(trial_resources* shared) { resources_ = shared; }
 
    protected:
     node() = default;
@@ -100,6 +104,7 @@ class node {
    private:
     machine_port* machine_ = nullptr;
     thread_site_port* thread_sites_ = nullptr;
+    trial_resources* resources_ = nullptr;
 };
 
 /// Thrown by a port when a stated bound is hit, through user code up to the node, which records it.

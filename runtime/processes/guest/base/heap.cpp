@@ -15,6 +15,7 @@ namespace {
 
 constexpr long heap_address = kernel_address + (16 << 20);  // above the guest kernel's image
 constexpr long heap_bytes = 1L << 30;
+constexpr long spare_address = heap_address + heap_bytes;
 /// Precedes each block and holds its size class. It also keeps blocks aligned.
 constexpr std::size_t block_header_bytes = 16;
 
@@ -27,11 +28,17 @@ struct heap_header {
 
 heap_header& heap() { return *as<heap_header*>(heap_address); }
 
-char* map_heap(long address, int sharing) {
-    const long start = real(SYS_mmap, address, heap_bytes, PROT_READ | PROT_WRITE,
-                            sharing | MAP_FIXED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+char* map_heap(long address, int flags, long file = -1) {
+    const long start =
+        real(SYS_mmap, address, heap_bytes, PROT_READ | PROT_WRITE,
+             flags | MAP_FIXED | MAP_NORESERVE | (file < 0 ? MAP_ANONYMOUS : 0), file);
     if (start < 0) reach_limit("memory limit: this machine refuses 1 GiB of address space");
     return as<char*>(start);
+}
+
+void move_spare_to_heap() {
+    real(SYS_mremap, spare_address, heap_bytes, heap_bytes, MREMAP_MAYMOVE | MREMAP_FIXED,
+         heap_address);
 }
 
 [[noreturn]] void exhaust_heap() {
@@ -48,9 +55,25 @@ void create_heap() {
 void share_heap(bool shared) {
     if (heap().is_shared == shared) return;
     heap().is_shared = shared;
-    char* const copy = map_heap(heap_address + heap_bytes, shared ? MAP_SHARED : MAP_PRIVATE);
-    std::copy(as<char*>(heap_address), heap().end, copy);
-    real(SYS_mremap, copy, heap_bytes, heap_bytes, MREMAP_MAYMOVE | MREMAP_FIXED, heap_address);
+    std::copy(as<char*>(heap_address), heap().end,
+              map_heap(spare_address, shared ? MAP_SHARED : MAP_PRIVATE));
+    move_spare_to_heap();
+}
+
+long copy_heap() {
+    const long bytes = as<long>(heap().end) - heap_address;
+    const long copy = real(SYS_memfd_create, "heap", 0);
+    if (copy < 0 || real(SYS_ftruncate, copy, heap_bytes) != 0 ||
+        real(SYS_pwrite64, copy, heap_address, bytes, 0) != bytes)
+        reach_limit("memory limit: the real machine has no memory for a copy of a node");
+    return copy;
+}
+
+void offer_heap(long copy) { map_heap(spare_address, MAP_SHARED, copy); }
+
+void settle_heap(bool is_child) {
+    if (is_child) return move_spare_to_heap();
+    real(SYS_munmap, spare_address, heap_bytes);
 }
 
 void*& shared_slot(const void* variable) {

@@ -10,6 +10,16 @@ namespace partita::guest {
 void create_heap();
 /// Chooses whether a real fork shares the heap or gets a copy.
 void share_heap(bool shared);
+
+// A fork of a snapshot with several real processes needs one new heap for all of them.
+
+/// Returns a real descriptor of a copy of the heap.
+long copy_heap();
+/// Makes the copy available to the next real fork of this process.
+void offer_heap(long copy);
+/// Call after that fork. The child changes to the copy.
+void settle_heap(bool is_child);
+
 /// Returns the shared pointer-sized slot of a global variable. It is null at first.
 void*& shared_slot(const void* variable);
 

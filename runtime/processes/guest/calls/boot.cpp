@@ -17,6 +17,8 @@
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
 #include "dispatch.hpp"
+#include "program_context.hpp"
+#include "snapshots.hpp"
 #include "trap.hpp"
 
 namespace partita::guest {
@@ -154,6 +156,8 @@ void receive_machine_record(const protocol::record& next) {
     } else if (next.is<protocol::signal_job>()) {
         const auto request = next.as<protocol::signal_job>();
         signal_job(request.job, request.signal, request.to_all != 0);
+    } else if (next.is<protocol::freeze>()) {
+        become_snapshot();
     } else if (next.is<protocol::list_waits>()) {
         report_waits(next.as<protocol::list_waits>().job);
     } else if (next.is<protocol::set_seed>()) {
@@ -172,7 +176,8 @@ void receive_machine_record(const protocol::record& next) {
 
 }  // namespace
 
-extern "C" [[noreturn]] void start_kernel() {
+extern "C" [[noreturn]] void start_kernel(const long* first_stack) {
+    find_processor_features(first_stack);
     create_heap();
     for (const auto add : {add_descriptor_calls, add_event_calls, add_file_calls,
                            add_identity_calls, add_machine_calls, add_memory_calls, add_path_calls,
@@ -193,4 +198,4 @@ extern "C" [[noreturn]] void start_kernel() {
 }  // namespace partita::guest
 
 // The call aligns the stack as functions expect it.
-asm(".pushsection .text; .globl _start; _start: call start_kernel; .popsection");
+asm(".pushsection .text; .globl _start; _start: mov %rsp, %rdi; call start_kernel; .popsection");

@@ -45,9 +45,11 @@ void hide_hardware_entropy(long address, long size, int protection) {
 long map_anonymous(map_request request) {
     request.offset = 0;
     if (has(request.flags, MAP_SHARED)) {
-        leave_snapshot();
+        end_start();
         request.source = std::make_shared<mapping_source>(
-            mapping_source{.name = "/dev/zero (deleted)", .object = new_memory_object()});
+            mapping_source{.name = "/dev/zero (deleted)",
+                           .object = new_memory_object(),
+                           .content = real_file::in_memory(request.bytes)});
     }
     return own_memory().map(request);
 }
@@ -56,16 +58,18 @@ long map_description(map_request request, description& target) {
     if (target.kind != description::category::file) return -ENODEV;
     const bool is_shared = has(request.flags, MAP_SHARED);
     const auto file = TRY(map_file(target, is_shared, has(request.protection, PROT_WRITE)));
-    if (file->real_file < 0) return map_anonymous(request);
-    const auto source = std::make_shared<mapping_source>(mapping_source{
-        .name = file->path, .inode = file->status.st_ino, .file_bytes = file->status.st_size});
+    if (!file->content) return map_anonymous(request);
+    const auto source =
+        std::make_shared<mapping_source>(mapping_source{.name = file->path,
+                                                        .inode = file->status.st_ino,
+                                                        .file_bytes = file->status.st_size,
+                                                        .content = file->content});
     if (is_shared) {
         source->object = file->object;
         source->may_write = file->may_write;
         source->file = file;
     }
     request.source = source;
-    request.real_file = file->real_file;
     const long address = TRY(own_memory().map(request));
     if (has(request.protection, PROT_EXEC) && !is_shared &&
         file->path.find("/libstdc++.so.6") != std::string::npos) {

@@ -1,9 +1,8 @@
-// The signal handler through which every system call arrives. A thread is a set of saved registers,
-// and the handler switches threads by returning with another set.
+// Every system call arrives here, through the signal handler or from a stub (see call_stubs.hpp). A
+// thread is a set of saved registers, and a switch of threads continues with another set.
 
 #include "trap.hpp"
 
-#include <asm/prctl.h>
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -25,6 +24,7 @@
 #include "../tasks/scheduler.hpp"
 #include "../tasks/signals.hpp"
 #include "dispatch.hpp"
+#include "program_context.hpp"
 
 extern "C" char real_call_end[], real_signal_return[];
 
@@ -33,9 +33,7 @@ namespace {
 
 constexpr long syscall_instruction_bytes = 2;
 
-alignas(64) constinit std::array<char, 512 << 10> handler_stack{};
 constinit volatile bool is_in_kernel = false;
-constinit long loaded_thread_pointer = 0;
 
 // ---- one call ----
 
@@ -157,7 +155,7 @@ void run_threads() {
         thread* const self = current_thread();
         if (self == nullptr || self->state != thread::phase::runnable) {
             switch_thread();
-        } else if (!is_carried_here(*self)) {
+        } else if (!is_carried_here(*self->owner)) {
             pass_turn();
         } else if (advance(*self)) {
             return;
@@ -183,48 +181,67 @@ bool emulate_cycle_counter(thread& self, const siginfo_t& details) {
     return true;
 }
 
-/// The floating-point and vector registers in a real signal frame.
 std::span<char> vector_area_of(const ucontext_t& context) {
-    constexpr std::size_t layout_offset =
-        464;  // unused by fxsave, so Linux describes the rest here
-    constexpr std::size_t fxsave_bytes = 512;
-    char* const area = as<char*>(context.uc_mcontext.fpregs);
-    const auto* const layout = as<const _fpx_sw_bytes*>(area + layout_offset);
-    return {area, layout->magic1 == FP_XSTATE_MAGIC1 ? layout->extended_size : fxsave_bytes};
+    return bytes_of_frame(as<char*>(context.uc_mcontext.fpregs));
 }
 
 void save_registers(thread& self, const ucontext_t& context) {
-    const std::span<char> vectors = vector_area_of(context);
-    self.vector_registers.assign(vectors.data(), vectors.size());
+    self.vector_registers.assign(vector_area_of(context));
     std::ranges::copy(context.uc_mcontext.gregs, self.registers.begin());
 }
 
-void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& context) {
-    save_registers(self, context);
+void end_spin(thread& self) {
     // The site of its loop may lie inside a lock. The waiter that it wakes must run before it takes
     // that lock again.
     self.yields_after_call = self.spin.since != never && self.registers[REG_RAX] == SYS_futex;
     self.spin = {};
-    if (details.si_signo == SIGSYS) {
-        if (details.si_arch != AUDIT_ARCH_X86_64)
-            reach_limit("unsupported program: it makes 32-bit system calls");
-        self.call.is_active = true;
-        visit_call(self, self.registers[REG_RAX], false);
-    } else if (!emulate_cycle_counter(self, details)) {
-        deliver_fault(self, details);
-    }
+}
+
+void count_entry(const thread& self) {
     // The search for libraries depends on the processor, so its calls do not count.
     const long number = self.registers[REG_RAX];
     count_trap(number != SYS_openat && number != SYS_newfstatat);
 }
 
-void leave_kernel(thread& next, ucontext_t& context) {
+void begin_call(thread& self) {
+    self.call.is_active = true;
+    visit_call(self, self.registers[REG_RAX], false);
+}
+
+[[noreturn]] void continue_program() {
+    run_threads();
+    thread& next = this_thread();
     plant_breakpoints(next);
-    std::copy_n(next.registers.begin(), REG_EFL + 1, context.uc_mcontext.gregs);
-    std::ranges::copy(next.vector_registers, as<char*>(context.uc_mcontext.fpregs));
-    if (std::exchange(loaded_thread_pointer, next.thread_pointer) != next.thread_pointer)
-        real(SYS_arch_prctl, ARCH_SET_FS, next.thread_pointer);
-    if (next.stop.address != 0) leave_breakpoint(next, context);
+    auto registers = next.registers;
+    if (next.stop.address != 0) leave_breakpoint(next, registers.data());
+    is_in_kernel = false;
+    continue_thread(next, registers.data());
+}
+
+[[noreturn]] void on_direct_call() {
+    is_in_kernel = true;
+    thread& self = this_thread();
+    end_probe();
+    end_spin(self);
+    begin_call(self);
+    count_entry(self);
+    continue_program();
+}
+
+void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& context) {
+    save_registers(self, context);
+    end_spin(self);
+    if (details.si_signo == SIGSYS) {
+        if (details.si_arch != AUDIT_ARCH_X86_64)
+            reach_limit("unsupported program: it makes 32-bit system calls");
+        address_space& memory = *self.owner->memory;
+        memory.stubs.count_trap(memory, self.registers[REG_RIP] - syscall_instruction_bytes,
+                                self.registers[REG_RAX], direct_entry(on_direct_call));
+        begin_call(self);
+    } else if (!emulate_cycle_counter(self, details)) {
+        deliver_fault(self, details);
+    }
+    count_entry(self);
 }
 
 void recover_from_fault(ucontext_t& context) {
@@ -258,21 +275,18 @@ void on_signal(int signal, siginfo_t* details, ucontext_t* context) {
     if (is_in_kernel) return recover_from_fault(*context);
     is_in_kernel = true;
     thread* const self = current_thread();
-    if (self == nullptr) {
-        const std::span<char> vectors = vector_area_of(*context);
-        set_first_vector_registers({vectors.data(), vectors.size()});
-    }
+    if (self == nullptr) set_first_vector_registers(vector_area_of(*context));
     if (signal == SIGPROF) {
         on_tick(*context);
     } else if (self == nullptr || needs_scheduler(*self, *details, *context)) {
-        run_threads();
-        leave_kernel(this_thread(), *context);
+        continue_program();
     }
     is_in_kernel = false;
+    continue_context(*context);
 }
 
 void install_handler() {
-    const stack_t stack{handler_stack.data(), 0, handler_stack.size()};
+    const stack_t stack{kernel_stack().data(), 0, kernel_stack().size()};
     real(SYS_sigaltstack, &stack);
     constexpr unsigned long has_restorer = 0x04000000;
     const signal_action action{as<long>(&on_signal),

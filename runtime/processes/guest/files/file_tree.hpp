@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "../base/real_file.hpp"
 #include "description.hpp"
 
 // What the other parts of the guest kernel need of the node's tree of files. Paths are resolved for
@@ -51,8 +52,8 @@ class file_mapping {
     /// Call before mprotect gives PROT_WRITE to a shared mapping.
     virtual void allow_stores() {}
 
-    long real_file = -1;       ///< a real descriptor for mmap; -1 for /dev/zero
-    bool may_write = false;    ///< whether a shared mapping may get PROT_WRITE
+    std::shared_ptr<real_file> content;  ///< null for /dev/zero
+    bool may_write = false;              ///< whether a shared mapping may get PROT_WRITE
     std::uint64_t object = 0;  ///< equal for all mappings of one inode, and only for those
     std::string path;
     struct stat status {};

@@ -36,8 +36,7 @@ long ask(const Body& body, std::string_view data = {}) {
     return exchange_records();
 }
 
-/// Like exchange_records(), but stays in the start that precedes the snapshot, so that the program
-/// cannot notice it. Requires: the snapshot is not shared.
+/// Like exchange_records(), but does not call end_start(), so that the program cannot notice it.
 long exchange_records_unnoticed();
 
 /// Sends a `still_computing` record at once. Changes no state, so a nested signal may call it.
@@ -48,16 +47,27 @@ void report_computing();
 /// Receives records up to the first `run`. Call once, during the boot.
 void receive_configuration();
 
-/// Ends the part of the start that all trials share. Call before creating state that a real fork
-/// does not copy: a real file that can change, or shared memory. ask() calls it too.
-void leave_snapshot();
+/// Ends the part of the start that does not depend on the world's seed. Call before using a file
+/// that can change, or shared memory. ask() calls it too.
+void end_start();
 
-/// Forks the real process as a child of the simulator that dies with it. The two share the heap
-/// and their real descriptors. Returns true in the child.
-bool fork_carrier();
+/// Forks the real process as a child of the simulator that dies with it. Returns the child's id, or
+/// 0 in the child.
+long fork_real_process(bool shares_descriptors);
 /// Starts the real SIGPROF that finds loops. It continues in every fork.
 void start_ticks(long interval);
 /// Call just before this real process exits.
 void announce_carrier_end();
+
+// ---- for snapshots ----
+
+/// Writes an encoded record ahead of the buffered ones.
+void write_at_once(std::string_view record);
+/// Waits for a socket, and returns its real descriptor.
+long receive_socket();
+/// The record is valid until the next one is received.
+protocol::record receive_record();
+/// The real descriptor of the socket to the simulator.
+long& simulator_socket();
 
 }  // namespace partita::guest

@@ -17,6 +17,18 @@ bool exceeds_limit(long total_bytes) {
     return as<rlim_t>(total_bytes) > this_process().limits[RLIMIT_AS].rlim_cur;
 }
 
+/// Other flags would make the result depend on the real machine, or only cost time.
+long map_real(long address, const map_request& request) {
+    const bool is_shared = has(request.flags, MAP_SHARED);
+    const int flags = (is_shared ? MAP_SHARED : MAP_PRIVATE) | MAP_FIXED | MAP_NORESERVE;
+    real_file* const file = request.source ? request.source->content.get() : nullptr;
+    if (file == nullptr)
+        return real(SYS_mmap, address, request.bytes, request.protection, flags | MAP_ANONYMOUS,
+                    -1);
+    return real(SYS_mmap, address, request.bytes, request.protection, flags,
+                is_shared ? file->for_writing() : **file, request.offset);
+}
+
 }  // namespace
 
 std::uint64_t new_memory_object() { return ~++*memory_objects; }
@@ -24,7 +36,8 @@ std::uint64_t new_memory_object() { return ~++*memory_objects; }
 address_space::address_space() : identity_(new_memory_object()) {}
 
 address_space::address_space(const address_space& parent)
-    : arguments(parent.arguments),
+    : stubs(parent.stubs),
+      arguments(parent.arguments),
       environment(parent.environment),
       auxiliary_vector(parent.auxiliary_vector),
       first_stack_pointer(parent.first_stack_pointer),
@@ -159,11 +172,8 @@ long address_space::map(const map_request& request) {
     constexpr long reserved_bytes_max = 64L << 30;
     if (is_data && !has(request.flags, MAP_NORESERVE) && request.bytes > reserved_bytes_max)
         return -ENOMEM;
-    // Other flags would make the result depend on the real machine, or only cost time.
-    const int flags = (has(request.flags, MAP_SHARED) ? MAP_SHARED : MAP_PRIVATE) | MAP_FIXED |
-                      MAP_NORESERVE | (request.real_file < 0 ? MAP_ANONYMOUS : 0);
-    TRY(real(SYS_mmap, address, request.bytes, request.protection, flags, request.real_file,
-             request.real_file < 0 ? 0 : request.offset));
+    stubs.give_way(address, request.bytes);
+    TRY(map_real(address, request));
     remember(address, {.end = address + request.bytes,
                        .protection = request.protection,
                        .offset = request.offset,
@@ -173,6 +183,7 @@ long address_space::map(const map_request& request) {
 
 long address_space::unmap(long address, long bytes) {
     if (!is_of_program(address, bytes)) return -EINVAL;
+    stubs.give_way(address, bytes);
     TRY(real(SYS_munmap, address, bytes));
     forget(address, bytes);
     return 0;
@@ -208,6 +219,8 @@ long address_space::remap(long address, long bytes, long new_bytes, int flags, l
     if (exceeds_limit(total_bytes_ + new_bytes - bytes)) return -ENOMEM;
     mapping moved = it->second;
     moved.offset += address - it->first;
+    if (has(moved.protection, PROT_EXEC)) stubs.remove();  // their jumps are relative
+    stubs.give_way(address, new_bytes);
     const bool fits = new_bytes <= bytes || is_free(address + bytes, new_bytes - bytes);
     if (!has(flags, MREMAP_FIXED | MREMAP_DONTUNMAP) && fits) {
         target = TRY(real(SYS_mremap, address, bytes, new_bytes, 0));
@@ -216,6 +229,7 @@ long address_space::remap(long address, long bytes, long new_bytes, int flags, l
         const int placement = has(flags, MREMAP_FIXED) ? MAP_FIXED : 0;
         target = TRY(choose_address(
             {.address = placement != 0 ? target : 0, .bytes = new_bytes, .flags = placement}));
+        stubs.give_way(target, new_bytes);
         TRY(real(SYS_mremap, address, bytes, new_bytes, flags | MREMAP_FIXED, target));
     }
     if (!has(flags, MREMAP_DONTUNMAP)) forget(address, bytes);
@@ -243,6 +257,18 @@ void address_space::apply_fork_advice() {
         if (range.on_fork == mapping::fork_advice::wipe)
             real(SYS_madvise, address, range.end - address, MADV_DONTNEED);
         if (range.on_fork == mapping::fork_advice::leave_out) unmap(address, range.end - address);
+    }
+}
+
+void address_space::map_shared_again() const {
+    for (const auto& [address, range] : ranges_) {
+        if (!range.is_shared() || !range.source->content->is_in_memory()) continue;
+        const long outcome = map_real(address, {.bytes = range.end - address,
+                                                .protection = range.protection,
+                                                .flags = MAP_SHARED,
+                                                .offset = range.offset,
+                                                .source = range.source});
+        if (outcome != address) reach_limit("memory limit: this machine refuses shared memory");
     }
 }
 

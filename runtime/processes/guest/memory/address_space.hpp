@@ -7,6 +7,7 @@
 #include <string>
 
 #include "../files/file_tree.hpp"
+#include "call_stubs.hpp"
 
 namespace partita::guest {
 
@@ -24,6 +25,7 @@ struct mapping_source {
     bool may_write = true;
     std::shared_ptr<file_mapping> file{};  ///< of a shared mapping
     long file_bytes = 0;
+    std::shared_ptr<real_file> content{};  ///< null for private anonymous memory with a name
     mutable watched_code* code = nullptr;  ///< set by sites/breakpoints.cpp
 };
 /// Returns a value for mapping_source::object that no file has.
@@ -45,8 +47,7 @@ struct map_request {
     long address = 0;
     long bytes = 0;
     int protection = PROT_READ | PROT_WRITE;
-    int flags = MAP_PRIVATE;  ///< of mmap; MAP_ANONYMOUS is implied without `real_file`
-    long real_file = -1;
+    int flags = MAP_PRIVATE;  ///< of mmap; MAP_ANONYMOUS is implied if the source has no content
     long offset = 0;
     std::shared_ptr<const mapping_source> source{};
 };
@@ -69,6 +70,8 @@ class address_space {
     long set_fork_advice(long address, long bytes, mapping::fork_advice);
     /// Call in a new copy, before its thread first runs.
     void apply_fork_advice();
+    /// Call in a fork of a snapshot, which has its own copies of shared memory.
+    void map_shared_again() const;
     /// Returns the new end of the heap, or the old one on failure.
     long set_break(long address);
 
@@ -82,6 +85,8 @@ class address_space {
 
     /// The version of the breakpoints that it has. It becomes 0 when memory becomes executable.
     std::uint64_t breakpoint_version = 0;
+
+    call_stubs stubs;
 
     // As the last execve left them, for /proc.
     std::string arguments;

@@ -33,7 +33,7 @@ namespace {
 
 using word_list = std::vector<std::string>;
 
-constinit shared_state<std::string> first_vector_registers;
+constinit shared_state<vector_state> first_vector_registers;
 
 // ---- the first step ----
 
@@ -119,7 +119,6 @@ long map_segment(address_space& memory, const elf_file& elf, const Elf64_Phdr& s
                         .bytes = zeros_start - start,
                         .protection = protection_of(segment),
                         .flags = MAP_PRIVATE | MAP_FIXED,
-                        .real_file = elf.content->real_file,
                         .offset = as<long>(segment.p_offset) - (address - start),
                         .source = source}));
         if (segment.p_memsz > segment.p_filesz && has(segment.p_flags, PF_W))
@@ -143,6 +142,7 @@ long map_elf(address_space& memory, elf_file& elf) {
     source->name = elf.content->path;
     source->inode = elf.content->status.st_ino;
     source->file_bytes = elf.content->status.st_size;
+    source->content = elf.content->content;
     for (const Elf64_Phdr& each : elf.segments) {
         if (each.p_type != PT_LOAD || each.p_memsz == 0) continue;
         TRY(map_segment(memory, elf, each, source));
@@ -247,7 +247,9 @@ void fail_to_start(const std::string& path, int error) {
 
 }  // namespace
 
-void set_first_vector_registers(std::string_view bytes) { *first_vector_registers = bytes; }
+void set_first_vector_registers(std::span<const char> bytes) {
+    first_vector_registers->assign(bytes);
+}
 
 std::shared_ptr<program_image> unprepared_program(program_request request) {
     const auto image = std::make_shared<program_image>();

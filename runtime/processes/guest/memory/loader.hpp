@@ -26,6 +26,6 @@ std::shared_ptr<program_image> unprepared_program(program_request);
 void load_program(thread&);
 
 /// Sets the floating-point and vector registers with which programs start.
-void set_first_vector_registers(std::string_view);
+void set_first_vector_registers(std::span<const char>);
 
 }  // namespace partita::guest

@@ -13,14 +13,10 @@ namespace {
 constexpr unsigned ipc_mode_bits = S_IRWXU | S_IRWXG | S_IRWXO;
 
 struct segment {
-    segment() = default;
-    segment(const segment&) = delete;
-    segment& operator=(const segment&) = delete;
-    ~segment() { real(SYS_close, real_file); }
     ipc_perm& permissions() { return status.shm_perm; }
 
     shmid_ds status{};
-    long real_file = -1;
+    std::shared_ptr<real_file> content;
     std::uint64_t object = new_memory_object();
 };
 constinit shared_state<ipc_table<segment>> segments;
@@ -82,12 +78,9 @@ long open_segment(key_t key, std::size_t bytes, int flags) {
         return bytes > segments->objects[as<int>(id)]->status.shm_segsz ? -EINVAL : id;
     if (bytes == 0 || bytes > as<std::size_t>(kernel_address)) return -EINVAL;
     if (has(flags, SHM_HUGETLB)) return -ENOMEM;
-    leave_snapshot();
+    end_start();
     const auto added = std::make_shared<segment>();
-    added->real_file = real(SYS_memfd_create, "segment", 0);
-    if (added->real_file < 0 ||
-        real(SYS_ftruncate, added->real_file, whole_pages(as<long>(bytes))) < 0)
-        reach_limit("file limit: this machine cannot create more shared memory");
+    added->content = real_file::in_memory(whole_pages(as<long>(bytes)));
     added->status.shm_perm = new_ipc_permissions(key, flags);
     added->status.shm_segsz = bytes;
     added->status.shm_cpid = this_process().id;
@@ -109,11 +102,11 @@ long attach_segment(int id, long address, int flags) {
          .protection =
              PROT_READ | (writes ? PROT_WRITE : 0) | (has(flags, SHM_EXEC) ? PROT_EXEC : 0),
          .flags = MAP_SHARED | placement,
-         .real_file = target->real_file,
          .source = std::make_shared<mapping_source>(mapping_source{.name = "/SYSV (deleted)",
                                                                    .inode = as<ino_t>(id),
                                                                    .object = target->object,
-                                                                   .may_write = writes})});
+                                                                   .may_write = writes,
+                                                                   .content = target->content})});
     if (address < 0) return address == -EEXIST ? -EINVAL : address;
     target->status.shm_atime = wall_time() / second;
     target->status.shm_lpid = this_process().id;

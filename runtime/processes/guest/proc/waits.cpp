@@ -103,7 +103,7 @@ const thread* holder_for(const thread& sleeper) {
     if (sleeper.state != thread::phase::waiting || !sleeper.call.is_retry ||
         registers[REG_RAX] != SYS_futex || sleeper.call.deadline != never ||
         (operation != FUTEX_WAIT && operation != FUTEX_WAIT_BITSET) ||
-        as<int>(registers[REG_RDX]) != mutex_words::contended || !is_carried_here(sleeper))
+        as<int>(registers[REG_RDX]) != mutex_words::contended || !is_carried_here(*sleeper.owner))
         return nullptr;
     auto words = user<mutex_words>{registers[REG_RDI]}.read();
     if (!words.ok() || words->lock != mutex_words::contended || words->users == 0) return nullptr;

@@ -240,11 +240,11 @@ void read_operand(thread& self, const watched_point& point, const greg_t* regist
     stop.bytes = point.operand_bytes;
 }
 
-void step_over(long address, const watched_point& point, ucontext_t& context, bool schedules) {
+void step_over(long address, const watched_point& point, greg_t* registers, bool schedules) {
     write_code(address, point.first_byte);
     if (!is_wanted(point) && !schedules) return;
     stepping = {address, is_wanted(point), schedules};
-    context.uc_mcontext.gregs[REG_EFL] |= trap_flag;
+    registers[REG_EFL] |= trap_flag;
 }
 
 long count_point_visit(thread& self, watched_point& point, const watched_code& code) {
@@ -276,7 +276,7 @@ trap_outcome visit_breakpoint(thread& self, ucontext_t& context) {
         breakpoints->resting.push_back(point);
     }
     if (pending_stall == 0 && spin != spin_outcome::pauses) {
-        step_over(address, *point, context, false);
+        step_over(address, *point, registers, false);
         return trap_outcome::continues;
     }
     self.stop = {address};
@@ -348,15 +348,15 @@ void apply_breakpoint(thread& self) {
     pause_in_loop(self);
 }
 
-void leave_breakpoint(thread& self, ucontext_t& context) {
+void leave_breakpoint(thread& self, greg_t* registers) {
     const breakpoint_stop stop = std::exchange(self.stop, {});
     // Otherwise a signal handler runs first, and the thread visits the breakpoint again.
-    if (stop.address != context.uc_mcontext.gregs[REG_RIP]) return;
+    if (stop.address != registers[REG_RIP]) return;
     const watched_point* const point = point_at(stop.address).point;
     if (point == nullptr) return;
     // The instruction reads its operand again, so it must find the value that it has read.
     if (stop.bytes != 0) (void)copy_to_user(stop.operand, &stop.value, stop.bytes);
-    step_over(stop.address, *point, context, stop.bytes != 0);
+    step_over(stop.address, *point, registers, stop.bytes != 0);
 }
 
 int loop_level_at(long address) {

@@ -26,7 +26,7 @@ enum class trap_outcome {
 /// Call first for each real signal of the current thread.
 trap_outcome handle_breakpoint(thread&, const siginfo_t&, ucontext_t&);
 /// Call after the scheduler has put the thread's registers into the context.
-void leave_breakpoint(thread&, ucontext_t&);
+void leave_breakpoint(thread&, greg_t* registers);
 /// Call after the registers of a `schedules` outcome have been saved.
 void apply_breakpoint(thread&);
 

@@ -8,6 +8,7 @@
 #include "../base/user_memory.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
+#include "../memory/address_space.hpp"
 #include "../tasks/scheduler.hpp"
 #include "breakpoints.hpp"
 #include "loops.hpp"
@@ -150,6 +151,7 @@ bool record_step(const ucontext_t& context) {
     const greg_t* const registers = context.uc_mcontext.gregs;
     std::array<std::uint8_t, 3> code{};
     if (registers[REG_RIP] >= kernel_address ||
+        this_process().memory->stubs.contains(registers[REG_RIP]) ||
         copy_from_user(code.data(), registers[REG_RIP], code.size()) != 0)
         return false;
     const bool has_repeat_prefix = code[0] == 0xf2 || code[0] == 0xf3;
@@ -211,9 +213,13 @@ bool handle_probe_step(const siginfo_t& details, ucontext_t& context) {
         probe.steps_max = 0;
         context.uc_mcontext.gregs[REG_EFL] &= ~trap_flag;
     }
+    end_probe();
+    return false;
+}
+
+void end_probe() {
     probe.silent_ticks = 0;
     probe.working_site = 0;
-    return false;
 }
 
 }  // namespace partita::guest

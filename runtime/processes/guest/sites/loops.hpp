@@ -31,5 +31,7 @@ inline constexpr long tick_interval = 20 * millisecond;
 void on_tick(ucontext_t&);
 /// Call first for each other real signal. Returns true if it was only a step of the search.
 bool handle_probe_step(const siginfo_t&, ucontext_t&);
+/// Call for each system call that arrives without a signal.
+void end_probe();
 
 }  // namespace partita::guest

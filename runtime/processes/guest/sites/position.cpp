@@ -26,7 +26,7 @@ std::string top_of_stack(long pointer) {
 }  // namespace
 
 void send_position(const thread& target) {
-    if (!is_carried_here(target) || target.next_image) return;
+    if (!is_carried_here(*target.owner) || target.next_image) return;
     for (const auto& [start, range] : target.owner->memory->ranges()) {
         if (!has(range.protection, PROT_EXEC)) continue;
         send(protocol::code_range{as<std::uint64_t>(start), as<std::uint64_t>(range.end),

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "vector_state.hpp"
 #include "waiting.hpp"
 
 // Threads and processes.
@@ -64,7 +65,9 @@ struct pending_signals {
 
 /// A real process. It carries one address space, and runs the threads that use it.
 struct carrier {
-    int has_turn = 0;        ///< a real futex
+    enum : int { waits, has_turn, must_fork };
+
+    int order = waits;       ///< a real futex
     bool is_forked = false;  ///< false until the scheduler has created the real process
 };
 
@@ -148,7 +151,7 @@ struct thread {
     phase state = phase::waiting;
     std::string name;
     std::array<greg_t, NGREG> registers{};
-    std::string vector_registers;
+    vector_state vector_registers;
     long thread_pointer = 0;
     bool is_fresh_fork =
         false;               ///< it is the first thread of a copy of the memory, and has not run

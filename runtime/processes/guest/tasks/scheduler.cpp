@@ -25,6 +25,7 @@ struct scheduler_state {
     long slice = 0;                ///< traps since the last switch
     long traps = 0;                ///< since all threads last waited
     long traps_at_last_break = 0;
+    std::uint64_t unreported_calls = 0;
     std::uint64_t activity = 0;
     wait_queue paused_threads;
 };
@@ -61,6 +62,10 @@ void count_empty_poll(thread& self) {
     }
 }
 
+void let_simulator_run(long deadline) {
+    ask(protocol::idle{deadline, std::exchange(scheduler->unreported_calls, 0)});
+}
+
 /// Without this, threads that keep each other busy would stop virtual time.
 void take_break_if_busy() {
     scheduler_state& state = *scheduler;
@@ -68,7 +73,7 @@ void take_break_if_busy() {
     if (state.traps >= busy_traps_max)
         reach_limit("call limit: a node made 5,000,000 system calls without waiting");
     state.traps_at_last_break = state.traps;
-    ask(protocol::idle{now() + busy_traps * microsecond});
+    let_simulator_run(now() + busy_traps * microsecond);
 }
 
 }  // namespace
@@ -166,7 +171,10 @@ void yield() {
 void count_trap(bool uses_slice) {
     scheduler_state& state = *scheduler;
     ++state.traps;
-    if (uses_slice) ++state.slice;
+    if (uses_slice) {
+        ++state.slice;
+        ++state.unreported_calls;
+    }
     if (state.slice >= traps_per_slice || state.traps % busy_traps == 0) switch_thread();
 }
 
@@ -180,7 +188,7 @@ void switch_thread() {
     for (long deadline = fire_timers(); state.runnable.empty(); deadline = fire_timers()) {
         if (skip_to(deadline)) continue;
         state.traps = state.traps_at_last_break = 0;
-        ask(protocol::idle{deadline});
+        let_simulator_run(deadline);
     }
     state.current = state.runnable.front();
     state.runnable.pop_front();

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <protocol/machine_records.hpp>
+
 #include "process.hpp"
 
 // Runs the node's threads one at a time, in the order in which they became runnable.
@@ -50,10 +52,15 @@ std::shared_ptr<carrier> new_carrier(bool copies_memory);
 /// Creates the copy that new_carrier() has promised, if there is one. In the copy, it returns when
 /// one of its threads is current. Call while the stack owns nothing on the heap.
 void complete_fork();
-/// Whether the thread runs in this real process.
-bool is_carried_here(const thread&);
+/// Whether its threads run in this real process.
+bool is_carried_here(const process&);
 /// Lets the carrier of the current thread run. Returns when this real process has the turn again.
 /// Call while the stack owns nothing on the heap.
 void pass_turn();
+/// Whether the node has more real processes than this one.
+bool has_other_carriers();
+/// Forks each real process. The children have one copy of the heap, and return nothing. The child
+/// of another process calls `prepare` when it first has the turn.
+std::vector<protocol::forked_process> fork_all_carriers(void (*prepare)());
 
 }  // namespace partita::guest

@@ -107,16 +107,6 @@ long kill_process(process& target, const siginfo_t& details) {
     return 0;
 }
 
-/// A handler starts with the usual rounding, masked exceptions and an empty x87 stack.
-void reset_floating_point(thread& self) {
-    constexpr std::uint16_t usual_control_word = 0x37f;
-    constexpr std::uint32_t usual_vector_control = 0x1f80;
-    auto* const state = as<_libc_fpstate*>(self.vector_registers.data());
-    state->cwd = usual_control_word;
-    state->swd = state->ftw = 0;
-    state->mxcsr = usual_vector_control;
-}
-
 long push_frame(thread& self, const signal_action& action, const siginfo_t& details) {
     constexpr long red_zone = 128;
     constexpr long vector_alignment = 64;
@@ -125,7 +115,8 @@ long push_frame(thread& self, const signal_action& action, const siginfo_t& deta
     const bool was_on_stack = is_on_signal_stack(self);
     if (has(action.flags, SA_ONSTACK) && self.signal_stack.ss_size != 0 && !was_on_stack)
         top = as<long>(self.signal_stack.ss_sp) + as<long>(self.signal_stack.ss_size);
-    const long vectors = (top - std::ssize(self.vector_registers)) & -vector_alignment;
+    const std::span<const char> state = self.vector_registers.bytes();
+    const long vectors = (top - std::ssize(state)) & -vector_alignment;
     // As after a call instruction, the return address lies just below an aligned address.
     const long address = ((vectors - long{sizeof(signal_frame)}) & -stack_alignment) - 8;
 
@@ -135,10 +126,10 @@ long push_frame(thread& self, const signal_action& action, const siginfo_t& deta
     frame.context.machine.fpregs = as<fpregset_t>(vectors);
     frame.context.mask = self.mask_after_call.value_or(self.mask);
     std::ranges::copy(self.registers, frame.context.machine.gregs);
-    TRY(copy_to_user(vectors, self.vector_registers.data(), self.vector_registers.size()));
+    TRY(copy_to_user(vectors, state.data(), state.size()));
     TRY(user<signal_frame>{address}.write(frame));
 
-    reset_floating_point(self);
+    self.vector_registers.reset_for_handler();
     constexpr long direction_flag = 0x400;
     self.registers[REG_EFL] &= ~direction_flag;
     self.registers[REG_RIP] = action.handler;
@@ -151,18 +142,9 @@ long push_frame(thread& self, const signal_action& action, const siginfo_t& deta
 }
 
 long pop_frame(thread& self) {
-    // The legacy area and the header of xsave are checked by the real kernel when the thread
-    // continues. The bytes that describe the frame's own layout must stay as they are.
-    constexpr std::size_t layout_begin = 464;
-    constexpr std::size_t layout_end = 512;
     const auto context = TRY(user<decltype(signal_frame::context)>{self.registers[REG_RSP]}.read());
-    if (context.machine.fpregs != nullptr) {
-        const long source = as<long>(context.machine.fpregs);
-        std::string& vectors = self.vector_registers;
-        TRY(copy_from_user(vectors.data(), source, layout_begin));
-        TRY(copy_from_user(vectors.data() + layout_end, source + long{layout_end},
-                           vectors.size() - layout_end));
-    }
+    if (context.machine.fpregs != nullptr)
+        TRY(self.vector_registers.read_frame(as<long>(context.machine.fpregs)));
     std::ranges::copy(context.machine.gregs, self.registers.begin());
     set_mask(context.mask);
     return 0;

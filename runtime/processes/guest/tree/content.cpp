@@ -21,14 +21,6 @@ struct content_cache {
 };
 constinit shared_state<content_cache> contents;
 
-[[noreturn]] void run_out_of_file_memory() {
-    reach_limit("memory limit: the real machine has no memory for a node's files");
-}
-
-void resize_real(long descriptor, long size) {
-    if (real(SYS_ftruncate, descriptor, size) != 0) run_out_of_file_memory();
-}
-
 void make_room_in_cache() {
     constexpr int candidates_max = 8;  // so that many mapped files do not slow down each load
     std::list<inode*>& by_use = contents->by_use;
@@ -75,7 +67,10 @@ long write_piece(inode& node, std::string_view bytes, long offset) {
     TRY(write_back(node, offset, end));
     TRY(node.system.store(protocol::write_file{node.number, as<std::uint64_t>(offset), time},
                           bytes));
-    if (node.content || !node.is_on_disk()) write_real(open_content(node), bytes, offset);
+    if (node.content || !node.is_on_disk()) {
+        open_content(node);
+        node.content->write(bytes, offset);
+    }
     node.size = std::max(node.size, end);
     node.pages.add(offset, end);
     mark_modified(node, time);
@@ -89,7 +84,7 @@ long set_size(inode& node, long size, bool allocates) {
     TRY(write_back(node, common_size, common_size + 1));
     TRY(node.system.store(
         protocol::resize_file{node.number, as<std::uint64_t>(size), time, allocates}));
-    if (node.content) resize_real(**node.content, size);
+    if (node.content) node.content->resize(size);
     if (size <= node.size && !allocates) node.pages.remove(size, never);
     node.size = size;
     mark_modified(node, time);
@@ -106,9 +101,7 @@ long punch_hole(inode& node, long start, long end) {
                                                    .offset = as<std::uint64_t>(start),
                                                    .bytes = as<std::uint64_t>(bytes),
                                                    .time = time}));
-        constexpr int mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
-        if (node.content && real(SYS_fallocate, **node.content, mode, start, bytes) != 0)
-            run_out_of_file_memory();
+        if (node.content) node.content->punch_hole(start, bytes);
         mark_modified(node, time);
         mark_clean(node, start, end);
     }
@@ -118,18 +111,6 @@ long punch_hole(inode& node, long start, long end) {
 
 }  // namespace
 
-long check_real_descriptor(long outcome) {
-    if (outcome == -EMFILE || outcome == -ENFILE)
-        reach_limit("file limit: a node needs more real descriptors than this machine allows");
-    if (outcome == -ENOMEM) run_out_of_file_memory();
-    return outcome;
-}
-
-void write_real(long descriptor, std::string_view bytes, long offset) {
-    if (real(SYS_pwrite64, descriptor, bytes.data(), bytes.size(), offset) != std::ssize(bytes))
-        run_out_of_file_memory();
-}
-
 long open_content(inode& node) {
     std::list<inode*>& by_use = contents->by_use;
     if (node.content) {
@@ -138,21 +119,17 @@ long open_content(inode& node) {
     }
     make_room_in_cache();
     if (node.is_own()) {
-        leave_snapshot();
+        end_start();
+        node.content = real_file::in_memory(node.size);
+        if (node.size > 0 && node.is_on_disk()) load_from_disk(node);
     } else {
         send(protocol::input_used{}, node.origin);
-    }
-    const long descriptor = TRY(check_real_descriptor(
-        node.is_own() ? real(SYS_memfd_create, "file", 0)
-                      : real(SYS_open, node.origin.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK)));
-    node.content = std::make_shared<real_file>(descriptor);
-    if (node.is_own() && node.size > 0) {
-        resize_real(descriptor, node.size);
-        if (node.is_on_disk()) load_from_disk(node);
+        node.content = std::make_shared<real_file>(TRY(check_real_descriptor(
+            real(SYS_open, node.origin.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK))));
     }
     if (!node.is_own() || node.is_on_disk())
         node.cache_position = by_use.insert(by_use.end(), &node);
-    return descriptor;
+    return **node.content;
 }
 
 void pin_content(inode& node) {
@@ -169,7 +146,7 @@ void receive_content(const protocol::file_content& record, std::string_view byte
     inode* const node = contents->loading;
     GUEST_ASSERT(node != nullptr && node->number == record.inode);
     const auto offset = as<long>(record.offset);
-    write_real(**node->content, bytes, offset);
+    node->content->write(bytes, offset);
     if (node->has_unknown_holes) node->pages.add(offset, offset + std::ssize(bytes));
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "../base/real_file.hpp"
 #include "inode.hpp"
 
 // The bytes of regular files. Those of an image are in the machine's file, and those of an own file
@@ -10,26 +11,8 @@ namespace partita::guest::tree {
 /// The size limit of ext4 with blocks of 4 KiB.
 inline constexpr long file_bytes_max = (1L << 44) - page_bytes;
 
-/// Owns a real descriptor.
-class real_file {
-   public:
-    explicit real_file(long descriptor) : descriptor_(descriptor) {}
-    real_file(const real_file&) = delete;
-    real_file& operator=(const real_file&) = delete;
-    ~real_file() { real(SYS_close, descriptor_); }
-    long operator*() const { return descriptor_; }
-
-   private:
-    long descriptor_;
-};
-
-/// Returns its argument, the result of a real open(). Ends the trial if the real machine has run
-/// out of descriptors or memory.
-long check_real_descriptor(long outcome);
-void write_real(long descriptor, std::string_view bytes, long offset);
-
-/// Sets `content`, and returns its real descriptor. It may be closed by the next call for another
-/// inode, unless the caller keeps a copy of `content`. Fails only for an image.
+/// Sets `content`, and returns its real descriptor for reading. It may be closed by the next call
+/// for another inode, unless the caller keeps a copy of `content`. Fails only for an image.
 long open_content(inode&);
 void drop_content(inode&);
 /// Keeps the content until the inode ends, because the disk's copy is out of date.

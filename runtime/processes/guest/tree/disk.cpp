@@ -35,7 +35,8 @@ void copy_content(inode& node, const real_file& source) {
         if (node.is_on_disk()) {
             send(protocol::file_content{node.number, as<std::uint64_t>(offset)}, bytes);
         } else {
-            write_real(open_content(node), bytes, offset);
+            open_content(node);
+            node.content->write(bytes, offset);
         }
     }
 }
@@ -166,7 +167,7 @@ void store_extended(const inode& node) {
         const auto size = as<value_size>(value.size());
         data.append(name).append(1, '\0').append(as<const char*>(&size), sizeof size).append(value);
     }
-    leave_snapshot();
+    end_start();
     send(protocol::set_extended{node.number}, data);
 }
 

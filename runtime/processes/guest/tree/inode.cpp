@@ -109,7 +109,7 @@ long change_attributes(const entry_pointer& entry, protocol::inode_attributes at
 
 void store_attributes(inode& node) {
     if (!node.is_on_disk()) return;
-    leave_snapshot();
+    end_start();
     send(protocol::set_attributes{node.number, node.attributes});
 }
 

@@ -15,7 +15,6 @@
 namespace partita::guest::tree {
 
 class file_system;
-class real_file;
 class store_tracker;
 struct directory_entry;
 struct inotify_watch;
@@ -74,7 +73,7 @@ class inode : public std::enable_shared_from_this<inode> {
     unsigned subdirectories = 0;
 
     // ---- a regular file; see content.hpp ----
-    std::shared_ptr<tree::real_file> content;  ///< null until it is needed
+    std::shared_ptr<real_file> content;  ///< null until it is needed
     /// Its place among the contents that can be dropped and loaded again.
     std::optional<std::list<inode*>::iterator> cache_position;
     tree::page_set pages;

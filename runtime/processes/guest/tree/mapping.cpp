@@ -14,8 +14,8 @@ class content_mapping final : public file_mapping {
    public:
     /// Requires: the content is open.
     content_mapping(inode& node, bool is_shared, bool can_write)
-        : node_(node.shared_from_this()), content_(node.content), is_shared_(is_shared) {
-        real_file = **content_;
+        : node_(node.shared_from_this()), is_shared_(is_shared) {
+        content = node.content;
         may_write = can_write;
         add_user(node);
         if (is_shared) ++node.shared_mappings;
@@ -40,7 +40,6 @@ class content_mapping final : public file_mapping {
 
    private:
     inode_pointer node_;
-    std::shared_ptr<tree::real_file> content_;
     bool is_shared_;
     bool allows_stores_ = false;
 };

@@ -14,10 +14,10 @@ constexpr long first_child_offset = 2;  // after `.` and `..`
 constexpr long end_offset = INT64_MAX;
 
 /// A directory that the node has not changed has the same order in all trials. Otherwise no
-/// interpreter could start from a snapshot, because each lists its libraries.
+/// interpreter could share its start between seeds, because each lists its libraries.
 std::uint64_t listing_seed_of(const inode& directory) {
     if (!directory.is_own()) return 0;
-    leave_snapshot();
+    end_start();
     return machine().listing_seed;
 }
 

@@ -126,7 +126,7 @@ std::string read_machine_file(const char* path) {
     std::string text;
     const long opened = real(SYS_open, path, O_RDONLY | O_NONBLOCK);
     if (opened < 0) return text;
-    const tree::real_file file(opened);
+    const real_file file(opened);
     char buffer[page_bytes];
     for (;;) {
         const long size = real(SYS_read, *file, buffer, sizeof buffer);

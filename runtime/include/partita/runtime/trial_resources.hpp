@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include <partita/runtime/ids.hpp>
+
+namespace partita {
+
+/// What the machines of one trial keep for later trials. It changes only what a trial costs.
+struct trial_cache {
+    std::shared_ptr<void> content;
+    /// Set by a machine that could not continue from the cache. Its trial must run again without.
+    bool has_failed = false;
+};
+
+/// Receives the lines that programs print. They are in a trace only on request.
+class output_observer {
+   public:
+    virtual void on_line(node_id, std::string_view line) = 0;
+
+   protected:
+    ~output_observer() = default;
+};
+
+/// What the machines of one simulated trial share.
+struct trial_resources {
+    trial_cache* cache = nullptr;  ///< null: each program runs from its beginning
+    output_observer* output = nullptr;
+    /// What their programs have done, in units of about one system call. The cache has no effect.
+    std::uint64_t work = 0;
+};
+
+}  // namespace partita
