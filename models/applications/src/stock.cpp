@@ -12,6 +12,7 @@
 #include <partita/applications/kv.hpp>
 #include <partita/applications/leases.hpp>
 #include <partita/applications/membership.hpp>
+#include <partita/applications/payments.hpp>
 #include <partita/applications/raft.hpp>
 #include <partita/applications/replication.hpp>
 #include <partita/applications/sqlite.hpp>
@@ -43,6 +44,7 @@ std::vector<application> stock_applications() {
         raft::service(),
         kv::store(),
         leases::leased_lock(),
+        payments::accounts(),
         sqlite::database(),
         advertisement::counter(),
         broadcast::to_all(),
@@ -129,6 +131,7 @@ std::vector<bug_family> all_families() {
          usual_faults(milliseconds(10)).allow(fault_kind::clock),
          {"leased-lock"},
          leases::bugs},
+        {payments::accounts(), fault_plan::usual(), {"payments"}, payments::bugs},
         {advertisement::counter(),
          usual_faults(milliseconds(10)),
          {"advertisement"},
