@@ -1,5 +1,6 @@
 #include <partita/applications/libraft.hpp>
 
+#include <algorithm>
 #include <map>
 
 #include <common/notes.hpp>
@@ -256,26 +257,56 @@ std::optional<finding> one_leader_per_term(const evidence& trial) {
     return std::nullopt;
 }
 
+/// Whether the leader that applied the entry had it already when it was elected.
+bool is_from_earlier_term(const evidence& trial, const applied& entry) {
+    return std::ranges::any_of(trial.trace.notes<leads>(), [&](const auto& each) {
+        return each.value.term == entry.term && each.value.last >= entry.index;
+    });
+}
+
 /// An entry that a leader has applied is in the log of every later leader (Raft, figure 3).
 std::optional<finding> acknowledged_writes_stay(const evidence& trial) {
-    applied last;
+    std::map<raft_index, applied> written;
+    const auto loss_of = [&](const applied& entry, node_id leader) {
+        return finding{is_from_earlier_term(trial, entry) ? "old write lost" : "write lost",
+                       leader.name() + " leads without " + entry.value +
+                           ", which was written at index " + std::to_string(entry.index)};
+    };
     for (const traced_event& event : trial.trace.events()) {
-        const auto done = note_in<applied>(trial.trace, event);
-        if (done && done->leads && done->index > last.index) last = *done;
+        if (const auto done = note_in<applied>(trial.trace, event); done && done->leads) {
+            const applied& first = written.try_emplace(done->index, *done).first->second;
+            if (first.value != done->value) return loss_of(first, event.node);
+        }
         const auto leader = note_in<leads>(trial.trace, event);
-        if (!leader || leader->term <= last.term || leader->last >= last.index) continue;
-        return finding{"write lost", event.node.name() + " leads without " + last.value +
-                                         ", which was written at index " +
-                                         std::to_string(last.index)};
+        if (!leader || written.empty()) continue;
+        const applied& last = written.rbegin()->second;
+        if (leader->term > last.term && leader->last < last.index) return loss_of(last, event.node);
     }
     return std::nullopt;
 }
 
+/// Whether the last message among the causes of the event is a snapshot.
+bool follows_snapshot(const trace& events, event_id cause) {
+    for (std::size_t left = events.events().size(); left > 0; --left) {
+        const traced_event& each = events.events()[left - 1];
+        if (each.id != cause) continue;
+        if (each.kind == event_kind::deliver && each.source.node != each.node)
+            return each.type->name == "install_snapshot";
+        cause = each.cause;
+    }
+    return false;
+}
+
 std::optional<finding> sends_have_addresses(const evidence& trial) {
-    const auto all = trial.trace.notes<sent_to_nobody>();
-    if (all.empty()) return std::nullopt;
-    return finding{"null address", all.front().node.name() + " sends a message of type " +
-                                       std::to_string(all.front().value.type) + " to no address"};
+    for (const traced_event& event : trial.trace.events()) {
+        const auto sent = note_in<sent_to_nobody>(trial.trace, event);
+        if (!sent) continue;
+        const bool is_for_snapshot = follows_snapshot(trial.trace, event.cause);
+        return finding{is_for_snapshot ? "null address after a snapshot" : "null address",
+                       event.node.name() + " sends a message of type " +
+                           std::to_string(sent->type) + " to no address"};
+    }
+    return std::nullopt;
 }
 
 // ---- coverage goals ----------------------------------------------------------------------------
