@@ -96,8 +96,7 @@ decision vocabulary::renamed(const decision& choice, const name_map& names) {
 }
 
 bool scripted_chooser::is_wanted(const site& point) const {
-    constexpr std::uint64_t threshold = 8;
-    const std::uint64_t period = point.ordinal / threshold;
+    const std::uint64_t period = point.ordinal / thinned_after_;
     return !salt_ || period == 0 || mix_bits(point.id.value ^ *salt_) % period == 0;
 }
 

@@ -27,6 +27,14 @@ bool same_failure(const violation& left, const violation& right) {
     return left.property == right.property && left.kind == right.kind;
 }
 
+void runner::run_ahead(std::span<const trial_request> requests, std::size_t /*window*/,
+                       const sink& callback) {
+    for (std::size_t index = 0; index < requests.size(); ++index) {
+        run(requests.subspan(index, 1),
+            [&](std::size_t, const trial_report& report) { callback(index, report); });
+    }
+}
+
 trial_report runner::run_one(const trial_request& request) {
     std::optional<trial_report> report;
     run({&request, 1}, [&](std::size_t, const trial_report& outcome) { report = outcome; });

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <map>
 #include <set>
 #include <span>
 #include <utility>
@@ -179,10 +178,10 @@ class shrinker {
         report_ = run_trial(smallest_);
         tried_.insert(to_text(smallest_));
         if (report_.verdict == verdict::holds || !report_.violation) {
-            return {smallest_, report_, trials_, false};
+            return {smallest_, report_, trials_, false, work_};
         }
         failure_ = *report_.violation;
-        failing_.emplace(to_text(smallest_), report_);
+        failing_.insert(to_text(smallest_));
         try {
             do {
                 reduce();
@@ -190,13 +189,15 @@ class shrinker {
         } catch (const interrupted&) {
             stopped_ = true;
         }
-        return {smallest_, report_, trials_, !stopped_};
+        return {smallest_, report_, trials_, !stopped_, work_};
     }
 
    private:
     [[nodiscard]] trial_report run_trial(const schedule& candidate) {
         ++trials_;
-        return runner_.run_one({&candidate, {}, wanted::sites});
+        trial_report report = runner_.run_one({&candidate, {}, wanted::sites});
+        work_ += report.work;
+        return report;
     }
 
     /// Runs the candidate, and adopts it as the smallest if it fails in the same way. Returns false
@@ -204,22 +205,26 @@ class shrinker {
     bool attempt(schedule candidate) {
         auto text = to_text(candidate);
         if (tried_.contains(text)) return false;
-        if (trials_ >= options_.trials_max) {
+        if (trials_ >= options_.trials_max || work_ >= options_.work_max) {
             stopped_ = true;
             return false;
         }
         tried_.insert(text);
         trial_report report = run_trial(candidate);
-        if (!has_same_failure(report)) return false;
+        if (!has_same_failure(candidate, report)) return false;
         smallest_ = std::move(candidate);
         report_ = std::move(report);
-        failing_.emplace(std::move(text), report_);
+        failing_.insert(std::move(text));
         return true;
     }
 
-    [[nodiscard]] bool has_same_failure(const trial_report& report) const {
-        return report.verdict != verdict::holds && report.violation &&
-               same_failure(*report.violation, failure_);
+    [[nodiscard]] bool has_same_failure(const schedule& candidate,
+                                        const trial_report& report) const {
+        if (report.verdict == verdict::holds || !report.violation ||
+            !same_failure(*report.violation, failure_))
+            return false;
+        return !options_.keeps_cause || options_.keeps_cause({smallest_, *report_.violation},
+                                                             {candidate, *report.violation});
     }
 
     void reduce() {
@@ -279,6 +284,10 @@ class shrinker {
     }
 
     bool weaken_once() {
+        if (work_ >= options_.work_max) {
+            stopped_ = true;  // finding the candidates takes trials too
+            return false;
+        }
         const auto candidates =
             options_.weaken ? options_.weaken(smallest_) : std::vector<schedule>{};
         const auto limit = element_count(smallest_);
@@ -296,15 +305,14 @@ class shrinker {
         }
     }
 
-    /// Tries a smaller number. If it is known to fail and was later rounded up, restores it without
-    /// a trial, because the larger number is not minimal.
+    /// Tries a smaller number. If it is known to fail and was later rounded up, restores it,
+    /// because the larger number is not minimal. Reports can be large, so they are not kept.
     bool attempt_at(word_position position, const quantity& smaller) {
         if (is_ambiguous(position, smaller)) return false;
         schedule candidate = with_word(smallest_, position, text_of(smaller));
-        const auto match = failing_.find(to_text(candidate));
-        if (match == failing_.end()) return attempt(std::move(candidate));
+        if (!failing_.contains(to_text(candidate))) return attempt(std::move(candidate));
+        report_ = run_trial(candidate);
         smallest_ = std::move(candidate);
-        report_ = match->second;
         return true;
     }
 
@@ -395,13 +403,15 @@ class shrinker {
         const std::vector<schedule> all = options_.last_resort(smallest_);
         for (std::size_t start = 0; start < all.size(); start += batch) {
             const auto subset = std::span(all).subspan(start, std::min(batch, all.size() - start));
-            if (trials_ + subset.size() > options_.trials_max) return false;
+            if (trials_ + subset.size() > options_.trials_max || work_ >= options_.work_max)
+                return false;
             trials_ += subset.size();
             std::vector<trial_request> requests;
             for (const schedule& each : subset) requests.push_back({&each, {}, wanted::sites});
             const schedule* match = nullptr;
             runner_.run(requests, [&](std::size_t index, const trial_report& report) {
-                if (match != nullptr || !has_same_failure(report)) return;
+                work_ += report.work;
+                if (match != nullptr || !has_same_failure(subset[index], report)) return;
                 match = &subset[index];
                 report_ = report;
             });
@@ -460,8 +470,9 @@ class shrinker {
     trial_report report_;
     violation failure_;
     std::set<std::string> tried_;
-    std::map<std::string, trial_report> failing_;  // subset of tried_
+    std::set<std::string> failing_;  // subset of tried_
     std::size_t trials_ = 0;
+    std::uint64_t work_ = 0;
     std::size_t last_resort_size_ = SIZE_MAX;  // elements
     bool stopped_ = false;
 };

@@ -68,6 +68,11 @@ class plan_filter {
         }
         if (action->kind == fault_kind::crash && !crash_sites_.insert(each.site.text()).second)
             return false;
+        // Nodes that restart at once are never down together, so all count as the first.
+        if (each.action == "restart" && plan_.covers(victims.front())) {
+            if (first_restart_ == node_id{}) first_restart_ = victims.front();
+            victims.front() = first_restart_;
+        }
         if (!tolerates(victims) || !use_budget(action->kind)) return false;
         faulty_.insert(faulty_.end(), victims.begin(), victims.end());
         return true;
@@ -133,6 +138,7 @@ class plan_filter {
     std::vector<open_fault> open_;
     std::vector<node_id> faulty_;  // made faulty by deviations, at unknown times
     std::set<std::string> crash_sites_;
+    node_id first_restart_;
 };
 
 }  // namespace

@@ -40,6 +40,7 @@ class behaviour_meter final : public observer {
         using enum event_kind;
         const std::uint64_t cause = event.cause.value;
         causes_.push_back(cause < causes_.size() ? causes_[cause] : 0);
+        note_initiative(event);
         node_events& state = nodes_.insert(event.node.bits()).value;
         count(event, state);
         if (const auto effect = effect_of(event.kind)) {
@@ -51,6 +52,10 @@ class behaviour_meter final : public observer {
         }
         if (next_ != nullptr) next_->record(event);
         return {};
+    }
+
+    void end_wait() {
+        if (initiator_ != node_id{}) tally_.initiator = initiator_.name();
     }
 
     /// Buckets counts by powers of two, as fuzzers do for edges (Zalewski, AFL). Call once.
@@ -95,6 +100,15 @@ class behaviour_meter final : public observer {
         return event.kind == event_kind::disk_fault && event.text == "not done";
     }
 
+    void note_initiative(const trace_event& event) {
+        const std::uint64_t cause = event.cause.value;
+        const bool is_unasked = cause < unasked_.size() && unasked_[cause] != 0;
+        const bool is_remote =
+            event.kind == event_kind::deliver && event.message->source.node != event.node;
+        if (is_remote && is_unasked) initiator_ = event.message->source.node;
+        unasked_.push_back(event.kind == event_kind::fire || (is_unasked && !is_remote) ? 1 : 0);
+    }
+
     void count(const trace_event& event, node_events& state) {
         using enum event_kind;
         tally_.kinds |= bit_of(event.kind);
@@ -133,6 +147,8 @@ class behaviour_meter final : public observer {
     std::vector<std::uint64_t> shapes_;     // each once
     digest_table<node_events> nodes_;       // by the bits of the node
     std::vector<std::uint64_t> causes_{0};  // by event_id, from 1: what its node was handling
+    std::vector<std::uint8_t> unasked_{0};  // the same: whether a timer of its node has led to it
+    node_id initiator_;
 };
 
 }  // namespace partita::detail

@@ -6,6 +6,7 @@
 #include <set>
 
 #include <rapidcheck/Random.h>
+#include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/programs.hpp>
 
@@ -45,10 +46,12 @@ fault_plan applicable_part_of(fault_plan plan, const application& application) {
     return plan;
 }
 
-bool allows_program_faults(const fault_plan& plan) {
-    return std::ranges::any_of(all_fault_kinds(), [&](fault_kind kind) {
-        return plan.allows(kind) && row_of(kind).needs_program;
-    });
+/// Whether a node has restarted after a crash at an event, and there is room for more faults.
+bool has_crash_at_event(const schedule& input, const trial_report& report) {
+    constexpr std::size_t faults_max = 2;
+    return report.tally.effects[trial_tally::restarted] != 0 && report.verdict == verdict::holds &&
+           fault_count(input) <= faults_max && std::ranges::any_of(input.deviations, is_crash) &&
+           std::count(report.met.begin(), report.met.end(), false) == 0;
 }
 
 void append(std::vector<step>& steps, std::vector<step> more) {
@@ -58,8 +61,11 @@ void append(std::vector<step>& steps, std::vector<step> more) {
 }  // namespace
 
 bool names_object(const command& request) {
-    return !request.arguments.empty() && !parse_number(request.arguments.front());
+    return !request.arguments.empty() && !parse_number(request.arguments.front()) &&
+           !parse_duration(request.arguments.front());
 }
+
+bool is_crash(const deviation& line) { return line.action == "crash" || line.action == "restart"; }
 
 fault_step ending_of(const application& application, const fault_step& start) {
     const auto fault = parse_fault(application, start);
@@ -117,18 +123,17 @@ schedule_generator::schedule_generator(const application& application,
     }
 }
 
-schedule schedule_generator::draw() {
-    if (auto draft = draw_local_wait()) return std::move(*draft);
-    if (base_ != nullptr) return draw_around_base();
-    // If even an undisturbed command waits for a timeout, as in an election, lasting faults find
-    // more bugs than single deviations. Try them first, and more often.
+bool schedule_generator::has_timeouts() const {
     constexpr std::int64_t timeout_ms_min = 100;
-    const bool lasting_only = undisturbed_latency_ms_ >= timeout_ms_min &&
-                              (recent_.all.size() <= 1 || random_.chance(3, 4));
+    return undisturbed_latency_ms_ >= timeout_ms_min;
+}
+
+void schedule_generator::begin_draw() {
+    ++draws_;
     // Partitions are effective against protocols with elections.
     const bool partitions_only = plan_.allows(fault_kind::partition) && random_.chance(1, 4);
-    const kind_list kinds =
-        partitions_only ? kind_list{fault_kind::partition} : draw_kinds(lasting_only);
+    kinds_ = partitions_only ? kind_list{fault_kind::partition}
+                             : draw_kinds(has_timeouts() && random_.chance(3, 4));
     focus_.clear();
     time_scale_ms_ = 0;
     injects_late_ = random_.chance(1, 4);
@@ -137,18 +142,11 @@ schedule schedule_generator::draw() {
         std::erase_if(in_use_, [this](const auto*) { return random_.chance(1, 2); });
     if (in_use_.empty()) in_use_ = commands_;
     clients_ = draw_clients();
-    // Undeclared overlap is tested without faults until enough trials have held.
-    const bool tests_overlap =
-        clients_max_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
-    // Trials of external programs are slow, so a search would rarely draw a long split by chance.
-    const bool splits = application_.has_slow_trials && lasting_only && !tests_overlap &&
-                        !commands_.empty() && plan_.allows(fault_kind::partition) &&
-                        nodes_.size() > 1 && random_.chance(1, 2);
-    const bool is_for_programs = allows_program_faults(plan_) && random_.chance(1, 3);
-    schedule draft = is_for_programs                  ? draw_for_programs()
-                     : splits                         ? draw_split()
-                     : lasting_only && !tests_overlap ? draw_with_faults(kinds)
-                                                      : draw_any_shape(kinds, tests_overlap);
+    tests_overlap_ =
+        clients_max_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested && has_commands();
+}
+
+schedule schedule_generator::within_plan(schedule draft) const {
     draft = restrict_to_plan(application_, plan_, {commands_max_, clients_}, std::move(draft));
     const bool has_command = std::ranges::any_of(
         draft.steps, [](const step& each) { return std::holds_alternative<command>(each); });
@@ -158,27 +156,33 @@ schedule schedule_generator::draw() {
     return draft;
 }
 
-schedule schedule_generator::draw_any_shape(const kind_list& kinds, bool without_faults) {
-    if (!commands_.empty() && (random_.chance(1, 8) || without_faults)) return draw_fault_free();
-    if (!fault_free_.all.empty() && random_.chance(1, 3)) return draw_between_events();
-    if (clients_ > 1 && !concurrent_.all.empty() && random_.chance(1, 8))
-        return draw_network_faults(pick(concurrent_.all, random_));
-    return draw_with_faults(kinds);
+bool schedule_generator::has_base_faults() const {
+    return base_ != nullptr && std::ranges::any_of(plan_.most, [](auto it) { return it != 0; });
 }
 
-schedule schedule_generator::draw_with_faults(const kind_list& kinds) {
-    const bool varies = !recent_.all.empty() && random_.chance(1, 2);
-    const bool has_acts = !varies && !commands_.empty() && random_.chance(3, 4);
-    fault_kind kind = random_.chance(2, 3) ? fault_kind::partition : fault_kind::crash;
-    if (kind == fault_kind::crash && plan_.allows(fault_kind::kill) && random_.chance(1, 2))
-        kind = fault_kind::kill;
-    const bool rotates =
-        plan_.allows(kind) && nodes_.size() > 1 && !commands_.empty() && random_.chance(1, 4);
-    return rotates    ? draw_rotation(kind)
-           : varies   ? draw_variation(kinds)
-           : has_acts ? draw_acts(kinds)
-                      : draw_story(kinds);
+schedule_generator::kind_list schedule_generator::allowed_of(kind_list kinds) const {
+    std::erase_if(kinds, [this](fault_kind kind) { return !plan_.allows(kind); });
+    return kinds;
 }
+
+/// Partitions count twice.
+schedule_generator::kind_list schedule_generator::rotating_kinds() const {
+    return allowed_of(
+        {fault_kind::partition, fault_kind::partition, fault_kind::crash, fault_kind::kill});
+}
+
+bool schedule_generator::can_rotate() const {
+    return nodes_.size() > 1 && has_commands() &&
+           (plan_.allows(fault_kind::partition) || plan_.allows(fault_kind::crash) ||
+            plan_.allows(fault_kind::kill));
+}
+
+bool schedule_generator::can_cut() const {
+    return has_commands() && nodes_.size() > 1 && plan_.allows(fault_kind::partition);
+}
+
+/// Trials of external programs are slow, so a search would rarely draw a long split by chance.
+bool schedule_generator::can_split() const { return application_.has_slow_trials && can_cut(); }
 
 std::size_t schedule_generator::draw_clients() {
     if (clients_max_ != 0) return clients_max_;
@@ -191,32 +195,36 @@ void schedule_generator::tried_schedules::keep(tried_schedule entry, std::size_t
     next = (next + 1) % limit;
 }
 
-bool schedule_generator::learn(const schedule& input, const trial_report& report) {
-    latest_latency_ms_ = std::max<std::int64_t>(report.tally.slowest / 1ms, 2);
-    if (recent_.all.empty()) undisturbed_latency_ms_ = latest_latency_ms_;
-    bool fresh = (report.occurred & ~marks_) != 0;
+bool schedule_generator::learn_behaviours(const trial_report& report) {
+    bool is_fresh = (report.occurred & ~marks_) != 0;
     marks_ |= report.occurred;
     for (const std::uint32_t each : report.tally.behaviours)
-        fresh = behaviours_.insert(each).fresh || fresh;
+        is_fresh = behaviours_.insert(each).fresh || is_fresh;
+    return is_fresh;
+}
+
+void schedule_generator::learn(const schedule& input, const trial_report& report, bool is_fresh) {
+    latest_latency_ms_ = std::max<std::int64_t>(report.tally.slowest / 1ms, 2);
+    if (recent_.all.empty()) undisturbed_latency_ms_ = latest_latency_ms_;
     if (base_ != nullptr) {
         if (recent_.all.empty()) recent_.keep({input, report.sites}, 1);
-        if (fresh) novel_.keep({input, report.sites}, 512);
-        return fresh;
+        if (is_fresh) novel_.keep({input, report.sites}, 512);
+        return;
     }
     const duration wait_time = longest_wait(input);
     if (wait_time >= long_wait) {
         if (fault_count(input) == 0) learn_wait_cost(wait_time, report.tally.events);
-        if (report.tally.events > long_wait_events_max) return fresh;  // too expensive to vary
+        if (report.tally.events > long_wait_events_max) return;  // too expensive to vary
     }
     if (input.deviations.empty()) recent_.keep({input, report.sites}, 128);
-    if (fresh) novel_.keep({input, report.sites}, 512);
+    if (is_fresh) novel_.keep({input, report.sites}, 512);
+    if (has_crash_at_event(input, report)) crashed_.keep({input, report.sites}, 64);
     if (fault_count(input) == 0) {
         learn_overlap(report);
         if (report.verdict == verdict::holds) fault_free_.keep({input, report.sites}, 64);
         if (report.tally.clients > 1 && input.steps.size() == report.tally.clients)
             concurrent_.keep({input, report.sites}, 32);
     }
-    return fresh;
 }
 
 /// Learns from a trial without faults whether commands may overlap.
@@ -328,6 +336,11 @@ void schedule_generator::vary_world(std::map<std::string, std::string>& paramete
     if (jitter) parameters.try_emplace("latency", std::string(jittering_latency));
 }
 
+schedule schedule_generator::draw_other_world(schedule draft) {
+    vary_world(draft.application.parameters);
+    return draft;
+}
+
 schedule schedule_generator::draw_empty() {
     schedule draft{reference_, {}, {}};
     vary_world(draft.application.parameters);
@@ -413,10 +426,10 @@ std::vector<step> schedule_generator::draw_act(const kind_list& kinds) {
 
 /// Draws a sequence of acts, each with its own fault. This finds bugs that need several successive
 /// leaders.
-schedule schedule_generator::draw_acts(const kind_list& kinds) {
+schedule schedule_generator::draw_acts() {
     schedule draft = draw_empty();
     for (std::uint64_t left = 2 + random_.below(6); left > 0; --left) {
-        append(draft.steps, draw_act(kinds));
+        append(draft.steps, draw_act(kinds_));
     }
     if (random_.chance(1, 2)) run_on_several_nodes(*draw_command(), draft.steps);
     return draft;
@@ -426,7 +439,8 @@ schedule schedule_generator::draw_acts(const kind_list& kinds) {
 /// until the others fail over, so their states diverge and must be merged. A crash interrupts
 /// commands, to expose lost state. A clock change before the partition exposes stale assumptions,
 /// such as leases.
-schedule schedule_generator::draw_rotation(fault_kind kind) {
+schedule schedule_generator::draw_rotation() {
+    const fault_kind kind = pick(rotating_kinds(), random_);
     schedule draft = draw_empty();
     const auto add_wait = [&] {
         const std::int64_t scale = time_scale_ms();
@@ -471,7 +485,8 @@ schedule schedule_generator::draw_rotation(fault_kind kind) {
 }
 
 /// Draws scenes and faults that span several of them. Often ends all faults and adds a last scene.
-schedule schedule_generator::draw_story(const kind_list& kinds) {
+schedule schedule_generator::draw_story() {
+    const kind_list& kinds = kinds_;
     schedule draft = draw_empty();
     // Prefer short schedules: they are fast and suffice for most bugs.
     const std::uint64_t length = 1 + random_.below(std::uint64_t{2} << random_.below(3));

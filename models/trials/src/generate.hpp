@@ -31,15 +31,30 @@ inline constexpr std::string_view jittering_latency = "uniform:100us..2ms";
 [[nodiscard]] std::vector<std::string_view> events_after(std::string_view message,
                                                          const label_list& sites);
 
-/// Whether the first argument names an object, such as a key. A number counts as a value, and
-/// repeating it would hide which command wrote it.
+/// Whether the first argument names an object, such as a key. A number or a duration counts
+/// as a value, and repeating it would hide which command wrote it.
 [[nodiscard]] bool names_object(const command&);
+
+[[nodiscard]] bool is_crash(const deviation&);
+
+/// A partition between the first `count` nodes and the others.
+[[nodiscard]] fault_step split_after(std::size_t count, std::vector<node_id> nodes);
 
 /// Returns the step that ends a fault. Unlike end(), it knows the application's custom faults.
 [[nodiscard]] fault_step ending_of(const application&, const fault_step&);
 
 const auto& pick(const auto& items, random_source& random) {
     return items[random.below(items.size())];
+}
+
+/// Requires: some item has a weight above 0.
+const auto& pick_weighted(const auto& items, random_source& random, const auto& weight_of) {
+    std::uint64_t total = 0;
+    for (const auto& each : items) total += weight_of(each);
+    std::uint64_t rest = random.below(total);
+    auto chosen = std::begin(items);
+    for (; rest >= weight_of(*chosen); ++chosen) rest -= weight_of(*chosen);
+    return *chosen;
 }
 
 template <typename T>
@@ -63,9 +78,54 @@ class schedule_generator {
     schedule_generator(const application&, const application_reference&, const fault_plan&,
                        const options&);
 
-    [[nodiscard]] schedule draw();
+    /// Call before each shape: draws the clients, the commands and the kinds of its schedule.
+    void begin_draw();
+    /// Whether even an undisturbed command waits for a timeout, as in an election. Lasting faults
+    /// then find more bugs than single deviations.
+    [[nodiscard]] bool has_timeouts() const;
+
+    // When the shapes apply; see shapes.cpp.
+    [[nodiscard]] bool draws_workloads() const { return base_ == nullptr; }
+    [[nodiscard]] bool has_commands() const { return !commands_.empty(); }
+    /// False while undeclared overlap of commands is tested, which must hold without faults first.
+    [[nodiscard]] bool has_faults() const { return !tests_overlap_; }
+    [[nodiscard]] bool has_base_faults() const;
+    [[nodiscard]] bool has_tried() const { return !recent_.all.empty(); }
+    [[nodiscard]] bool has_fault_free() const { return !fault_free_.all.empty(); }
+    [[nodiscard]] bool has_crashed() const { return !crashed_.all.empty(); }
+    [[nodiscard]] bool has_concurrent() const { return clients_ > 1 && !concurrent_.all.empty(); }
+    [[nodiscard]] bool can_rotate() const;
+    [[nodiscard]] bool can_cut() const;
+    [[nodiscard]] bool can_omit() const {
+        return has_fault_free() && plan_.allows(fault_kind::omission);
+    }
+    [[nodiscard]] bool can_split() const;
+    [[nodiscard]] bool is_turn_of_local_waits() const;
+
+    [[nodiscard]] schedule draw_fault_free();
+    [[nodiscard]] schedule draw_story();
+    [[nodiscard]] schedule draw_acts();
+    [[nodiscard]] schedule draw_rotation();
+    [[nodiscard]] schedule draw_split();
+    [[nodiscard]] schedule draw_quorums();
+    [[nodiscard]] schedule draw_one_object();
+    [[nodiscard]] schedule draw_at_leader();
+    [[nodiscard]] schedule draw_half_done();
+    [[nodiscard]] schedule draw_variation();
+    [[nodiscard]] schedule draw_between_events();
+    [[nodiscard]] schedule draw_after_crash();
+    [[nodiscard]] schedule draw_broadcast_faults();
+    [[nodiscard]] schedule draw_local_wait();
+    /// Completes the result of one of the functions above.
+    [[nodiscard]] schedule within_plan(schedule) const;
+    [[nodiscard]] schedule draw_around_base();
+    [[nodiscard]] schedule draw_other_world(schedule);
+
     /// Returns true if the trial showed new behaviour.
-    bool learn(const schedule&, const trial_report&);
+    bool learn_behaviours(const trial_report&);
+    void learn(const schedule&, const trial_report&, bool is_fresh);
+    /// Also call this for the trials of draw_at_leader().
+    void learn_leader(const schedule&, const trial_report&);
     /// How many different behaviours trials have shown.
     [[nodiscard]] std::size_t behaviours() const { return behaviours_.size(); }
     /// The violation, if any, that undeclared overlap of commands caused without a fault. Once it
@@ -83,6 +143,7 @@ class schedule_generator {
     struct tried_schedule {
         partita::schedule schedule;
         label_list sites;
+        node_id initiator{};  ///< see trial_tally
     };
     struct tried_schedules {
         std::vector<tried_schedule> all;
@@ -96,18 +157,20 @@ class schedule_generator {
     void learn_overlap(const trial_report&);
     void learn_wait_cost(duration wait_time, std::uint32_t events);
     [[nodiscard]] std::size_t draw_clients();
-    [[nodiscard]] schedule draw_with_faults(const kind_list&);
-    [[nodiscard]] schedule draw_any_shape(const kind_list&, bool without_faults);
-    [[nodiscard]] schedule draw_fault_free();
-    [[nodiscard]] schedule draw_between_events();
-    [[nodiscard]] bool is_turn_of_local_waits();
-    [[nodiscard]] std::optional<schedule> draw_local_wait();
     [[nodiscard]] schedule draw_concurrent();
-    [[nodiscard]] schedule draw_split();
     [[nodiscard]] schedule draw_network_faults(const tried_schedule& origin);
-    [[nodiscard]] schedule draw_around_base();
-    [[nodiscard]] schedule draw_for_programs();
-    [[nodiscard]] schedule draw_recoveries(const kind_list& ends);
+    [[nodiscard]] kind_list rotating_kinds() const;
+    [[nodiscard]] node_id draw_node_except(node_id);
+    [[nodiscard]] schedule draw_observed();
+    [[nodiscard]] schedule draw_first_leader();
+    [[nodiscard]] std::optional<fault_step> draw_slowness(node_id);
+    [[nodiscard]] fault_step draw_cut_around(node_id);
+    void add_act_at(node_id leader, schedule&);
+    void use_only_last_command_of(const schedule&);
+    [[nodiscard]] bool is_application_message(std::string_view label) const;
+    [[nodiscard]] std::vector<std::vector<std::string_view>> broadcasts_in(
+        const tried_schedule&) const;
+    void add_during(const std::optional<fault_step>&, std::vector<step> inner, schedule&) const;
     [[nodiscard]] kind_list allowed_of(kind_list) const;
     [[nodiscard]] bool suits_programs(const site_action&, std::string_view label) const;
     /// Injects the fault before the step at `from` and ends it before the step at `to`.
@@ -116,14 +179,11 @@ class schedule_generator {
     void add_lasting_fault(const kind_list&, schedule&);
     void vary_world(std::map<std::string, std::string>& parameters);
     [[nodiscard]] schedule draw_empty();
-    [[nodiscard]] schedule draw_story(const kind_list&);
-    [[nodiscard]] schedule draw_acts(const kind_list&);
-    [[nodiscard]] schedule draw_rotation(fault_kind);
     [[nodiscard]] std::vector<step> draw_act(const kind_list&);
-    [[nodiscard]] schedule draw_variation(const kind_list&);
     void vary(const kind_list&, const tried_schedule& origin, schedule&);
     [[nodiscard]] kind_list draw_kinds(bool lasting_only = false);
     [[nodiscard]] std::optional<command> draw_command();
+    [[nodiscard]] command draw_command_after(const std::string& previous);
     [[nodiscard]] command draw_command_at(node_id);
     [[nodiscard]] std::int64_t time_scale_ms();
     [[nodiscard]] step draw_wait();
@@ -135,6 +195,8 @@ class schedule_generator {
     [[nodiscard]] std::optional<fault_step> draw_fault(const kind_list&,
                                                        const std::string& target = {});
     void add_deviation(const kind_list&, const tried_schedule& origin, schedule&);
+    void add_deviation(fault_kind, const label_list& sites, const tried_schedule& origin,
+                       schedule&);
     void insert(schedule&, step);
 
     const application& application_;
@@ -147,10 +209,12 @@ class schedule_generator {
     std::vector<const command_definition*> commands_;  // those with an argument generator
     std::vector<fault_step> custom_;
     std::vector<site_action> actions_;
-    tried_schedules recent_;      // without deviations
-    tried_schedules novel_;       // showed new behaviour
-    tried_schedules fault_free_;  // had no faults and no violation
-    tried_schedules concurrent_;  // had no faults, and all commands at once
+    tried_schedules recent_;            // without deviations
+    tried_schedules novel_;             // showed new behaviour
+    tried_schedules fault_free_;        // had no faults and no violation
+    tried_schedules concurrent_;        // had no faults, and all commands at once
+    tried_schedules crashed_;           // had few faults, and a crash at an event
+    std::vector<tried_schedules> led_;  // may have a leader; by their number of faults
     digest_table<std::monostate> behaviours_;
     std::uint64_t marks_ = 0;                  // occurrences that happened
     std::int64_t undisturbed_latency_ms_ = 2;  // of the slowest successful command
@@ -165,10 +229,12 @@ class schedule_generator {
 
     // The choices for the schedule that is being drawn.
     std::vector<const command_definition*> in_use_;  // a subset of commands_
-    std::string focus_;                              // the object that most commands name
-    std::int64_t time_scale_ms_ = 0;                 // 0: not drawn yet
-    bool injects_late_ = false;                      // a fault may begin in the middle of an act
-    std::size_t clients_ = 1;                        // how many commands may overlap
+    kind_list kinds_;
+    bool tests_overlap_ = false;
+    std::string focus_;               // the object that most commands name
+    std::int64_t time_scale_ms_ = 0;  // 0: not drawn yet
+    bool injects_late_ = false;       // a fault may begin in the middle of an act
+    std::size_t clients_ = 1;         // how many commands may overlap
 };
 
 /// The most commands of a workload, and how many of them may overlap.

@@ -93,10 +93,7 @@ schedule schedule_generator::draw_split() {
     schedule result = undisturbed(application_, reference_.parameters);
     const std::vector<node_id> nodes = shuffled_nodes();
     const std::size_t half = nodes.size() / 2;
-    std::string groups = "{";
-    for (std::size_t index = 0; index < nodes.size(); ++index)
-        groups += (index == half ? " } { " : " ") + nodes[index].name();
-    const fault_step split{"partition", words_in(groups + " }")};
+    const fault_step split = split_after(half, nodes);
     result.steps.emplace_back(split);
     for (int left = 3; left > 0; --left)
         result.steps.emplace_back(draw_command_at(nodes[random_.below(half)]));
@@ -106,29 +103,41 @@ schedule schedule_generator::draw_split() {
     return result;
 }
 
-/// Varies a trial of concurrent commands: most broadcasts reach one of their destinations late or
-/// never. A quorum tolerates each of these faults alone, so they must occur together.
-schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {
+bool schedule_generator::is_application_message(std::string_view label) const {
+    return is_site_of(site_place::leaving, label) &&
+           label.find("monitor_request #") == label.npos && may_affect(label);
+}
+
+/// Groups the first messages that differ only in their destination, in the order of the trial.
+std::vector<std::vector<std::string_view>> schedule_generator::broadcasts_in(
+    const tried_schedule& origin) const {
     constexpr std::size_t broadcasts_max = 24;
-    constexpr std::size_t later_max = 4;
-    const auto is_application_message = [&](std::string_view label) {
-        return is_site_of(site_place::leaving, label) &&
-               label.find("monitor_request #") == label.npos && may_affect(label);
-    };
-    std::map<std::vector<std::string>, std::vector<std::string_view>> broadcasts;
+    std::map<std::vector<std::string>, std::size_t> positions;
+    std::vector<std::vector<std::string_view>> broadcasts;
     for (const std::string_view label : origin.sites) {
         if (broadcasts.size() == broadcasts_max) break;
         if (!is_application_message(label)) continue;
         std::vector<std::string> words = words_in(label);
         words[2].clear();  // the destination
-        broadcasts[words].push_back(label);
+        const auto [entry, is_new] = positions.try_emplace(std::move(words), broadcasts.size());
+        if (is_new) broadcasts.emplace_back();
+        // A message is a site when it leaves and when it arrives.
+        std::vector<std::string_view>& labels = broadcasts[entry->second];
+        if (std::ranges::count(labels, label) == 0) labels.push_back(label);
     }
+    return broadcasts;
+}
+
+/// Varies a trial of concurrent commands: most broadcasts reach one of their destinations late or
+/// never. A quorum tolerates each of these faults alone, so they must occur together.
+schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {
+    constexpr std::size_t later_max = 4;
     schedule result = origin.schedule;
-    for (const auto& [words, labels] : broadcasts) {
+    for (const std::vector<std::string_view>& labels : broadcasts_in(origin)) {
         if (!random_.chance(labels.size() > 1 ? 10 : 1, 12)) continue;
         const std::string_view label = pick(labels, random_);
         std::vector<std::string_view> later = events_after(label, origin.sites);
-        std::erase_if(later, std::not_fn(is_application_message));
+        std::erase_if(later, [this](std::string_view it) { return !is_application_message(it); });
         later.resize(std::min(later.size(), later_max));
         const bool overtaken = plan_.reverses(fault_kind::reordering);
         if (!later.empty() && (overtaken || plan_.reverses(fault_kind::order)) &&
@@ -142,10 +151,15 @@ schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {
     return result;
 }
 
+schedule schedule_generator::draw_broadcast_faults() {
+    return draw_network_faults(pick(concurrent_.all, random_));
+}
+
 /// Draws a workload without faults, as a base for draw_between_events(). It sometimes includes a
 /// long wait, to reach behaviour that starts only after hours.
 schedule schedule_generator::draw_fault_free() {
     if (clients_ > 1 && random_.chance(1, 4)) return draw_concurrent();
+    if (nodes_.size() > 1 && random_.chance(1, 3)) return draw_observed();
     schedule draft = random_.chance(1, 2) ? draw_empty() : schedule{reference_, {}, {}};
     if (random_.chance(1, 4)) draft.steps = undisturbed(application_, reference_.parameters).steps;
     for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
@@ -175,24 +189,53 @@ schedule schedule_generator::draw_between_events() {
     return draft;
 }
 
-/// Random latencies, delays and pauses reach most orders of local events too. A plan that has them
-/// therefore spends its first trials on those, and few of the later ones on local waits.
-bool schedule_generator::is_turn_of_local_waits() {
-    constexpr std::uint64_t draws_before = 4'096;
-    constexpr std::uint64_t period = 16;
-    ++draws_;
-    if (!plan_.allows(fault_kind::local_order) || recent_.all.empty()) return false;
-    if (!plan_.allows(fault_kind::delay) && !plan_.allows(fault_kind::pause))
-        return draws_ % 2 == 0;
-    return draws_ > draws_before && draws_ % period == 0;
+/// Adds a fault soon after the last crash of an earlier trial: in the recovery of that node, or at
+/// the peers that it relies on.
+schedule schedule_generator::draw_after_crash() {
+    constexpr std::uint64_t reach_bits_max = 5;
+    const tried_schedule& origin = pick(crashed_.all, random_);
+    schedule draft = origin.schedule;
+    std::string_view crash_site;
+    for (const std::string_view label : origin.sites) {
+        const auto is_here = [&](const deviation& it) {
+            return is_crash(it) && it.site.text() == label;
+        };
+        if (std::ranges::any_of(draft.deviations, is_here)) crash_site = label;
+    }
+    if (crash_site.empty()) return draft;  // its label was thinned out
+    const std::string_view node = crash_site.substr(0, crash_site.find(' ') + 1);
+    const bool is_at_peer = nodes_.size() > 1 && random_.chance(1, 2);
+    // The node's own sites begin with its recovery, however long it was down.
+    label_list later;
+    std::uint64_t room = std::uint64_t{4} << random_.below(reach_bits_max);
+    bool has_crashed = false;
+    for (const std::string_view label : origin.sites) {
+        if (has_crashed && room > 0 && label.starts_with(node) != is_at_peer) {
+            later.push_back(label);
+            --room;
+        }
+        has_crashed = has_crashed || label == crash_site;
+    }
+    const bool is_second_crash = kinds_.empty() || random_.chance(2, 3);
+    add_deviation(is_second_crash ? fault_kind::crash : pick(kinds_, random_), later, origin,
+                  draft);
+    if (has_commands() && random_.chance(1, 4)) draft.steps.emplace_back(*draw_command());
+    return draft;
 }
 
-/// Lets a few later events overtake a local event of an earlier trial without deviations. Returns
-/// nullopt in the turns of other shapes.
-std::optional<schedule> schedule_generator::draw_local_wait() {
+/// Random latencies, delays and pauses reach most orders of local events too. A plan that has them
+/// therefore spends its first trials on those.
+bool schedule_generator::is_turn_of_local_waits() const {
+    constexpr std::uint64_t draws_before = 2'048;
+    const bool has_substitutes = plan_.allows(fault_kind::delay) || plan_.allows(fault_kind::pause);
+    return plan_.allows(fault_kind::local_order) && has_tried() &&
+           (!has_substitutes || draws_ > draws_before);
+}
+
+/// Lets a few later events overtake a local event of an earlier trial without deviations.
+schedule schedule_generator::draw_local_wait() {
     constexpr std::string_view after = " after ";
     constexpr std::uint64_t events_max = 4;
-    if (!is_turn_of_local_waits()) return std::nullopt;
     const tried_schedule& origin = pick(recent_.all, random_);
     // A message to self is a site of the earlier trial only as `NODE after EVENT`.
     const auto event_in = [&](std::string_view label) {
@@ -204,8 +247,8 @@ std::optional<schedule> schedule_generator::draw_local_wait() {
         return is_site_of(site_place::local, event) && may_affect(event) &&
                plan_.covers(node_id(event.substr(0, event.find(' '))));
     });
-    if (!site) return std::nullopt;
     schedule draft = origin.schedule;
+    if (!site) return draft;
     const std::string events = std::to_string(1 + random_.below(events_max));
     draft.deviations.push_back({"hold", site_label(event_in(*site)), {"past", events}});
     return canonical(std::move(draft));
@@ -253,17 +296,38 @@ bool schedule_generator::may_affect(std::string_view label) const {
     return plan_.membership || label.find(membership) == label.npos;
 }
 
+/// Whether a search may place the action at the site, as far as the label shows. The packets of
+/// clients are sites only for the faults of programs, and clients themselves only for segmentation.
+bool schedule_generator::suits_programs(const site_action& action, std::string_view label) const {
+    constexpr std::string_view stream_data = "tcp_data";
+    const auto is_inside = [this](std::string_view name) {
+        return std::ranges::count(nodes_, node_id(name)) != 0;
+    };
+    if (action.form->place != site_place::received_packet &&
+        !is_inside(label.substr(0, label.find(' '))))
+        return false;
+    if (!is_site_of(site_place::packet, label)) return true;
+    // NODE at send|receive SOURCE -> DESTINATION TYPE #N
+    const std::vector<std::string> words = words_in(label);
+    if (!row_of(action.kind).needs_program) return is_inside(words[3]) && is_inside(words[5]);
+    return action.form->place < site_place::packet || words[words.size() - 2] == stream_data;
+}
+
 void schedule_generator::add_deviation(const kind_list& kinds, const tried_schedule& origin,
                                        schedule& draft) {
-    if (kinds.empty()) return;
+    if (!kinds.empty()) add_deviation(pick(kinds, random_), origin.sites, origin, draft);
+}
+
+/// `sites` are some of those of the origin.
+void schedule_generator::add_deviation(fault_kind kind, const label_list& sites,
+                                       const tried_schedule& origin, schedule& draft) {
     std::vector<const site_action*> actions;
-    const fault_kind kind = pick(kinds, random_);
     for (const site_action& each : actions_) {
         if (each.kind == kind) actions.push_back(&each);
     }
     if (actions.empty()) return;
     site_action action = *pick(actions, random_);
-    const auto site = draw_label(origin.sites, random_, [&](std::string_view label) {
+    const auto site = draw_label(sites, random_, [&](std::string_view label) {
         return is_site_of(action.form->place, label) && may_affect(label) &&
                (!application_.runs_programs || suits_programs(action, label));
     });
@@ -279,7 +343,7 @@ void schedule_generator::add_deviation(const kind_list& kinds, const tried_sched
         {std::string(action.form->verb), site_label(*site), words_of(action)});
 }
 
-schedule schedule_generator::draw_variation(const kind_list& kinds) {
+schedule schedule_generator::draw_variation() {
     const bool is_novel = !novel_.all.empty() && random_.chance(1, 2);
     const std::vector<tried_schedule>& choice = is_novel ? novel_.all : recent_.all;
     // Take the smaller of two: with many faults the application makes little progress.
@@ -289,7 +353,7 @@ schedule schedule_generator::draw_variation(const kind_list& kinds) {
     schedule draft = origin.schedule;
     focus_ = first_object(draft);
     for (std::uint64_t count = 1 + random_.below(1 + random_.below(4)); count > 0; --count)
-        vary(kinds, origin, draft);
+        vary(kinds_, origin, draft);
     if (!commands_.empty() && random_.chance(1, 2))
         run_on_several_nodes(*draw_command(), draft.steps);
     return draft;

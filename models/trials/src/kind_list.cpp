@@ -82,10 +82,14 @@ result<void> allow_kinds(fault_plan& plan, const std::string& list, const applic
         const auto most = each.most.empty() ? std::optional(fault_plan::unbounded)
                                             : parse_number<std::uint32_t>(each.most, 0, 1'000'000);
         if (!most) return refuse("expected a number from 0 to 1000000 after '='");
-        if ((each.name == "all" || each.name == "usual") && each.sizes.empty()) {
-            for (const fault_kind one :
-                 each.name == "all" ? all_fault_kinds(app) : usual_fault_kinds(app))
-                (void)plan.allow(one, *most);
+        if (each.name == "usual" && each.sizes.empty()) {
+            allow_usual_kinds(plan, app, *most);
+            continue;
+        }
+        if (each.name == "all" || each.name == to_text(fault_kind::disk))
+            plan.has_only_slow_disks = false;
+        if (each.name == "all" && each.sizes.empty()) {
+            for (const fault_kind one : all_fault_kinds(app)) (void)plan.allow(one, *most);
             continue;
         }
         const auto kind = parse_fault_kind(each.name);

@@ -21,6 +21,11 @@ bool misses_kill(const schedule& variant, const trial_report& report,
 
 }  // namespace
 
+bool has_own_clients(const application& app) {
+    return app.runs_programs && !app.script &&
+           std::ranges::none_of(app.commands, &command_definition::on_node);
+}
+
 std::vector<fault_kind> all_fault_kinds(const application& application) {
     std::vector<fault_kind> kinds = all_fault_kinds();
     std::erase_if(kinds, [&](fault_kind kind) { return !check_fault_kind(application, kind); });
@@ -29,9 +34,20 @@ std::vector<fault_kind> all_fault_kinds(const application& application) {
 
 std::vector<fault_kind> usual_fault_kinds(const application& application) {
     std::vector<fault_kind> kinds = all_fault_kinds(application);
-    std::erase_if(
-        kinds, [](fault_kind kind) { return !row_of(kind).usual && !row_of(kind).needs_program; });
+    std::erase_if(kinds, [&](fault_kind kind) {
+        // Programs that are meant for production must expect these too.
+        const bool happens_to_machines =
+            kind == fault_kind::clock || kind == fault_kind::disk || kind == fault_kind::writeback;
+        return !row_of(kind).usual && !row_of(kind).needs_program &&
+               !(application.runs_programs && happens_to_machines);
+    });
     return kinds;
+}
+
+void allow_usual_kinds(fault_plan& plan, const application& application, std::uint32_t most) {
+    const bool had_failing_disks = plan.allows(fault_kind::disk) && !plan.has_only_slow_disks;
+    for (const fault_kind kind : usual_fault_kinds(application)) (void)plan.allow(kind, most);
+    plan.has_only_slow_disks = application.runs_programs && !had_failing_disks;
 }
 
 result<void> check_fault_kind(const application& application, fault_kind kind) {

@@ -25,7 +25,9 @@ class repetition final : public observer {
     [[nodiscard]] const std::uint64_t& observable() const { return observable_; }
 
     event_id record(const trace_event& event) override {
-        observable_ += site_of(event.kind).is_observable ? 1 : 0;
+        // The order of a timer and a message that are due together follows that of their starts.
+        const bool starts_timer = event.kind == event_kind::local && event.message->is_timer;
+        observable_ += site_of(event.kind).is_observable || starts_timer ? 1 : 0;
         if (is_active_ && is_new_information(event)) since_ = event.at;
         return next_ != nullptr ? next_->record(event) : event_id{};
     }

@@ -11,18 +11,28 @@
 
 namespace partita {
 
-outcome run(const application& application, const schedule& schedule, const run_options& options,
-            workspace& space) {
+namespace {
+
+outcome run_with(const application& application, const schedule& schedule,
+                 const run_options& options, workspace& space, bool uses_cache) {
     const auto prepared = detail::prepare(application, schedule);
     if (!prepared) return detail::invalid_outcome(schedule, prepared.error());
-    const wanted level = options.record_sites ? wanted::sites : wanted::verdict;
-    return detail::run_trial(*prepared, {}, {.contents = level, .with_trace = true}, options,
-                             space);
+    detail::trial_query query{.contents = options.record_sites ? wanted::sites : wanted::verdict};
+    query.uses_cache = uses_cache;
+    query.with_trace = true;
+    return detail::run_trial(*prepared, {}, query, options, space);
+}
+
+}  // namespace
+
+outcome run(const application& application, const schedule& schedule, const run_options& options,
+            workspace& space) {
+    return run_with(application, schedule, options, space, true);
 }
 
 outcome run(const application& application, const schedule& schedule, const run_options& options) {
     workspace space;
-    return run(application, schedule, options, space);
+    return run_with(application, schedule, options, space, false);
 }
 
 // ---- local_runner ----
@@ -50,6 +60,26 @@ struct local_runner::engine {
         for (const site_action& each : actions)
             alternatives.push_back(words.add_action(std::string(each.form->verb), words_of(each)));
     }
+
+    // NOLINTBEGIN(cppcoreguidelines-slicing): a search needs only the report of an outcome
+    trial_report run(std::span<const decision> decisions, detail::trial_query query,
+                     observer* listener) {
+        if (!prepared) {
+            trial_report report = detail::invalid_outcome(*base, prepared.error());
+            report.met.resize(report.met.size() + decisions.size());
+            return report;
+        }
+        // With an overlay, a copy of a node would have a different view of its peers.
+        if (plan.skips_commuting && !copies && !prepared->overlay) copies.emplace(prepared->nodes);
+        query.words = &words;
+        query.plan = &plan;
+        query.alternatives = alternatives;
+        query.copies = copies ? &*copies : nullptr;
+        query.races = &races;
+        return detail::run_trial(*prepared, decisions, query,
+                                 {.detail = trace_detail::notes, .listener = listener}, space);
+    }
+    // NOLINTEND(cppcoreguidelines-slicing)
 };
 
 local_runner::local_runner(const application& application, fault_plan plan)
@@ -70,28 +100,15 @@ void local_runner::prepare(const schedule& base) {
     for (const site_action& each : engine_->actions) (void)engine_->prepared->actions.add(each);
 }
 
-// NOLINTBEGIN(cppcoreguidelines-slicing): a search needs only the report of an outcome
 trial_report local_runner::run_prepared(std::span<const decision> decisions, wanted level,
                                         observer* listener) {
-    engine& state = *engine_;
-    if (!state.prepared) {
-        trial_report report = detail::invalid_outcome(*state.base, state.prepared.error());
-        report.met.resize(report.met.size() + decisions.size());
-        return report;
-    }
-    // With an overlay, a copy of a node would have a different view of its peers.
-    if (state.plan.skips_commuting && !state.copies && !state.prepared->overlay)
-        state.copies.emplace(state.prepared->nodes);
-    const detail::trial_query query{.contents = level,
-                                    .words = &state.words,
-                                    .plan = &state.plan,
-                                    .alternatives = state.alternatives,
-                                    .copies = state.copies ? &*state.copies : nullptr,
-                                    .races = &state.races};
-    return detail::run_trial(*state.prepared, decisions, query,
-                             {.detail = trace_detail::notes, .listener = listener}, state.space);
+    return engine_->run(decisions, {.contents = level}, listener);
 }
-// NOLINTEND(cppcoreguidelines-slicing)
+
+trial_report local_runner::repeat_prepared(std::span<const decision> decisions, wanted level,
+                                           observer* listener) {
+    return engine_->run(decisions, {.contents = level, .uses_cache = false}, listener);
+}
 
 void local_runner::run(std::span<const trial_request> requests, const sink& on_report) {
     const schedule* last_base = nullptr;

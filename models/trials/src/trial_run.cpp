@@ -11,11 +11,13 @@
 
 #include "behaviour.hpp"
 #include "driver.hpp"
+#include "gated_chooser.hpp"
 #include "generate.hpp"
 #include "joining.hpp"
 #include "recording_player.hpp"
 #include "repetition.hpp"
 #include "stalls/thread_visits.hpp"
+#include "timeline_recorder.hpp"
 
 namespace partita::detail {
 namespace {
@@ -92,19 +94,6 @@ std::uint32_t overlapping_in(const history& commands) {
     return count;
 }
 
-/// Hides all sites from a chooser while it is closed.
-class gated_chooser final : public chooser {
-   public:
-    gated_chooser(chooser& inner, bool open) : is_open(open), inner_(inner) {}
-    action_id choose(const site& point, std::span<const action_id> alternatives) override {
-        return is_open ? inner_.choose(point, alternatives) : action_id{};
-    }
-    bool is_open;
-
-   private:
-    chooser& inner_;
-};
-
 /// One trial: a world, its nemesis, and a driver that takes the steps one after the other.
 class trial_run final : private venue, private trial_control {
    public:
@@ -112,6 +101,7 @@ class trial_run final : private venue, private trial_control {
               const trial_query& query, const run_options& config, workspace& space)
         : schedule_(schedule),
           is_survey_(query.contents == wanted::survey),
+          resources_{query.uses_cache ? space.cache() : nullptr},
           driver_(schedule, *this, !schedule.decisions.empty() || !decisions.empty()),
           meter_(query.contents >= wanted::tally
                      ? std::make_unique<behaviour_meter>(config.listener)
@@ -133,6 +123,10 @@ class trial_run final : private venue, private trial_control {
         if (schedule.application->runs_programs)
             threads_.emplace(schedule.stalls, survey_for(schedule, decisions, query), nemesis_,
                              gate_.is_open);
+        if (schedule.application->runs_programs && meter_) {
+            resources_.output = &timeline_.emplace(chooser_, world_);
+            gate_.inner = &*timeline_;
+        }
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
@@ -155,11 +149,15 @@ class trial_run final : private venue, private trial_control {
             // vocabulary.
             const bool varies = query.contents >= wanted::tally;
             chooser_.take_labels(varies ? nullptr : query.words);
+            // A program's start alone has many sites of each kind.
+            constexpr std::uint64_t program_sites = 512;
             if (varies) chooser_.thin_out(salt_of(schedule));
+            if (timeline_) chooser_.thin_out(salt_of(schedule), program_sites);
             sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
         }
         // Only a prologue or an epilogue closes the gate; other trials save a call per site.
-        const bool has_phases = schedule.application->prologue || schedule.application->epilogue;
+        const bool has_phases =
+            schedule.application->prologue || schedule.application->epilogue || timeline_;
         nemesis_.ask(has_phases ? static_cast<chooser&>(gate_) : chooser_, sites);
     }
 
@@ -172,6 +170,7 @@ class trial_run final : private venue, private trial_control {
                 all.insert(all.begin(), schedule_.nodes.begin(), schedule_.nodes.end());
             world_.start(all.empty() ? schedule_.nodes : all, [&](node& host) {
                 count_progress();
+                host.set_resources(&resources_);
                 if (!boundary_.is_outside(host.id())) nemesis_.attach(host);
                 if (threads_ && threads_->watches(host.id())) host.set_thread_sites(&*threads_);
                 if (!application.overlays.empty()) know_overlays(host, application.overlays);
@@ -187,6 +186,7 @@ class trial_run final : private venue, private trial_control {
                 (void)world_.run_until([this] { return world_.is_connected(); },
                                        later(world_.now(), bound));
             }
+            if (has_begun_steps_) begin_timeline();
             driver_.run();
         });
         outcome report = std::move(driver_.output);
@@ -199,9 +199,14 @@ class trial_run final : private venue, private trial_control {
         report.virtual_time = report.counters.virtual_time;
         report.overlapping = overlapping_in(report.history);
         report.trace_hash = world_.trace().hash();
+        report.work = report.counters.events + resources_.work;
         return report;
     }
 
+    [[nodiscard]] bool has_cache_failed() const {
+        return resources_.cache != nullptr && resources_.cache->has_failed;
+    }
+    void drop_cache() const { resources_.cache->content.reset(); }
     [[nodiscard]] const partita::trace& events() const { return world_.trace(); }
     [[nodiscard]] partita::trace take_trace() { return world_.take_trace(); }
 
@@ -264,7 +269,12 @@ class trial_run final : private venue, private trial_control {
         if (!player_) hooks.wake = [this](node_id id) { world_.wake(id); };
         if (skips_unobservable(query)) hooks.observable = &repetition_.observable();
         // A random search skips these numerous sites and restarts nodes between steps instead.
-        hooks.after_others = !player_ && (query.contents < wanted::tally || schedule_.after_others);
+        // Their number is that of events times nodes, so large clusters do not list them either.
+        constexpr std::size_t listed_nodes_max = 16;
+        const bool needs_others = query.contents == wanted::sites
+                                      ? schedule_.nodes.size() <= listed_nodes_max
+                                      : query.contents < wanted::sites;
+        hooks.after_others = !player_ && (needs_others || schedule_.after_others);
         hooks.arrivals = races_;
         hooks.has_programs = schedule_.application->runs_programs;
         hooks.control = &boundary_.around(world_.control());
@@ -282,8 +292,15 @@ class trial_run final : private venue, private trial_control {
         return hooks;
     }
 
+    void begin_timeline() {
+        if (timeline_) timeline_->begin_steps();
+    }
+
     void fill_tally(outcome& report) {
+        if (timeline_) report.tally.timeline = timeline_->take();
         report.tally = meter_->take_tally(nemesis_.programs().counts());
+        for (const output_mark& each : report.tally.timeline.lines)
+            report.tally.behaviours.push_back(each.wording);
         if (threads_ && is_survey_) report.tally.places = threads_->survey();
         report.tally.time = world_.now().time_since_epoch();
         if (schedule_.application->has_slow_trials)
@@ -355,7 +372,12 @@ class trial_run final : private venue, private trial_control {
 
     time_point now() const override { return world_.now(); }
 
+    bool has_property(std::string_view name) const override {
+        return std::ranges::count(schedule_.application->properties, name, &property::name) != 0;
+    }
+
     void allow_deviations(bool allowed) override {
+        if (allowed && !std::exchange(has_begun_steps_, true)) begin_timeline();
         gate_.is_open = allowed;
         if (!allowed) nemesis_.waits().end_all();
     }
@@ -396,6 +418,7 @@ class trial_run final : private venue, private trial_control {
                 throw bound_reached{"step bound"};
         }
         world_.run_for(limit - world_.now());
+        if (meter_) meter_->end_wait();
         nemesis_.waits().expect_steps(false);
     }
 
@@ -517,6 +540,7 @@ class trial_run final : private venue, private trial_control {
 
     const prepared_schedule& schedule_;
     bool is_survey_;
+    trial_resources resources_;
     driver driver_;                                 // fibers of world_ refer to its steps
     std::vector<std::unique_ptr<client>> clients_;  // fibers of world_ refer to these
     std::unique_ptr<behaviour_meter> meter_;        // null: no tally was requested
@@ -528,6 +552,8 @@ class trial_run final : private venue, private trial_control {
     scripted_chooser chooser_;
     gated_chooser gate_;
     partita::nemesis nemesis_;
+    std::optional<timeline_recorder> timeline_;  // only for the tally of programs
+    bool has_begun_steps_ = !schedule_.application->prologue;
     std::optional<thread_visits> threads_;  // only with programs
     std::optional<std::string> bad_argument_;
     bool only_repeats_ = false;   // quiescent except for periodic timers
@@ -548,6 +574,11 @@ outcome run_trial(const prepared_schedule& schedule, std::span<const decision> d
             const prepared_schedule& current = amended ? *amended : schedule;
             trial_run trial(current, decisions, query, config, space);
             outcome report = trial.run();
+            if (trial.has_cache_failed()) {
+                trial.drop_cache();
+                if (config.listener != nullptr) config.listener->discard_events();
+                continue;
+            }
             if (amend && report.verdict == verdict::inconclusive && attempt < amendments_max)
                 change = amend(trial.events(), current.settings);
             if (!change) {

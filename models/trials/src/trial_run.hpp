@@ -12,6 +12,7 @@ namespace partita::detail {
 /// What a trial must report, and the vocabulary that receives its labels.
 struct trial_query {
     wanted contents = wanted::verdict;
+    bool uses_cache = true;   ///< that of the workspace
     bool with_trace = false;  ///< fills outcome::trace
     vocabulary* words = nullptr;
     // The available choices, for wanted::offers.

@@ -21,6 +21,8 @@ constexpr int late_fault_seconds_max = 10;
 /// Delayed packets and late faults extend a wait to at most this multiple of the bound.
 constexpr int bounds_per_wait_max = 3;
 
+constexpr duration final_start_grid = std::chrono::milliseconds(250);
+
 /// An operation of the printed history, and the line that began it.
 struct printed_operation {
     client_operation operation;
@@ -87,6 +89,8 @@ class recovery {
             end_faults();
             trial_.settle();  // waits for delayed packets
             if (!wait_for_servers()) return;
+            // Final clients that begin at the same time in two trials share their start.
+            wait(final_start_grid - control_.now().time_since_epoch() % final_start_grid);
         }
         if (!finals.empty()) run_final_clients(finals);
     }
@@ -141,6 +145,8 @@ class recovery {
                 if (end) std::erase(running, event.node);
                 if (end && end->is_failure && failed_exit_.empty()) failed_exit_ = end->description;
             });
+            // Nothing that follows can change the verdict.
+            if (!failed_exit_.empty() && control_.has_property("exits")) return false;
             if (running.empty()) return true;
             if (std::ranges::count(running, deadlocked) != 0 &&
                 control_.find(deadlocked) != nullptr)

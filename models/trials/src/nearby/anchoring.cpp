@@ -73,7 +73,7 @@ std::vector<std::string> anchors_near(position moment, const deviation& line,
 }
 
 void add_anchored(const application& app, const schedule_points& points, const point& gap,
-                  const marked_run& failing, std::vector<schedule>& output) {
+                  const marked_run& failing, workspace& space, std::vector<schedule>& output) {
     constexpr duration lookahead = 10s;
     const schedule& stored = points.stored();
     const std::size_t first = points.step_after(gap.index);
@@ -94,7 +94,7 @@ void add_anchored(const application& app, const schedule_points& points, const p
         with_length(points.original(), gap, length_of(gap, points.original()) + lookahead);
     postponed.last_gap = gap.index;
     const schedule input = points.schedule_of(postponed);
-    const marked_run probe(app, input, run(app, input));
+    const marked_run probe(app, input, run(app, input, {}, space));
 
     schedule rest = stored;
     if (last < rest.steps.size() && rest.steps[last] == step{end(fault.words)})
@@ -108,7 +108,7 @@ void add_anchored(const application& app, const schedule_points& points, const p
 
 /// Moves a deviation from a timer or an acknowledgement, whose ordinals most edits change.
 void add_reanchored(const application& app, const schedule_points& points, const point& site,
-                    const marked_run& failing, std::vector<schedule>& output) {
+                    const marked_run& failing, workspace& space, std::vector<schedule>& output) {
     const schedule& stored = points.stored();
     deviation line = stored.deviations[site.index];
     const auto action = parse_action(line);
@@ -123,7 +123,7 @@ void add_reanchored(const application& app, const schedule_points& points, const
     variant without = points.original();
     without.deviations[site.index].reset();
     const schedule input = points.schedule_of(without);
-    const marked_run probe(app, input, run(app, input));
+    const marked_run probe(app, input, run(app, input, {}, space));
     if (action->form->place <= site_place::moment)
         line.site = site_after_event_of(site.focus.front(),
                                         line.site.text().substr(0, line.site.text().find(' ')));
@@ -208,7 +208,7 @@ class window_centring {
 }  // namespace detail::nearby
 
 std::vector<schedule> with_anchored_faults(const application& app, const schedule& failing,
-                                           const outcome& result) {
+                                           const outcome& result, workspace& space) {
     using namespace detail::nearby;
     const schedule_points points(app, failing);
     const marked_run run(app, failing, result);
@@ -217,9 +217,9 @@ std::vector<schedule> with_anchored_faults(const application& app, const schedul
         // A fault that directly follows another step is anchored at that step.
         if (each.kind == point::form::gap && each.begins_fault &&
             length_of(each, points.original()) > duration{0})
-            add_anchored(app, points, each, run, candidates);
+            add_anchored(app, points, each, run, space, candidates);
         if (each.kind != point::form::site) continue;
-        add_reanchored(app, points, each, run, candidates);
+        add_reanchored(app, points, each, run, space, candidates);
         add_earlier(failing, each.index, candidates);
     }
     return candidates;

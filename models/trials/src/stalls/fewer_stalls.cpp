@@ -1,6 +1,7 @@
-#include <partita/trials/explore.hpp>
+#include <partita/trials/shrinking.hpp>
 
 #include <partita/text/duration.hpp>
+#include <partita/trials/stalls.hpp>
 
 namespace partita {
 namespace {
@@ -68,7 +69,7 @@ void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options
 
 shrink_outcome with_fewer_stalls(shrink_outcome current, runner& trials,
                                  const shrink_options& options) {
-    if (!current.minimal || !current.report.violation) return current;
+    if (current.trials <= 1 || !current.report.violation) return current;
     try {
         reduce_stalls(current, trials, options);
     } catch (const interrupted&) {

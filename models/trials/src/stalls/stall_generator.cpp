@@ -4,7 +4,6 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/thread_site.hpp>
-#include <partita/runtime/trace_event.hpp>
 
 namespace partita::detail {
 namespace {
@@ -29,20 +28,22 @@ stall_generator::stall_generator(const application& application, const schedule&
     varies_processors_ = is_automatic(processors_parameter);
     varies_start_ = is_automatic(start_parameter);
     for (const node_id each : nodes_of(config)) servers_.insert(each.name());
-    has_other_faults_ = std::ranges::any_of(all_fault_kinds(), [&](fault_kind kind) {
-        return kind != fault_kind::stall && plan.allows(kind);
-    });
 }
 
 /// Later surveys have stalls and other seeds, so they reach the code for contention and for other
 /// orders too. One costs about 25 trials, so the gaps between them grow.
 std::optional<schedule> stall_generator::next_survey() {
     constexpr std::uint64_t trials_per_survey = 16;
-    if (tables_.front().empty()) return std::nullopt;
     schedule draft = base_;
+    if (surveys_ == 0) {
+        ++surveys_;
+        return draft;
+    }
+    if (!has_places()) return std::nullopt;
     if (surveys_ == 1 && varies_processors_) {
         draft.application.parameters[std::string(processors_parameter)] = several_processors;
     } else if (trials_ >= trials_per_survey * surveys_ * (surveys_ - 1) + trials_per_survey) {
+        vary_world(draft, false);
         add_stalls(draft, trial_purpose::survey);
     } else {
         return std::nullopt;
@@ -52,8 +53,7 @@ std::optional<schedule> stall_generator::next_survey() {
 }
 
 void stall_generator::learn(const schedule& input, const trial_report& report) {
-    if (trials_++ == 0)
-        has_packets_ = (report.tally.kinds >> static_cast<unsigned>(event_kind::send) & 1) != 0;
+    ++trials_;
     node_tables& tables = tables_.at(varies_processors_ && has_several_processors(input) ? 1 : 0);
     for (const place_visits& each : report.tally.places) {
         if (plan_.covers(node_id(each.node))) tables[each.node].add(each);
@@ -64,16 +64,6 @@ void stall_generator::learn(const schedule& input, const trial_report& report) {
         const thread_site site = parse_thread_site(each.site.text()).value();
         used_.emplace(site.node, site.place);
     }
-}
-
-/// Without packets, most other faults cannot act.
-bool stall_generator::is_turn() {
-    if (tables_.front().empty()) return false;
-    return !has_other_faults_ || (has_packets_ ? random_.chance(1, 3) : random_.chance(7, 8));
-}
-
-bool stall_generator::combines() {
-    return has_other_faults_ && has_packets_ && random_.chance(1, 4);
 }
 
 /// Servers are the usual subject of a test.
@@ -87,15 +77,17 @@ const stall_generator::node_tables::value_type& stall_generator::draw_node(
 }
 
 /// A program may draw its whole workload at its start.
-void stall_generator::vary_world(schedule& draft) {
+void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     constexpr std::uint64_t seeds = 1'000'000;
     auto& parameters = draft.application.parameters;
+    // Other faults have their sites in the world as it is.
+    if (keeps_world && fault_count(draft) != 0) return;
     if (varies_processors_) {
         parameters.erase(std::string(processors_parameter));
         if (!tables_.back().empty() && random_.chance(3, 4))
             parameters.emplace(processors_parameter, several_processors);
     }
-    if (random_.chance(1, 4)) return;
+    if (random_.chance(keeps_world ? 15 : 4, 16)) return;
     parameters.try_emplace("seed", std::to_string(1 + random_.below(seeds)));
     if (varies_start_) parameters.try_emplace(std::string(start_parameter), "fresh");
 }
@@ -174,11 +166,13 @@ void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
               draw_length(std::chrono::seconds(1)));
 }
 
-void stall_generator::add_stalls(schedule& draft) { add_stalls(draft, trial_purpose::test); }
+void stall_generator::add_stalls(schedule& draft, bool keeps_world) {
+    vary_world(draft, keeps_world);
+    add_stalls(draft, trial_purpose::test);
+}
 
 void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
     const bool is_survey = purpose == trial_purpose::survey;
-    vary_world(draft);
     const bool is_parallel = varies_processors_ && has_several_processors(draft);
     const place_table& table = draw_node(tables_.at(is_parallel ? 1 : 0)).second;
     const std::size_t others = draft.deviations.size();

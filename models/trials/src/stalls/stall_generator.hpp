@@ -25,12 +25,10 @@ class stall_generator {
     [[nodiscard]] std::optional<schedule> next_survey();
     void learn(const schedule&, const trial_report&);
 
-    /// Whether the next trial should have stalls.
-    [[nodiscard]] bool is_turn();
-    /// Whether it should have other faults too.
-    [[nodiscard]] bool combines();
-    /// Requires: is_turn().
-    void add_stalls(schedule&);
+    /// Whether a survey has seen two threads at once.
+    [[nodiscard]] bool has_places() const { return !tables_.front().empty(); }
+    /// `keeps_world`: it seldom varies the world's seed. Requires: has_places().
+    void add_stalls(schedule&, bool keeps_world);
 
     [[nodiscard]] stall_coverages coverage() const;
 
@@ -40,7 +38,7 @@ class stall_generator {
 
     [[nodiscard]] const node_tables::value_type& draw_node(const node_tables&);
     void add_stalls(schedule&, trial_purpose);
-    void vary_world(schedule&);
+    void vary_world(schedule&, bool keeps_world);
     void add_at_places(const place_table&, schedule&);
     void add_interleaving(const place_table&, trial_purpose, schedule&);
     void add_at_accesses(const place_table&, schedule&);
@@ -52,11 +50,9 @@ class stall_generator {
     std::set<std::string> servers_;
     bool varies_processors_ = false;
     bool varies_start_ = false;
-    bool has_other_faults_ = false;
-    bool has_packets_ = false;           // the undisturbed trial
     std::array<node_tables, 2> tables_;  // as the base has it, and with several processors
     std::uint64_t trials_ = 0;
-    std::uint64_t surveys_ = 1;                           // the undisturbed trial is the first
+    std::uint64_t surveys_ = 0;
     std::set<std::pair<std::string, std::string>> used_;  // nodes and places
     random_source random_;
 };

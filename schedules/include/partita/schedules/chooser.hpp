@@ -157,9 +157,12 @@ class scripted_chooser final : public chooser {
         takes_labels_ = true;
         words_ = words;
     }
-    /// Samples recurring sites such as heartbeats: keeps the first few, then a decreasing fraction
-    /// selected by `salt`.
-    void thin_out(std::uint64_t salt) { salt_ = salt; }
+    /// Samples recurring sites such as heartbeats: keeps the first `count` of each, then a
+    /// decreasing fraction selected by `salt`.
+    void thin_out(std::uint64_t salt, std::uint64_t count = 8) {
+        salt_ = salt;
+        thinned_after_ = count;
+    }
 
     [[nodiscard]] action_id choose(const site&, std::span<const action_id> alternatives) override;
 
@@ -182,6 +185,7 @@ class scripted_chooser final : public chooser {
     vocabulary* words_ = nullptr;
     bool takes_labels_ = false;
     std::optional<std::uint64_t> salt_;
+    std::uint64_t thinned_after_ = 1;
     site_id last_site_{};
     bool is_extensible_ = false;  // the last answer was a decision of the search
     decision_set offers_;         // after the last decision that was met, or all

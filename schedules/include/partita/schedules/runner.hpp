@@ -37,6 +37,11 @@ class runner {
     /// thread. The report is valid until `callback` returns.
     virtual void run(std::span<const trial_request>, const sink& callback) = 0;
 
+    /// Like run(), but reads a request and its schedule only after `callback` has returned for the
+    /// request `window` places before it. The callback can thus complete later requests.
+    virtual void run_ahead(std::span<const trial_request>, std::size_t window,
+                           const sink& callback);
+
     /// Returns the request's schedule with its decisions as deviations. Requires: each site was met
     /// by a trial of this runner that requested offers or sites.
     [[nodiscard]] virtual schedule describe(const trial_request&) const = 0;

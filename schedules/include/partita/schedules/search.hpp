@@ -67,6 +67,9 @@ struct progress {
     std::uint32_t deviations_completed = 0;
     std::uint64_t deviations_next = 0;
     std::uint64_t deviations_next_tried = 0;  ///< of these
+    /// In a random search of programs: the operations of their clients, and the faults that acted.
+    std::uint64_t operations = 0;
+    std::uint64_t faults = 0;
 };
 using progress_function = std::function<void(const progress&)>;
 

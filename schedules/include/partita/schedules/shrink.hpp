@@ -13,12 +13,23 @@ namespace partita {
 /// ignored. Requires: every chain of weaker schedules is finite.
 using reduction_function = std::function<std::vector<schedule>(const schedule&)>;
 
+struct failing_schedule {
+    const partita::schedule& schedule;
+    const partita::violation& violation;
+};
+
 struct shrink_options {
     std::size_t trials_max = 100'000;
     reduction_function weaken = {};  ///< crash -> partition -> one omission -> delay; empty: none
     /// Candidates tried in bulk when nothing else helps, such as other worlds with fewer faults.
     /// Requires: each has fewer steps and deviations than the argument.
     reduction_function last_resort = {};
+    /// No trial begins once the trials have done this much; see trial_report::work.
+    std::uint64_t work_max = UINT64_MAX;
+    /// Decides whether a candidate that fails in the same way as the smallest schedule so far also
+    /// has its cause. Empty: always.
+    std::function<bool(const failing_schedule& smallest, const failing_schedule& candidate)>
+        keeps_cause = {};
 };
 
 struct shrink_outcome {
@@ -26,6 +37,7 @@ struct shrink_outcome {
     trial_report report;     ///< of `smallest`
     std::size_t trials = 0;  ///< run while shrinking
     bool minimal = true;     ///< no single step keeps the failure; false when it was cut short
+    std::uint64_t work = 0;  ///< of those trials
 };
 
 /// Shrinks a schedule while it fails in the same way (same_failure). First removes deviations whose

@@ -72,6 +72,19 @@ struct place_visits {
     bool has_more = false;  ///< later visits were not counted
 };
 
+/// One of the first lines that a program has printed with some wording.
+struct output_mark {
+    std::string node;
+    std::uint32_t wording = 0;  ///< a digest of its words, without numbers and names
+    std::chrono::nanoseconds time{0};
+};
+
+/// When things happened in a trial of programs. Times count from the beginning of the first step.
+struct trial_timeline {
+    std::vector<std::chrono::nanoseconds> site_times;  ///< of trial_report::sites
+    std::vector<output_mark> lines;
+};
+
 /// Statistics of a trial, for guided search and its summary.
 struct trial_tally {
     /// Distinct digests of adjacent events.
@@ -107,6 +120,10 @@ struct trial_tally {
     std::uint32_t waited_for = 0;  ///< that happened at a node while a message was under way to it
     std::vector<function_outcomes> operations{};  ///< of the printed history, sorted by name
     std::vector<place_visits> places{};
+    trial_timeline timeline{};
+    /// When the last wait ended, the last node that had reached another one unasked. In a system
+    /// with a leader, that is usually the leader. Empty if there is none.
+    std::string initiator{};
 };
 
 /// A wait of a message that only some searches need to try.
@@ -152,6 +169,9 @@ struct trial_report {
     std::vector<deviation> named_holds{};
     /// Parameters that the trial needed and has set itself; see application::amend.
     std::map<std::string, std::string> amendments{};
+    /// What the trial costs from its beginning, in units of about one event or system call. Unlike
+    /// real time, it is equal in every run.
+    std::uint64_t work = 0;
 };
 
 /// The schedule of that trial, with `hold MESSAGE until EVENT` in place of `hold MESSAGE past N`,

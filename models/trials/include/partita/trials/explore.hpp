@@ -9,8 +9,8 @@
 
 #include <partita/faults/plan.hpp>
 #include <partita/schedules/search.hpp>
-#include <partita/schedules/shrink.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/shrinking.hpp>
 #include <partita/trials/stalls.hpp>
 
 namespace partita {
@@ -29,6 +29,21 @@ struct explore_options {
     std::function<void(const schedule&, const trial_report&)> found{};
     /// Every trial has these steps and deviations, and random faults in addition.
     std::optional<schedule> base{};
+    /// Called after each trial. If it returns true, the search ends.
+    std::function<bool()> is_over{};
+    /// Called for each failure. If it returns true, the search ignores the failure.
+    std::function<bool(const schedule&, const trial_report&)> is_known{};
+    /// Called for each other failure, while the runner is idle. If it returns true, the search
+    /// ignores the failure and continues.
+    std::function<bool(const schedule&, const trial_report&)> keeps_going{};
+};
+
+/// What the trials of one shape of schedule have cost and shown.
+struct shape_counts {
+    std::string name;
+    std::uint64_t trials = 0;
+    std::uint64_t work = 0;   ///< see trial_report::work
+    std::uint64_t fresh = 0;  ///< trials that showed a new behaviour
 };
 
 struct explore_outcome {
@@ -57,6 +72,10 @@ struct explore_outcome {
     std::uint64_t abandoned = 0;  ///< trials that reached a bound after a long wait was drawn
     std::vector<function_outcomes> operations{};  ///< totals of trial_tally::operations
     std::optional<stall_coverages> stalls{};      ///< if the plan allows them
+    std::uint64_t work = 0;
+    std::vector<shape_counts> shapes{};   ///< those that were drawn
+    std::string found_by{};               ///< the shape of the first failure that was not ignored
+    std::vector<std::string> left_out{};  ///< faults that the plan allows, and why none was drawn
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that
@@ -72,25 +91,5 @@ struct explore_outcome {
 /// The same with trials in this process.
 [[nodiscard]] explore_outcome explore(const application&, const application_reference& reference,
                                       const fault_plan&, const explore_options&);
-
-/// Removes the latency jitter and world seed that a random search added, if the same failure occurs
-/// without them. May delay one message instead, if `plan` allows that. Otherwise returns `failing`
-/// unchanged. Runs at most two trials per message.
-[[nodiscard]] schedule steadied(const schedule& failing, runner&, const fault_plan* plan = nullptr);
-
-/// Continues a shrink whose result has stalls: looks for fewer of them, and removes the parameters
-/// that the search added for them. Returns other results unchanged.
-[[nodiscard]] shrink_outcome with_fewer_stalls(shrink_outcome, runner&, const shrink_options&);
-
-/// For shrink_options::last_resort: removes one command or lasting fault and pairs each result with
-/// many world seeds. The step may matter only through a random choice, such as which node was
-/// elected. Returns no candidates for a schedule that is already short.
-[[nodiscard]] std::vector<schedule> less_in_other_worlds(const schedule& failing);
-
-/// For shrink_options::weaken: the reductions of faults/weaken.hpp. Runs the schedule in this
-/// process to find the messages that faults dropped. Adds no fault kind that `plan` forbids, except
-/// that programs get the milder forms of its faults. The application must outlive the result.
-[[nodiscard]] reduction_function weakenings(const application&,
-                                            std::optional<fault_plan> plan = {});
 
 }  // namespace partita

@@ -26,6 +26,8 @@ class trial_control {
     [[nodiscard]] virtual time_point now() const = 0;
     /// While this is off, no deviation fires, no message is held, and searches see no sites.
     virtual void allow_deviations(bool) = 0;
+    /// Whether the property of that name will judge the trial. A user can select another one.
+    [[nodiscard]] virtual bool has_property(std::string_view name) const = 0;
 
    protected:
     ~trial_control() = default;

@@ -17,7 +17,7 @@ namespace partita {
 /// acknowledgement to a nearby message or disk operation of its node, and then to one of the first
 /// of these. Runs trials in this process.
 [[nodiscard]] std::vector<schedule> with_anchored_faults(const application&, const schedule&,
-                                                         const outcome&);
+                                                         const outcome&, workspace&);
 
 /// Shrinking leaves each wait and duration at the edge of the window in which the trial fails. For
 /// programs, this moves them to the middle. Returns other applications' results, and those that are

@@ -104,6 +104,9 @@ class local_runner final : public runner {
     /// Runs one trial. `listener` receives every event immediately.
     [[nodiscard]] trial_report run_prepared(std::span<const decision>, wanted,
                                             observer* listener = nullptr);
+    /// The same, but programs run from their beginning, without the cache of earlier trials.
+    [[nodiscard]] trial_report repeat_prepared(std::span<const decision>, wanted,
+                                               observer* listener = nullptr);
     /// The names of the sites and actions offered or reached so far.
     [[nodiscard]] vocabulary& words();
 

@@ -1,0 +1,122 @@
+#include "measured_trial.hpp"
+
+#include <algorithm>
+#include <optional>
+
+#include <partita/faults/fault_row.hpp>
+#include <partita/text/list.hpp>
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A packet this soon after other activity probably belongs to it.
+constexpr duration echo_time = 20ms;
+
+bool is_among(const std::vector<node_id>& nodes, node_id id) {
+    return std::ranges::count(nodes, id) != 0;
+}
+
+/// `NODE at send|receive SOURCE -> DESTINATION TYPE #N`
+std::optional<moment> packet_moment(const std::vector<std::string>& words,
+                                    const std::vector<node_id>& nodes) {
+    const bool is_sent = words[2] == "send";
+    const std::string& type = words[words.size() - 2];
+    if (type != "tcp_data" && type != "udp" && type != "tcp_connect") return std::nullopt;
+    moment found;
+    found.peer = node_id(words[is_sent ? 5 : 3]);
+    found.kind = is_among(nodes, found.peer) ? moment_kind::heartbeat
+                 : is_sent                   ? moment_kind::reply
+                                             : moment_kind::request;
+    found.series = mix_bits(found.peer.bits() ^ name_hash(type)) + (is_sent ? 1 : 0);
+    return found;
+}
+
+/// `NODE at VERB FILE #N`. Numbered files, such as the segments of a log, are one series.
+moment disk_moment(const std::vector<std::string>& words) {
+    std::string name = words[2] + words[3];
+    std::erase_if(name, [](char it) { return it >= '0' && it <= '9'; });
+    moment found;
+    found.kind = words[2] == "sync" ? moment_kind::sync : moment_kind::write;
+    found.series = name_hash(name);
+    return found;
+}
+
+std::optional<moment> moment_at(std::string_view label, const std::vector<node_id>& nodes) {
+    const node_id node(label.substr(0, label.find(' ')));
+    const bool is_packet = is_site_of(site_place::packet, label);
+    if (!is_among(nodes, node) || (!is_packet && !is_site_of(site_place::disk, label)))
+        return std::nullopt;
+    const std::vector<std::string> words = words_in(label);
+    std::optional<moment> found = is_packet ? packet_moment(words, nodes) : disk_moment(words);
+    if (!found) return found;
+    found->node = node;
+    found->site = label;
+    found->series = mix_bits(found->series ^ node.bits());
+    return found;
+}
+
+/// Adds a moment of output for the first event of a node after each of its recorded lines.
+void add_output(std::vector<moment>& moments, const std::vector<output_mark>& lines) {
+    const std::size_t events = moments.size();
+    for (const output_mark& line : lines) {
+        const node_id node(line.node);
+        const auto end = moments.begin() + static_cast<std::ptrdiff_t>(events);
+        const auto next = std::find_if(
+            std::ranges::lower_bound(moments.begin(), end, line.time, {}, &moment::time), end,
+            [&](const moment& it) { return it.node == node; });
+        if (next == end) continue;
+        moment copy = *next;
+        copy.kind = moment_kind::output;
+        copy.series = line.wording;
+        moments.push_back(std::move(copy));
+    }
+}
+
+void mark_messages(std::vector<moment>& moments) {
+    duration last_activity = -1h;
+    for (moment& each : moments) {
+        if (each.kind != moment_kind::heartbeat) {
+            last_activity = each.time;
+        } else if (each.time - last_activity <= echo_time) {
+            each.kind = moment_kind::message;
+        }
+    }
+}
+
+}  // namespace
+
+measured_trial::measured_trial(partita::schedule input, const trial_report& report,
+                               const std::vector<node_id>& nodes)
+    : schedule(std::move(input)), deviation_times(schedule.deviations.size(), duration::max()) {
+    const std::vector<duration>& times = report.tally.timeline.site_times;
+    std::size_t index = 0;
+    for (auto label = report.sites.begin(); index < times.size(); ++label, ++index) {
+        for (std::size_t each = 0; each < deviation_times.size(); ++each) {
+            if (schedule.deviations[each].site.text() == *label)
+                deviation_times[each] = std::min(deviation_times[each], times[index]);
+        }
+        std::optional<moment> found = moment_at(*label, nodes);
+        if (!found) continue;
+        found->time = times[index];
+        has_datagrams = has_datagrams || (*label).find(" udp #") != std::string_view::npos;
+        if (found->kind == moment_kind::request || found->kind == moment_kind::reply) {
+            if (!std::exchange(has_clients, true)) work_begin = found->time;
+            work_end = found->time;
+        }
+        moments.push_back(std::move(*found));
+    }
+    if (!has_clients) work_end = times.empty() ? report.tally.time : times.back();
+    add_output(moments, report.tally.timeline.lines);
+    std::ranges::stable_sort(moments, {}, &moment::time);
+    mark_messages(moments);
+    constexpr std::int64_t times_per_node = 16;
+    for (std::int64_t part = 0; part < times_per_node; ++part) {
+        const duration time = work_begin + (work_end - work_begin) * part / times_per_node;
+        for (const node_id each : nodes) moments.push_back({.time = time, .node = each});
+    }
+    std::ranges::stable_sort(moments, {}, &moment::time);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,105 @@
+#pragma once
+
+#include <deque>
+#include <initializer_list>
+#include <map>
+#include <set>
+
+#include "fault_placer.hpp"
+
+namespace partita::detail {
+
+/// Draws the faults for programs that bring their own clients. Their trials are expensive, so it
+/// measures undisturbed ones, and places faults at moments of those. Most trials have one of two
+/// worlds, and thus share everything before their first fault. The output depends only on the seed
+/// and the sequence of calls.
+class program_generator {
+   public:
+    /// `base` is the undisturbed schedule. It and the application must outlive this.
+    program_generator(const application&, const schedule& base, fault_plan, std::uint64_t seed);
+    program_generator(const program_generator&) = delete;
+    program_generator& operator=(const program_generator&) = delete;
+
+    void learn(const schedule&, const trial_report&);
+
+    // When the shapes apply; see shapes.cpp.
+    [[nodiscard]] bool needs_world() const;
+    [[nodiscard]] bool can_place(std::initializer_list<fault_kind>) const;
+    [[nodiscard]] bool can_place_any() const { return !usable_rules_.empty(); }
+    [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
+    [[nodiscard]] bool can_tear_write() const;
+    [[nodiscard]] bool can_fail_together() const;
+    [[nodiscard]] bool has_recoveries() const { return !recoveries_.empty(); }
+    [[nodiscard]] bool has_new_output() const { return !new_output_.empty(); }
+    [[nodiscard]] bool is_turn_of_first_start() const;
+
+    /// The undisturbed schedule with another seed, and often with varying latencies.
+    [[nodiscard]] schedule draw_world();
+    /// One fault of one of these kinds.
+    [[nodiscard]] schedule draw_one(std::initializer_list<fault_kind>);
+    [[nodiscard]] schedule draw_any();
+    /// A power loss during a sync, which keeps a part of the last write.
+    [[nodiscard]] schedule draw_torn_write();
+    /// A fault of a kind that has no placement_rule, or in a form that its rule does not draw.
+    [[nodiscard]] schedule draw_other_kind();
+    /// The same fault of several nodes at once.
+    [[nodiscard]] schedule draw_together();
+    /// Several faults, one after the other.
+    [[nodiscard]] schedule draw_series();
+    /// An earlier trial, and a fault while a node recovers: of that node or of a peer.
+    [[nodiscard]] schedule draw_in_recovery();
+    /// An earlier trial, and a fault just after a line that no program had printed before.
+    [[nodiscard]] schedule draw_after_new_output();
+    /// A fault before the first request of a client.
+    [[nodiscard]] schedule draw_in_first_start();
+
+    /// The faults that the plan allows but that were not drawn, in words.
+    [[nodiscard]] std::vector<std::string> left_out() const;
+
+   private:
+    using rule_list = std::vector<const placement_rule*>;
+    /// The moments that a fault may have.
+    struct moment_filter {
+        duration begin{0};
+        duration end{0};
+        node_id only{};
+        node_id except{};
+    };
+    struct trial_with_news {
+        measured_trial trial;
+        std::vector<duration> times;  ///< of its new lines
+    };
+
+    void learn_kinds(const measured_trial&);
+    [[nodiscard]] rule_list rules_for(std::initializer_list<fault_kind>) const;
+    [[nodiscard]] const measured_trial& draw_origin();
+    [[nodiscard]] const moment* draw_moment(const placement_rule&, const measured_trial&,
+                                            const moment_filter&, const timed_faults&);
+    /// Returns false if no rule has a moment.
+    bool add_fault(const rule_list&, const measured_trial&, const moment_filter&, timed_faults&);
+    [[nodiscard]] schedule with_one_fault(const rule_list&, const measured_trial&,
+                                          const moment_filter&);
+    [[nodiscard]] schedule finish(const timed_faults&);
+
+    const application& application_;
+    const schedule& base_;
+    fault_plan plan_;
+    std::vector<node_id> nodes_;
+    random_source random_;
+    fault_placer placer_;
+
+    std::deque<measured_trial> worlds_;  // the first, and the latest
+    std::deque<measured_trial> recoveries_;
+    std::deque<trial_with_news> new_output_;
+    std::set<std::uint32_t> wordings_;
+    rule_list usable_rules_;
+    std::vector<fault_kind> other_kinds_;
+    bool skips_packets_ = false;
+    bool has_syncs_ = false;
+    /// How often each kind was placed in each series of moments, and at each site.
+    std::map<std::pair<fault_kind, std::uint64_t>, std::uint32_t> uses_;
+    std::uint64_t draws_ = 0;
+    std::uint64_t draws_at_last_world_ = 0;
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include <partita/faults/fault_row.hpp>
+
+#include "measured_trial.hpp"
+
+namespace partita::detail {
+
+/// The faults of a schedule for programs, by their time from the first step. A new fault must not
+/// begin before an earlier one, whose site it could move.
+class timed_faults {
+   public:
+    /// The faults of a trial whose steps are waits and faults, apart from its undisturbed ones.
+    timed_faults(const application&, const measured_trial&);
+
+    /// `length`: nullopt if the fault lasts until the steps end.
+    void add_step(duration time, const fault_step&, std::optional<duration> length);
+    /// `time` is that of its site, and `length` how long its effect lasts.
+    void add_deviation(duration time, deviation, std::optional<duration> length);
+    /// For a line that only changes the effect of another.
+    void add_detail(deviation line) { deviations_.push_back(std::move(line)); }
+
+    [[nodiscard]] duration last_begin() const { return last_begin_; }
+    [[nodiscard]] duration last_end() const { return last_end_; }
+    /// When each node that was ended or crashed last starts again.
+    [[nodiscard]] const std::map<node_id, duration>& restarts() const { return restarts_; }
+    [[nodiscard]] std::set<node_id> faulty_at(duration time) const;
+    [[nodiscard]] std::size_t size() const { return faults_.size(); }
+
+    /// The steps last until all faults have ended.
+    [[nodiscard]] schedule to_schedule() const;
+
+   private:
+    struct timed_fault {
+        duration begin{0};
+        duration end{0};
+        std::vector<node_id> faulty;
+    };
+
+    void note(fault_kind, duration time, std::optional<duration> length, std::vector<node_id>);
+
+    const application* application_;
+    application_reference reference_;
+    std::multimap<duration, fault_step> steps_;
+    std::vector<deviation> deviations_;
+    std::vector<timed_fault> faults_;
+    std::map<node_id, duration> restarts_;
+    duration last_begin_{0};
+    duration last_end_{0};
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,35 @@
+#include "timeline_recorder.hpp"
+
+#include <algorithm>
+
+#include <partita/trials/causes.hpp>
+
+namespace partita::detail {
+
+action_id timeline_recorder::choose(const site& point, std::span<const action_id> alternatives) {
+    const std::size_t old_bytes = next_.labels().lines.size();
+    const action_id answer = next_.choose(point, alternatives);
+    if (next_.labels().lines.size() != old_bytes)
+        timeline_.site_times.push_back(world_.now().time_since_epoch());
+    return answer;
+}
+
+void timeline_recorder::on_line(node_id id, std::string_view line) {
+    constexpr std::size_t lines_max = 4'096;
+    constexpr std::uint32_t repeats_max = 4;
+    if (timeline_.lines.size() == lines_max) return;
+    const std::uint32_t wording = wording_of(line);
+    if (++line_counts_[{id, wording}] <= repeats_max)
+        timeline_.lines.push_back({id.name(), wording, world_.now().time_since_epoch()});
+}
+
+trial_timeline timeline_recorder::take() {
+    const auto shift = [this](duration& time) {
+        time = std::max(time - start_.time_since_epoch(), duration{0});
+    };
+    std::ranges::for_each(timeline_.site_times, shift);
+    std::ranges::for_each(timeline_.lines, shift, &output_mark::time);
+    return std::move(timeline_);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <map>
+
+#include <partita/runtime/trial_resources.hpp>
+#include <partita/schedules/trial.hpp>
+#include <partita/sim/world.hpp>
+
+namespace partita::detail {
+
+/// Records when the sites of a trial are reached and when its programs print. It passes all sites
+/// on.
+class timeline_recorder final : public chooser, public output_observer {
+   public:
+    /// Both must outlive this.
+    timeline_recorder(scripted_chooser& next, const world& simulation)
+        : next_(next), world_(simulation) {}
+
+    action_id choose(const site&, std::span<const action_id> alternatives) override;
+    void on_line(node_id, std::string_view line) override;
+
+    void begin_steps() { start_ = world_.now(); }
+    /// Call once. Earlier times than begin_steps() become 0.
+    [[nodiscard]] trial_timeline take();
+
+   private:
+    scripted_chooser& next_;
+    const world& world_;
+    time_point start_;
+    trial_timeline timeline_;
+    std::map<std::pair<node_id, std::uint32_t>, std::uint32_t> line_counts_;  // by wording
+};
+
+}  // namespace partita::detail
