@@ -229,8 +229,13 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     return frame;
 }
 
-int exhaust(const session& invocation, const exhaust_arguments& args) {
+int exhaust(const session& invocation, exhaust_arguments args) {
     const subject target = subject_of(invocation, args.trial);
+    if (has_default_program_faults(args.plan, target)) {
+        // Programs have thousands of sites, so pairs of faults would take days.
+        if (args.space == "dynamic" && !args.deviations) args.deviations = 1;
+        if (args.space == "static" || args.space == "worklist") args.plan.kinds = "omission";
+    }
     fault_plan plan = exhaustive_plan_of(args.plan, target);
     plan.skips_commuting = args.commuting;
     plan.skips_unobservable = !args.all_faults && args.space != "static";

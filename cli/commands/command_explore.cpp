@@ -7,16 +7,22 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/coverage.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/extension.hpp>
 #include <cli/searches/findings.hpp>
+#include <cli/searches/known_causes.hpp>
 #include <cli/why/page.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/programs.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {
 namespace {
+
+/// For a search of programs, unless the options set a limit.
+constexpr std::chrono::minutes program_budget(3);
 
 struct explore_arguments {
     trial_options trial;
@@ -24,7 +30,10 @@ struct explore_arguments {
     worker_options workers;
     std::optional<std::uint64_t> seed;
     explore_options options;
+    std::optional<std::uint64_t> trials;
     std::optional<std::chrono::nanoseconds> budget;
+    bool keeps_going = false;
+    bool skips_known = false;
     bool no_shrink = false;
     bool no_save = false;
     bool all_occur = false;
@@ -38,21 +47,31 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
                    const search_extension::preparation& setup, findings& store) {
     explore_options options = args.options;
     options.seed = *args.seed;
+    options.trials_max = args.trials.value_or(options.trials_max);
     if (target.has_schedule) options.base = target.base;
     // Store it before shrinking, which may take long.
     options.found = [&](const schedule& failing, const trial_report& report) {
         (void)store.add(failing, report);
     };
+    const auto on_shrunk = [&](const shrink_outcome* shrunk) {
+        if (shrunk == nullptr) return store.withdraw();
+        (void)store.replace(shrunk->smallest, shrunk->report);
+    };
     const isolation_options isolation = isolation_of(args.workers);
-    exploration result = explore_isolated({.app = target.app,
-                                           .reference = target.base.application,
-                                           .plan = plan,
-                                           .options = options,
-                                           .shrinks = !args.no_shrink,
-                                           .progress = args.progress,
-                                           .budget = setup.budget ? setup.budget : args.budget,
-                                           .overrun = setup.overrun},
-                                          isolation);
+    exploration result =
+        explore_isolated({.app = target.app,
+                          .reference = target.base.application,
+                          .plan = plan,
+                          .options = options,
+                          .shrinks = !args.no_shrink,
+                          .progress = args.progress,
+                          .budget = setup.budget ? setup.budget : args.budget,
+                          .overrun = setup.overrun,
+                          .keeps_going = args.keeps_going,
+                          .skipped_causes = args.skips_known ? known_causes(target.app, args.corpus)
+                                                             : std::vector<failure_cause>{},
+                          .on_shrunk = on_shrunk},
+                         isolation);
     if (!setup.suspect || result.outcome.found || result.leak || interruptions::came() != 0)
         return result;
     options.base = setup.suspect;
@@ -98,13 +117,28 @@ PARTITA_PARTIAL_MESSAGE(inconclusive_report, reason, schedule, command)
 
 struct finding_report {
     const shrink_outcome& shrunk;
-    const std::optional<partita::schedule>& generated;
+    const partita::schedule& generated;
     nullable<partita::violation> violation{shrunk.report.violation};
     std::string trace_hash = to_hex(shrunk.report.trace_hash);
     const partita::schedule& schedule = shrunk.smallest;
     std::uint64_t shrink_trials = shrunk.trials;
 };
 PARTITA_PARTIAL_MESSAGE(finding_report, violation, trace_hash, schedule, generated, shrink_trials)
+
+struct group_report {
+    const bug_group& group;
+    flattened<finding_report> finding;
+    nullable<std::string> id;  ///< in the corpus
+    std::uint64_t failures = group.failures;
+    flattened<power_loss_report> power_loss = group.power_loss;
+};
+PARTITA_PARTIAL_MESSAGE(group_report, id, failures, finding, power_loss)
+
+std::uint64_t failures_in(const exploration& result) {
+    std::uint64_t count = result.groups.empty() && result.outcome.found ? 1 : 0;
+    for (const bug_group& each : result.groups) count += each.failures;
+    return count;
+}
 
 struct explore_report {
     const session& invocation;
@@ -115,6 +149,7 @@ struct explore_report {
     std::vector<std::string> counterexamples;
     std::optional<cli::nondeterminism> nondeterminism;
     flattened<extension_report> extension;
+    std::optional<std::vector<group_report>> bugs;  ///< with --keep-going
     std::string application = target.app.name;
     std::uint64_t seed = *args.seed;
     std::uint64_t trials = result.outcome.trials;
@@ -124,10 +159,16 @@ struct explore_report {
     nullable<inconclusive_report> first_inconclusive{
         report_on<inconclusive_report>(result.outcome.first_inconclusive, invocation, target)};
     bool interrupted = interruptions::came() != 0;
-    std::uint64_t failing = result.outcome.found ? 1 : 0;
+    std::uint64_t failing = failures_in(result);
+    std::optional<std::uint64_t> known_failures = only_if(args.skips_known, result.known_failures);
+    std::optional<std::string> found_by =
+        only_if(result.outcome.found.has_value(), result.outcome.found_by);
+    bool out_of_time = result.is_out_of_time;
+    double shrink_seconds = result.shrink_seconds;
     partita::verdict verdict = verdict_of(result, args);
     flattened<finding_report> finding{
-        report_on<finding_report>(result.smallest, result.outcome.found)};
+        result.smallest ? std::optional(finding_report{*result.smallest, *result.outcome.found})
+                        : std::nullopt};
     flattened<power_loss_report> power_loss = result.power_loss;
     coverage_report tested = coverage_of(target.app, bounds.plan, result.outcome);
     std::vector<occurrence_report> sometimes = occurrences_of(target.app, result.outcome.occurred);
@@ -138,12 +179,14 @@ struct explore_report {
 PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
                         first_inconclusive, interrupted, failing, verdict, finding, power_loss,
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
-                        nondeterminism, not_controlled, extension)
+                        nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
+                        out_of_time, shrink_seconds)
 
 std::string workload_of(const subject& target, std::size_t commands_max) {
     if (target.has_schedule) return "the given schedule";
     if (target.app.script) return "the commands of its script";
     if (target.app.commands.empty()) return "no commands";
+    if (has_own_clients(target.app)) return "the workload of the clients";
     return "up to " +
            counted(commands_max != 0 ? commands_max : target.app.commands_most, "command");
 }
@@ -162,11 +205,15 @@ std::string format_result(const explore_report& report) {
     const auto& finding = report.finding.group;
     std::string text =
         format_verdict(report.verdict, finding ? finding->violation.value_or_null : std::nullopt);
-    if (report.verdict == verdict::holds) text = "verdict: holds in the trials that ran\n";
+    if (report.verdict == verdict::holds) {
+        text = report.known_failures.value_or(0) == 0
+                   ? "verdict: holds in the trials that ran\n"
+                   : "verdict: no new failure in the trials that ran\n";
+    }
     if (report.interrupted) text += "interrupted: the results are partial\n";
     if (finding) {
-        text += "found with " + counted(fault_count(*finding->generated), "fault") +
-                ", shrunk to " + grouped(fault_count(finding->schedule)) + " in " +
+        text += "found with " + counted(fault_count(finding->generated), "fault") + ", shrunk to " +
+                grouped(fault_count(finding->schedule)) + " in " +
                 counted(finding->shrink_trials, "trial") + ":\n" +
                 indented(report.target.app, finding->schedule) +
                 format_power_loss(report.power_loss);
@@ -182,25 +229,51 @@ std::string format_result(const explore_report& report) {
     return text;
 }
 
+/// The first bug is the result. The others follow it.
+std::string format_bugs(const explore_report& report) {
+    if (!report.bugs || report.bugs->empty()) return "";
+    std::string text;
+    for (std::size_t index = 0; index < report.bugs->size(); ++index) {
+        const group_report& bug = report.bugs->at(index);
+        const shrink_outcome& shrunk = bug.group.shrunk;
+        text += "\nbug " + grouped(index + 1) + " of " + grouped(report.bugs->size()) + ", in " +
+                counted(bug.failures, "trial") + (index == 0 ? ": see above\n" : ":\n");
+        if (index == 0) continue;
+        text += format_verdict(shrunk.report.verdict, shrunk.report.violation) +
+                indented(report.target.app, shrunk.smallest) + format_power_loss(bug.power_loss);
+        if (const auto& id = bug.id.value_or_null)
+            text += replay_line(report.invocation, *id, report.args.corpus);
+    }
+    return text;
+}
+
 std::string format_search(const explore_report& report) {
     std::string counts = counted(report.trials, "trial") + ", " +
                          counted(report.executions, "execution") + ", " + grouped(report.failing) +
                          " failing";
     if (report.inconclusive != 0) counts += ", " + grouped(report.inconclusive) + " inconclusive";
+    if (report.known_failures)
+        counts += ", " + grouped(*report.known_failures) + " with a known failure";
+    const std::string limit =
+        report.out_of_time && report.args.budget && !report.result.outcome.found
+            ? "until the budget of " + to_text(*report.args.budget) + " was used up (--budget)"
+            : "";
+    const bool draws_sizes = has_own_clients(report.target.app) && !report.target.has_schedule;
     const std::string scope = "at random: " + format_scope(report.bounds) +
                               (report.bounds.membership ? "" : ", except by lasting faults");
-    return fields("searched",
-                  {counts, scope, format_varied_parameters(report.target.base.application)}) +
+    return fields("searched", {counts, limit, scope,
+                               format_varied_parameters(report.target.base.application)}) +
            fields("settings", shared_settings(report.bounds)) +
            fields("limits", {format_limits(report.target.app.bounds)}) +
-           fields("faults", bound_lines(report.bounds.plan, " at once")) +
+           fields("faults", draws_sizes ? drawn_bound_lines(report.bounds.plan)
+                                        : bound_lines(report.bounds.plan, " at once")) +
            format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials) +
            format_uncontrolled(report.target.app, report.target.base);
 }
 
 std::string format_report(const explore_report& report) {
     const extension_report extension = report.extension.group.value_or(extension_report{});
-    std::string text = format_result(report);
+    std::string text = format_result(report) + format_bugs(report);
     for (const std::string& each : extension.notes) text += wrapped("note: " + each);
     return text + "\n" + format_search(report) +
            (extension.statistics ? extension.statistics->text : "");
@@ -219,10 +292,22 @@ void write_finding(const explore_report& report, const findings& store) {
                                                      isolation)));
 }
 
+std::vector<group_report> group_reports(const exploration& result, const findings& store) {
+    std::vector<group_report> reports;
+    for (std::size_t index = 0; index < result.groups.size(); ++index) {
+        const bug_group& each = result.groups[index];
+        reports.push_back({each,
+                           {finding_report{each.shrunk, each.generated}},
+                           {store.name_of(store.all().at(index))}});
+    }
+    return reports;
+}
+
 int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
+    if (target.app.runs_programs && !args.budget && !args.trials) args.budget = program_budget;
     if (args.options.commands_max != 0 && (args.trial.file || !args.trial.lines.empty()))
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     const isolation_options isolation = isolation_of(args.workers);
@@ -237,8 +322,8 @@ int explore_with(const session& invocation, explore_arguments args) {
     const exploration result = search(target, plan, args, setup, store);
     const auto leak = leak_in(target.app, result, isolation);
     if (leak) {
-        if (!store.all().empty()) store.withdraw();
-    } else if (result.smallest) {
+        if (store.all().size() > result.groups.size()) store.withdraw();
+    } else if (result.smallest && result.groups.empty()) {
         (void)store.replace(result.smallest->smallest, result.smallest->report);
     }
     flattened<extension_report> additions;
@@ -251,7 +336,8 @@ int explore_with(const session& invocation, explore_arguments args) {
                                 .bounds = {frame_of(target, args.plan, workload), plan},
                                 .counterexamples = store.stored_ids(),
                                 .nondeterminism = leak,
-                                .extension = additions};
+                                .extension = additions,
+                                .bugs = only_if(args.keeps_going, group_reports(result, store))};
     if (args.json) {
         print_json(report);
     } else if (leak) {
@@ -288,9 +374,16 @@ void add_explore(declaration& parser, session& invocation) {
         {"--seed", "S", "Seed that makes the search repeatable (default: random, and printed)"}, {},
         args.seed);
     command.number({"--trials", "N", "At most N trials (default: 10000)"}, {1, UINT64_MAX},
-                   args.options.trials_max);
-    command.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"},
-                     {1ms, 24h * 365}, args.budget);
+                   args.trials);
+    command.duration(
+        {"--budget", "DURATION",
+         "Stop after this real time, such as 60s (default for programs, without --trials: 3m)"},
+        {1ms, 24h * 365}, args.budget);
+    command.toggle("--keep-going", "Continue after a failure, and group the failures by cause",
+                   args.keeps_going);
+    command.toggle("--skip-known",
+                   "Ignore failures with the cause of a counterexample in the corpus",
+                   args.skips_known);
     command.number({"--commands", "N", "At most N commands in one workload"}, {1, 10'000},
                    args.options.commands_max);
     command.toggle("--no-shrink", "Skip the final shrinking of the counterexample", args.no_shrink);

@@ -8,6 +8,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/power_loss.hpp>
 #include <partita/text/list.hpp>
@@ -21,7 +22,7 @@ namespace {
 struct shrink_arguments {
     std::string target;
     worker_options workers;
-    shrink_options options;
+    std::optional<std::size_t> trials;
     std::string corpus;
     bool save = false;
     bool json = false;
@@ -70,11 +71,12 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     if (baseline.outcome.report.verdict == verdict::holds) {
         throw failure(input.name + ": the schedule holds, so there is nothing to shrink");
     }
-    shrink_options options = args.options;
-    // Weakening runs a trial in this process to find the lost messages. A trial that kills its
-    // worker would kill the program.
-    if (!may_kill_worker(baseline.outcome.report)) options.weaken = weakenings(*baseline.app);
-    if (!baseline.app->has_slow_trials) options.last_resort = less_in_other_worlds;
+    shrink_options options = isolated_shrink_options(*baseline.app, baseline.outcome.replayed,
+                                                     baseline.outcome.report, std::nullopt);
+    if (args.trials) {
+        options.trials_max = *args.trials;
+        options.work_max = UINT64_MAX;
+    }
     process_runner trials(*baseline.app, {}, isolation);
     const shrink_outcome result = centred_in_windows(
         *baseline.app, shrink(baseline.outcome.replayed, trials, options), trials);
@@ -114,8 +116,9 @@ void add_shrink(declaration& parser, session& invocation) {
     command.path({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
                  args.target);
     command.toggle("--save", "Add the result to the corpus", args.save);
-    command.number({"--trials", "N", "Give up after N trials (default: 100000)"}, {1, UINT64_MAX},
-                   args.options.trials_max);
+    command.number(
+        {"--trials", "N", "Give up after N trials (default: after a fixed amount of work)"},
+        {1, UINT64_MAX}, args.trials);
     declare(command, args.workers, false);
     declare_corpus(command, args.corpus);
     command.toggle("--json", "Print JSON", args.json);

@@ -86,7 +86,8 @@ std::string identity_of(const exhaust_arguments& args, const subject& target,
                               std::string(args.commuting ? "commuting" : ""),
                               std::string(args.all_faults ? "all faults" : ""),
                               std::to_string(options_of(args, target, plan).decisions_max),
-                              args.part.value_or(""), args.trial.property.value_or(""), watchdog},
+                              args.plan.only.value_or(""), args.part.value_or(""),
+                              args.trial.property.value_or(""), watchdog},
                   "\n");
 }
 

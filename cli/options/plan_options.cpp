@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 
 #include <cli/report/failure.hpp>
 #include <partita/faults/fault_row.hpp>
@@ -38,19 +39,46 @@ void exclude(fault_plan& plan, fault_kind kind, const plan_options& options,
     (void)plan.allow(kind, 0);
 }
 
-fault_plan plan_of(const plan_options& options, const subject& target,
-                   const std::vector<fault_kind>& usual) {
+declared_faults declared_faults_of(const subject& target) {
+    return target.app.usual_faults ? target.app.usual_faults(target.config()) : declared_faults{};
+}
+
+/// Throws failure for an unknown node.
+std::vector<node_id> nodes_named(const std::string& list, const subject& target) {
+    const std::vector<node_id> all = nodes_of(target.config());
+    const auto name_of = [&](node_id it) { return host_name(target.app.host_names, it); };
+    std::vector<node_id> nodes;
+    for (std::size_t begin = 0; begin <= list.size();) {
+        const std::size_t end = std::min(list.find(',', begin), list.size());
+        const std::string name = list.substr(begin, end - begin);
+        const auto match = std::ranges::find_if(
+            all, [&](node_id it) { return it.name() == name || name_of(it) == name; });
+        if (match == all.end()) {
+            constexpr std::size_t names_max = 12;
+            const std::span first(all.data(), std::min(all.size(), names_max));
+            throw failure("--only: found " + shown(name) +
+                          ", expected nodes separated by commas: " + joined_names(first, name_of) +
+                          (all.size() > names_max ? ", ..." : ""));
+        }
+        if (std::ranges::count(nodes, *match) == 0) nodes.push_back(*match);
+        begin = end + 1;
+    }
+    return nodes;
+}
+
+/// `usual` is the plan if neither the options nor the subject name kinds.
+fault_plan plan_of(const plan_options& options, const subject& target, const fault_plan& usual) {
     const application& app = target.app;
-    const declared_faults declared =
-        app.usual_faults ? app.usual_faults(target.config()) : declared_faults{};
+    const declared_faults declared = declared_faults_of(target);
     fault_plan plan;
     if (options.kinds) {
         allow_or_refuse(plan, *options.kinds, app, "--kinds");
     } else if (!declared.kinds.empty()) {
         allow_or_refuse(plan, declared.kinds, app, "faults:");
     } else {
-        for (const fault_kind kind : usual) (void)plan.allow(kind);
+        plan = usual;
     }
+    if (options.only) plan.nodes = nodes_named(*options.only, target);
     limit(plan, fault_kind::omission, options.omissions);
     limit(plan, fault_kind::crash, options.crashes);
     for (const fault_kind kind : kinds_that_end_nodes) {
@@ -98,12 +126,17 @@ void declare(declaration& parser, plan_options& options) {
     parser.number({"--crashes", "F", "At most F crashes in one schedule"}, count, options.crashes);
     parser.number({"--tolerance", "F", "At most F nodes that crash, pause or are cut off"},
                   {0, 1'000}, options.tolerance);
+    parser.word({"--only", "NODES", "Inject faults only into these nodes, separated by commas"},
+                options.only);
     parser.toggle("--membership", "Also inject faults into the overlay's messages",
                   options.membership);
 }
 
 fault_plan random_plan_of(const plan_options& options, const subject& target) {
-    fault_plan plan = plan_of(options, target, usual_fault_kinds(target.app));
+    fault_plan usual;
+    allow_usual_kinds(usual, target.app);
+    if (target.app.runs_programs) usual.tolerance = 2;
+    fault_plan plan = plan_of(options, target, usual);
     if (target.config().is("overlay", "none")) {
         exclude(plan, fault_kind::overlay_change, options,
                 "the nodes have no overlay to change: expected --set overlay=full-mesh or another");
@@ -111,8 +144,20 @@ fault_plan random_plan_of(const plan_options& options, const subject& target) {
     return plan;
 }
 
+bool has_default_program_faults(const plan_options& options, const subject& target) {
+    return target.app.runs_programs && !options.kinds && !options.omissions && !options.crashes &&
+           declared_faults_of(target).kinds.empty();
+}
+
 fault_plan exhaustive_plan_of(const plan_options& options, const subject& target) {
-    fault_plan plan = plan_of(options, target, {fault_kind::omission});
+    fault_plan usual = fault_plan::of(fault_kind::omission);
+    if (has_default_program_faults(options, target)) {
+        using enum fault_kind;
+        usual = {};
+        for (const fault_kind kind : {partition, crash, kill, freeze, reset})
+            (void)usual.allow(kind, 1);
+    }
+    fault_plan plan = plan_of(options, target, usual);
     plan.skips_unobservable = true;
     for (const fault_kind kind : kinds_of(plan)) {
         if (!row_of(kind).sites.empty()) continue;
@@ -146,6 +191,11 @@ trial_frame frame_of(const subject& target, const plan_options& options, std::st
     for (const auto& [name, value] : target.base.application.parameters) {
         if (name != "nodes") frame.parameters.push_back(name + "=" + escaped(value));
     }
+    if (options.only) {
+        frame.only.emplace();
+        for (const node_id each : nodes_named(*options.only, target))
+            frame.only->push_back(host_name(target.app.host_names, each));
+    }
     for (const deviation& each : target.base.deviations)
         frame.fixed_deviations.push_back(to_text(with_host_names(target.app.host_names, each)));
     return frame;
@@ -155,6 +205,7 @@ std::vector<std::string> shared_settings(const trial_frame& frame) {
     std::vector<std::string> lines{joined(frame.parameters, " ")};
     for (const std::string& each : frame.fixed_deviations)
         lines.push_back("in every schedule: " + each);
+    if (frame.only) lines.push_back("faults only of " + joined(*frame.only));
     if (frame.property) lines.push_back("only the property " + *frame.property);
     return lines;
 }
@@ -202,6 +253,31 @@ std::vector<std::string> bound_lines(const fault_plan& plan, const std::string& 
     }
     if (limits_nodes(plan))
         lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + qualifier);
+    return lines;
+}
+
+std::vector<std::string> drawn_bound_lines(const fault_plan& plan) {
+    std::vector<std::string_view> unbounded;
+    std::vector<std::string> lines;
+    for (const fault_kind kind : kinds_of(plan)) {
+        const bool is_plain = plan.most_of(kind) == fault_plan::unbounded &&
+                              plan.sizes.at(static_cast<std::size_t>(kind)).empty();
+        const bool is_slow_only = kind == fault_kind::disk && plan.has_only_slow_disks;
+        const std::string_view name = is_slow_only ? "slow disks" : row_of(kind).plural;
+        if (is_plain && kind != fault_kind::stall) {
+            unbounded.push_back(name);
+        } else if (!plan.sizes.at(static_cast<std::size_t>(kind)).empty() ||
+                   kind == fault_kind::stall) {
+            lines.push_back(in_words(plan, kind));
+        } else {
+            lines.push_back(std::string(name) + " <= " + std::to_string(plan.most_of(kind)));
+        }
+    }
+    if (!unbounded.empty()) lines.insert(lines.begin(), joined(unbounded));
+    if (kinds_of(plan) != std::vector{fault_kind::stall})
+        lines.emplace_back("up to 5 in a trial, of 1ms to 30s where no size is named");
+    if (limits_nodes(plan))
+        lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + " at once");
     return lines;
 }
 

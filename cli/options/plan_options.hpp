@@ -18,6 +18,7 @@ struct plan_options {
     std::optional<std::uint64_t> crashes;
     std::optional<std::uint64_t> tolerance;
     bool membership = false;
+    std::optional<std::string> only{};  ///< nodes, separated by commas
 };
 void declare(declaration&, plan_options&);
 
@@ -27,9 +28,12 @@ void declare(declaration&, plan_options&);
 /// subject, or throws failure if --kinds names them.
 [[nodiscard]] fault_plan random_plan_of(const plan_options&, const subject&);
 /// Builds the plan of an exhaustive search, by default with the declared faults, or else with
-/// omissions only. Removes faults between steps, or throws failure if --kinds names them. Faults
-/// that could repeat indefinitely get a default bound of two.
+/// omissions only; see has_default_program_faults(). Removes faults between steps, or throws
+/// failure if --kinds names them. Faults that could repeat indefinitely get a default bound of two.
 [[nodiscard]] fault_plan exhaustive_plan_of(const plan_options&, const subject&);
+/// Whether the plan of an exhaustive search has one of each fault that can harm a program over TCP,
+/// because neither the options nor the cluster file name any.
+[[nodiscard]] bool has_default_program_faults(const plan_options&, const subject&);
 /// The maximum number of decisions per schedule under a plan.
 [[nodiscard]] std::uint32_t decisions_most(const fault_plan&);
 /// Returns the plan for the runner. With a single kind, the search applies the bound itself so that
@@ -46,6 +50,7 @@ struct trial_frame {
     std::vector<std::string> fixed_deviations{};  ///< in every schedule, and not counted
     std::optional<std::string> property{};        ///< the only one that is checked
     trial_bounds limits{};
+    std::optional<std::vector<std::string>> only{};  ///< the nodes that faults may affect
 };
 [[nodiscard]] trial_frame frame_of(const subject&, const plan_options&, std::string commands);
 /// `3 nodes, 1 command`.
@@ -80,11 +85,13 @@ struct bounds_report : trial_frame {
     limits_report limits{trial_frame::limits};
 };
 PARTITA_PARTIAL_MESSAGE(bounds_report, kinds, nodes, commands, tolerance, membership, parameters,
-                        fixed_deviations, property, limits)
+                        fixed_deviations, property, limits, only)
 
 /// One line per fault kind, then one for the bound on faulty nodes, which ends in `qualifier`.
 [[nodiscard]] std::vector<std::string> bound_lines(const fault_plan&,
                                                    const std::string& qualifier = "");
+/// The same for a random search of programs, which draws the durations that the plan does not name.
+[[nodiscard]] std::vector<std::string> drawn_bound_lines(const fault_plan&);
 /// The kinds that a plan allows.
 [[nodiscard]] std::vector<fault_kind> kinds_of(const fault_plan&);
 

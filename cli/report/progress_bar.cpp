@@ -23,6 +23,9 @@ std::string bar(const progress& status) {
     return "[" + std::string(filled, '#') + std::string(bar_width - filled, ' ') + "] ";
 }
 
+/// Only a search of programs counts these.
+bool has_effort(const progress& status) { return status.operations + status.faults != 0; }
+
 /// The fields that only a search in order of deviations reports.
 struct depth_report : progress {};
 PARTITA_PARTIAL_MESSAGE(depth_report, deviations_completed, deviations_next, deviations_next_tried)
@@ -32,6 +35,8 @@ struct progress_report : progress {
     double trials_per_second = seconds > 0 ? static_cast<double>(trials) / seconds : 0;
     flattened<depth_report> depth{
         report_on<depth_report>(deviations_next + deviations_completed != 0 ? this : nullptr)};
+    std::optional<std::uint64_t> operations = only_if(has_effort(*this), progress::operations);
+    std::optional<std::uint64_t> faults = only_if(has_effort(*this), progress::faults);
     std::optional<double> seconds_left =
         only_if(trials_per_second > 0 && trials_total >= trials,
                 seconds_for(trials_total.value_or(trials) - trials));
@@ -41,7 +46,7 @@ struct progress_report : progress {
     }
 };
 PARTITA_PARTIAL_MESSAGE(progress_report, trials, failing, decisions, seconds, trials_per_second,
-                        depth, trials_total, seconds_left)
+                        depth, trials_total, seconds_left, operations, faults)
 
 constexpr double long_search = 10;  // seconds
 constexpr std::uint64_t trials_for_rate = 100;
@@ -75,9 +80,18 @@ static std::string completed_lines(const progress_report& status) {
            rough_duration(status.seconds_for(status.deviations_next));
 }
 
+/// `40 s: 96 trials, 4,608 operations, 131 faults`. Its budget of time usually ends the search
+/// before its number of trials does.
+static std::string effort_line(const progress& status, double seconds) {
+    return rough_duration(seconds) + ": " + counted(status.trials, "trial") + ", " +
+           (status.operations == 0 ? "" : counted(status.operations, "operation") + ", ") +
+           counted(status.faults, "fault");
+}
+
 /// `[##### ] 45,000 of 262,144 trials, 12 failing, depth 3, 81,000/s, 3 s left`. The depth is the
 /// number of decisions in the current schedules.
 static std::string progress_line(const progress_report& status, std::size_t columns_max) {
+    if (has_effort(status)) return effort_line(status, status.seconds).substr(0, columns_max);
     std::string line = status.trials_total ? bar(status) : "";
     line += grouped(status.trials);
     if (status.trials_total) line += " of " + grouped(*status.trials_total);
@@ -119,6 +133,11 @@ void progress_bar::show_completed(const progress& status) {
 
 void progress_bar::show(const progress& status) {
     if (status.deviations_completed > completed_) show_completed(status);
+    if (as_line_ && !is_enabled_ && has_effort(status) &&
+        seconds() >= long_search * (lines_printed_ + 1)) {
+        lines_printed_ = static_cast<std::uint32_t>(seconds() / long_search);
+        complain(effort_line(status, seconds()));
+    }
     if (!is_enabled_ || clock::now() < due_) return;
     due_ = clock::now() + refresh;
     const progress_report report{status, seconds()};

@@ -19,7 +19,7 @@ inline constexpr const char* progress_json_form = "json";
 inline constexpr const char* progress_no_form = "none";
 
 /// Shows progress at most five times per second. In a long search it also prints a line for each
-/// completed number of deviations, even without a terminal.
+/// completed number of deviations, or for programs every ten seconds, even without a terminal.
 class progress_bar {
    public:
     using clock = std::chrono::steady_clock;
@@ -41,7 +41,8 @@ class progress_bar {
     clock::time_point begin_;
     clock::time_point due_;  ///< time of the next update
     bool drawn_ = false;
-    std::uint32_t completed_ = 0;  ///< deviations
+    std::uint32_t lines_printed_ = 0;  ///< without a terminal
+    std::uint32_t completed_ = 0;      ///< deviations
 };
 
 /// Rounds an estimate: `45 ms`, `12 s`, `3 min`, `7 h`, `20 days`.

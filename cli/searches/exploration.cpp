@@ -1,297 +1,163 @@
 #include <cli/searches/exploration.hpp>
 
 #include <algorithm>
-#include <array>
-#include <span>
+#include <map>
 
 #include <cli/options/reproduction.hpp>
-#include <partita/runtime/trace_event.hpp>
-#include <partita/text/duration.hpp>
 #include <partita/trials/neighbourhood.hpp>
-
-#include <cli/report/certificate_text.hpp>
-#include <cli/report/outcome_text.hpp>
-#include <cli/report/progress_bar.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
 namespace {
 
-/// Runs slow trials in small slices, so that a search can end in the middle of a batch. Reports no
-/// more trials once the budget of real time is used up, or after stop().
-class timed_runner final : public runner {
+using real_clock = std::chrono::steady_clock;
+
+class isolated_search {
    public:
-    timed_runner(runner& trials, std::size_t jobs, std::chrono::nanoseconds budget)
-        : trials_(trials), slice_(4 * jobs - 3), budget_(budget) {}
+    isolated_search(const exploration_request& request, const isolation_options& isolation)
+        : request_(request), isolation_(isolation), trials_(request.app, {}, isolation) {}
 
-    void stop() { budget_ = {}; }
-
-    void run(std::span<const trial_request> requests, const sink& on_report) override {
-        constexpr std::chrono::milliseconds slow_trial(5);
-        for (std::size_t first = 0; first < requests.size();) {
-            const auto elapsed = std::chrono::steady_clock::now() - start_;
-            if (count_ > 0 && elapsed >= budget_) return;
-            const std::size_t size = std::min(requests.size() - first,
-                                              elapsed > count_ * slow_trial ? slice_ : SIZE_MAX);
-            trials_.run(requests.subspan(first, size),
-                        [&](std::size_t index, const trial_report& report) {
-                            ++count_;
-                            on_report(first + index, report);
-                        });
-            first += size;
+    exploration run() {
+        explore_options options = request_.options;
+        if (request_.budget) options.is_over = [this] { return is_out_of_time(); };
+        const bool groups = request_.keeps_going || !request_.skipped_causes.empty();
+        if (groups) {
+            options.is_known = [this](const schedule& failing, const trial_report& report) {
+                return count_if_known(failing, report);
+            };
+            options.keeps_going = [this](const schedule& failing, const trial_report& report) {
+                return add_group(failing, report);
+            };
         }
+        if (request_.budget && request_.overrun)
+            trials_.set_deadline(start_ + *request_.budget + *request_.overrun);
+        progress_bar bar(request_.progress);
+        result_.outcome = explore(request_.app, request_.reference, request_.plan, options, trials_,
+                                  [&](const progress& status) { bar.show(status); });
+        trials_.set_deadline(real_clock::time_point::max());
+        result_.seconds = bar.seconds() - result_.shrink_seconds;
+        if (request_.compares && !result_.outcome.interrupted) trials_.compare_with_twin();
+        if (!result_.leak) result_.leak = trials_.leak();
+        if (!result_.groups.empty()) {
+            result_.outcome.found = result_.groups.front().generated;
+            result_.outcome.report = first_report_;
+            adopt(result_.groups.front());
+        } else if (result_.outcome.found && !result_.leak) {
+            adopt(shrunk(*result_.outcome.found, *result_.outcome.report));
+        }
+        return std::move(result_);
     }
-    [[nodiscard]] schedule describe(const trial_request& request) const override {
-        return trials_.describe(request);
-    }
-    [[nodiscard]] std::size_t batch_size() const override { return trials_.batch_size(); }
 
    private:
-    runner& trials_;
-    std::size_t slice_;
-    std::chrono::nanoseconds budget_;
-    std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
-    std::int64_t count_ = 0;
+    bool is_out_of_time() {
+        const std::chrono::duration<double> shrinking(result_.shrink_seconds);
+        result_.is_out_of_time = real_clock::now() - start_ - shrinking >= *request_.budget;
+        return result_.is_out_of_time;
+    }
+
+    void adopt(const bug_group& first) {
+        result_.smallest = first.shrunk;
+        result_.power_loss = first.power_loss;
+    }
+
+    bug_group shrunk(const schedule& failing, const trial_report& report) {
+        const real_clock::time_point start = real_clock::now();
+        const application& app = request_.app;
+        shrink_options options = isolated_shrink_options(app, failing, report, request_.plan);
+        if (!request_.shrinks) options.trials_max = 1;
+        bug_group group{failing, {failing, report, 0, false}};
+        try {
+            const schedule plain =
+                request_.shrinks ? steadied(failing, trials_, &request_.plan) : failing;
+            group.shrunk = centred_in_windows(
+                app, with_fewer_stalls(shrink(plain, trials_, options), trials_, options), trials_);
+        } catch (const interrupted&) {
+            // It stays as it was generated.
+        }
+        group.power_loss =
+            power_loss_of(app, group.shrunk.smallest, group.shrunk.report.verdict, trials_);
+        result_.shrink_seconds += std::chrono::duration<double>(real_clock::now() - start).count();
+        return group;
+    }
+
+    /// Counts a failure under the first cause that `matches`. Returns false if there is none.
+    bool count_under(const auto& matches) {
+        const auto group = std::ranges::find_if(result_.groups, matches, &bug_group::cause);
+        if (group != result_.groups.end()) {
+            ++group->failures;
+            return true;
+        }
+        const bool is_known = std::ranges::any_of(request_.skipped_causes, matches);
+        result_.known_failures += is_known ? 1 : 0;
+        return is_known;
+    }
+
+    bool count_if_explained(const failure_cause& cause) {
+        return count_under([&](const failure_cause& it) { return is_explained_by(cause, it); });
+    }
+
+    /// A symptom whose failures keep shrinking to earlier causes has probably shown all of its own.
+    bool count_if_known(const schedule& failing, const trial_report& report) {
+        constexpr int vain_shrinks_max = 3;
+        const failure_cause cause = cause_of(request_.app, {failing, *report.violation});
+        return count_if_explained(cause) ||
+               (vain_shrinks_[cause.symptom] >= vain_shrinks_max &&
+                count_under([&](const failure_cause& it) { return it.symptom == cause.symptom; }));
+    }
+
+    /// Returns whether the search continues.
+    bool add_group(const schedule& failing, const trial_report& report) {
+        bug_group group = shrunk(failing, report);
+        const shrink_outcome& smallest = group.shrunk;
+        // A failure that does not repeat has no violation.
+        group.cause =
+            cause_of(request_.app,
+                     {smallest.smallest, smallest.report.violation.value_or(*report.violation)});
+        const bool is_new = !count_if_explained(group.cause);
+        if (is_new && interruptions::came() == 0)
+            result_.leak =
+                find_nondeterminism(request_.app, smallest.smallest, smallest.report, isolation_);
+        if (request_.on_shrunk) request_.on_shrunk(is_new && !result_.leak ? &smallest : nullptr);
+        if (result_.leak) return false;
+        if (!is_new) {
+            ++vain_shrinks_[group.cause.symptom];
+            return true;
+        }
+        if (result_.groups.empty()) first_report_ = report;
+        result_.groups.push_back(std::move(group));
+        return request_.keeps_going;
+    }
+
+    const exploration_request& request_;
+    const isolation_options& isolation_;
+    process_runner trials_;
+    real_clock::time_point start_ = real_clock::now();
+    exploration result_;
+    std::optional<trial_report> first_report_;  // of the first group, as it was generated
+    std::map<std::string, int> vain_shrinks_;   // by symptom
 };
 
 }  // namespace
 
+shrink_options isolated_shrink_options(const application& app, const schedule& failing,
+                                       const trial_report& report, std::optional<fault_plan> plan) {
+    shrink_options options = usual_shrink_options(app, failing, report, std::move(plan));
+    if (may_kill_worker(report)) options.weaken = {};
+    return options;
+}
+
 exploration explore_isolated(const exploration_request& request,
                              const isolation_options& isolation) {
-    process_runner trials(request.app, {}, isolation);
-    progress_bar bar(request.progress);
-    exploration result;
-    timed_runner timed(trials, isolation.jobs, request.budget.value_or(duration::max()));
-    explore_options options = request.options;
-    options.found = [&](const schedule& failing, const trial_report& report) {
-        timed.stop();
-        if (request.options.found) request.options.found(failing, report);
-    };
-    // Slow trials leave no time to finish a batch, or to try a thousand other worlds.
-    const bool is_slow = request.app.has_slow_trials;
-    const bool is_timed = request.budget || is_slow;
-    if (request.budget && request.overrun)
-        trials.set_deadline(std::chrono::steady_clock::now() + *request.budget + *request.overrun);
-    result.outcome = explore(request.app, request.reference, request.plan, options,
-                             is_timed ? static_cast<runner&>(timed) : trials,
-                             [&](const progress& status) { bar.show(status); });
-    trials.set_deadline(std::chrono::steady_clock::time_point::max());
-    result.seconds = bar.seconds();
-    if (request.compares && !result.outcome.interrupted) trials.compare_with_twin();
-    result.leak = trials.leak();
-    if (!result.outcome.found || result.leak) return result;
-    shrink_options shrink_config;
-    if (!request.shrinks) shrink_config.trials_max = 1;
-    // Weakening runs a trial in this process, so skip it if the trial kills its worker.
-    if (!may_kill_worker(*result.outcome.report))
-        shrink_config.weaken = weakenings(request.app, request.plan);
-    if (!is_slow) shrink_config.last_resort = less_in_other_worlds;
-    try {
-        const schedule plain = request.shrinks
-                                   ? steadied(*result.outcome.found, trials, &request.plan)
-                                   : *result.outcome.found;
-        result.smallest = centred_in_windows(
-            request.app,
-            with_fewer_stalls(shrink(plain, trials, shrink_config), trials, shrink_config), trials);
-    } catch (const interrupted&) {
-        result.smallest = shrink_outcome{*result.outcome.found, *result.outcome.report, 0, false};
-    }
-    result.power_loss = power_loss_of(request.app, result.smallest->smallest,
-                                      result.smallest->report.verdict, trials);
-    result.shrink_seconds = bar.seconds() - result.seconds;
-    return result;
+    return isolated_search(request, isolation).run();
 }
 
 std::optional<nondeterminism> leak_in(const application& application, const exploration& result,
                                       const isolation_options& isolation) {
-    if (result.leak || !result.smallest || interruptions::came() != 0) return result.leak;
+    // Each group has been confirmed already.
+    if (result.leak || !result.smallest || !result.groups.empty() || interruptions::came() != 0)
+        return result.leak;
     const shrink_outcome& shrunk = *result.smallest;
     return find_nondeterminism(application, shrunk.smallest, shrunk.report, isolation);
-}
-
-// ---- coverage ----------------------------------------------------------------------------------
-
-namespace {
-
-struct effect_names {
-    const char* key;
-    const char* singular;
-    const char* plural;
-};
-/// In the order of trial_tally::effect.
-constexpr effect_names effects[] = {
-    {"lost", "lost message", "lost messages"},
-    {"late", "delayed message", "delayed messages"},
-    {"doubled", "duplicated message", "duplicated messages"},
-    {"altered", "corrupted message", "corrupted messages"},
-    {"crashes", "crash", "crashes"},
-    {"restarts", "restart", "restarts"},
-    {"pauses", "pause", "pauses"},
-    {"disk_faults", "disk fault", "disk faults"},
-    {"kills", "kill", "kills"},
-    {"stops", "stop", "stops"},
-    {"freezes", "freeze", "freezes"},
-    {"resets", "reset", "resets"},
-    {"segmentations", "split or joined packet", "split or joined packets"},
-    {"stalls", "stall", "stalls"}};
-static_assert(std::size(effects) == trial_tally::effect_count);
-
-/// In the order of place_kind.
-constexpr effect_names place_names[place_kinds] = {
-    {"calls", "place at a system call", "places at system calls"},
-    {"locks", "lock operation", "lock operations"},
-    {"atomics", "atomic instruction", "atomic instructions"},
-    {"accesses", "memory access", "memory accesses"}};
-
-std::vector<std::string> stall_lines(const coverage_report& report) {
-    std::vector<std::string> lines;
-    for (std::size_t kind = 0; report.stall_places && kind < place_kinds; ++kind) {
-        const keyed<std::uint64_t>& counts = report.stall_places->at(kind).second;
-        const std::uint64_t reached = counts.back().second;
-        if (reached == 0) continue;
-        lines.push_back("at " + grouped(counts.front().second) + " of " + grouped(reached) +
-                        " reached " +
-                        (reached == 1 ? place_names[kind].singular : place_names[kind].plural));
-    }
-    if (report.stall_places && lines.empty())
-        return {"none: no finished trial ran two threads at once"};
-    return lines;
-}
-
-constexpr std::uint32_t bit_of(event_kind kind) { return 1U << static_cast<unsigned>(kind); }
-
-/// Names the event kinds in `bits`: `a timer, a disk operation`.
-std::string kinds_in(std::uint32_t bits) {
-    constexpr std::array<std::pair<event_kind, std::string_view>, 7> names{
-        {{event_kind::deliver, "a received message"},
-         {event_kind::send, "a sent message"},
-         {event_kind::fire, "a timer"},
-         {event_kind::disk, "a disk operation"},
-         {event_kind::invoke, "the start of a command"},
-         {event_kind::respond, "the end of a command"},
-         {event_kind::restart, "a restart"}}};
-    std::vector<std::string_view> present;
-    for (const auto& [kind, name] : names) {
-        if ((bits & bit_of(kind)) != 0) present.push_back(name);
-    }
-    return joined(present);
-}
-
-std::string overlap_gap(const application& application, const explore_outcome& result) {
-    if (result.overlap_violation) {
-        return "commands that overlap: two violate '" + result.overlap_violation->property +
-               "' without a fault; see clients_most";
-    }
-    if (result.most.clients > 1 || application.commands.empty()) return "";
-    return application.clients_most == 1
-               ? "commands that overlap: the application allows one client"
-               : "commands that overlap";
-}
-
-/// Lists what the bounds allow but the search did not try.
-std::vector<std::string> gaps_of(const application& application, const fault_plan& plan,
-                                 const explore_outcome& result) {
-    constexpr std::chrono::hours long_enough(24);
-    const trial_tally& most = result.most;
-    std::vector<std::string> gaps;
-    if (most.time < long_enough) {
-        gaps.push_back("more than " + rounded_time(most.time) + " of virtual time in one trial");
-    }
-    if (result.abandoned != 0)
-        gaps.push_back("the end of " + counted(result.abandoned, "trial") + " with a wait of " +
-                       to_text(long_wait) + " or more: ended after " +
-                       grouped(long_wait_events_max) +
-                       " events in that wait, or at one of the limits; to try a whole wait, write "
-                       "a line such as 'wait 1h' into a schedule and use run");
-    if (const std::string gap = overlap_gap(application, result); !gap.empty()) gaps.push_back(gap);
-    for (std::size_t index = 0; index < result.commands.size(); ++index) {
-        if (result.commands[index] == std::array<std::uint64_t, 3>{})
-            gaps.push_back("the command " + application.commands[index].name);
-    }
-    const std::string uncrashed =
-        plan.allows(fault_kind::crash) ? kinds_in(most.kinds & ~most.crashed_after) : "";
-    if (!uncrashed.empty()) gaps.push_back("a crash right after " + uncrashed);
-    const std::uint32_t overtaken = bit_of(event_kind::deliver) | bit_of(event_kind::fire);
-    const std::string unpassed =
-        plan.reverses(fault_kind::order) || plan.reverses(fault_kind::reordering)
-            ? kinds_in(most.kinds & overtaken & ~most.waited_for)
-            : "";
-    if (!unpassed.empty()) gaps.push_back("a message delayed until after " + unpassed);
-    return gaps;
-}
-
-/// A search is saturated if its last tenth showed no new behaviour.
-bool is_saturated(const explore_outcome& result, const std::vector<std::string>& gaps) {
-    constexpr std::uint64_t least = 1'000;
-    return gaps.empty() && result.trials >= least &&
-           result.last_fresh <= result.trials - result.trials / 10;
-}
-
-}  // namespace
-
-coverage_report coverage_of(const application& app, const fault_plan& plan,
-                            const explore_outcome& result) {
-    coverage_report report;
-    for (std::size_t index = 0; index < result.commands.size(); ++index) {
-        const auto [ok, failed, unknown] = result.commands[index];
-        report.commands.push_back(
-            {app.commands[index].name, {{"ok", ok}, {"failed", failed}, {"unknown", unknown}}});
-    }
-    report.operations = only_if(!result.operations.empty(), keyed_operations(result.operations));
-    if (result.stalls) {
-        report.stall_places.emplace();
-        for (std::size_t kind = 0; kind < place_kinds; ++kind) {
-            const auto [reached, used] = result.stalls->at(kind);
-            report.stall_places->push_back(
-                {place_names[kind].key, {{"used", used}, {"reached", reached}}});
-        }
-    }
-    // The effects on programs come last.
-    const std::size_t effect_count =
-        app.runs_programs ? std::size(effects) : std::size_t{trial_tally::killed};
-    for (std::size_t index = 0; index < effect_count; ++index)
-        report.faults.emplace_back(effects[index].key, result.effects[index]);
-    report.behaviours = result.behaviours;
-    report.last_new_behaviour = result.last_fresh;
-    report.virtual_ms_max = result.most.time / std::chrono::milliseconds(1);
-    report.clients_max = result.most.clients;
-    report.not_tried = gaps_of(app, plan, result);
-    report.saturated = is_saturated(result, report.not_tried);
-    return report;
-}
-
-std::string format_coverage(const coverage_report& report) {
-    using namespace std::chrono;
-    std::vector<std::string> commands;
-    std::uint64_t succeeded = 0;
-    for (const auto& [name, responses] : report.commands) {
-        std::vector<std::string> counts;
-        for (const auto& [kind, count] : responses)
-            if (count != 0) counts.push_back(grouped(count) + " " + kind);
-        succeeded += responses.front().second;
-        if (!counts.empty()) commands.push_back(name + " " + joined(counts));
-    }
-    if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
-    std::vector<std::string> totals;  // a partition appears as the messages that it drops
-    for (std::size_t index = 0; index < report.faults.size(); ++index) {
-        const std::uint64_t count = report.faults[index].second;
-        const char* const noun = count == 1 ? effects[index].singular : effects[index].plural;
-        if (count != 0) totals.push_back(grouped(count) + " " + noun);
-    }
-    if (totals.empty()) totals = {"no message, node or disk faults"};
-    const std::string trials =
-        "up to " + rounded_time(report.virtual_ms_max * 1ms) + " of virtual time" +
-        (report.commands.empty() ? ""
-                                 : ", " + counted(report.clients_max, "command") + " at a time");
-    const std::string coverage =
-        counted(report.behaviours, "behaviour") + ", the last new one in trial " +
-        grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");
-    return fields("commands", commands) +
-           fields("operations", report.operations ? operation_lines(*report.operations)
-                                                  : std::vector<std::string>{}) +
-           fields("effects", {joined(totals)}) + fields("stalls", stall_lines(report)) +
-           fields("trials", {trials}) + fields("coverage", {coverage}) +
-           fields("not tried", report.not_tried);
 }
 
 }  // namespace partita::cli

@@ -6,6 +6,7 @@
 #include <partita/faults/plan.hpp>
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/causes.hpp>
 #include <partita/trials/explore.hpp>
 
 #include <cli/report/progress_bar.hpp>
@@ -13,6 +14,15 @@
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {
+
+/// The failures of one cause.
+struct bug_group {
+    schedule generated;  ///< the first of them
+    shrink_outcome shrunk;
+    flattened<power_loss_report> power_loss{};
+    failure_cause cause{};
+    std::uint64_t failures = 1;
+};
 
 /// The outcome of a random search and the smallest schedule found.
 struct exploration {
@@ -22,6 +32,10 @@ struct exploration {
     double shrink_seconds = 0;
     std::optional<nondeterminism> leak{};
     flattened<power_loss_report> power_loss{};  ///< of `smallest`
+    /// With `keeps_going` or `known`: each new cause, of which `smallest` is the first.
+    std::vector<bug_group> groups{};
+    std::uint64_t known_failures = 0;  ///< had one of the `known` causes
+    bool is_out_of_time = false;
 };
 
 struct exploration_request {
@@ -36,7 +50,17 @@ struct exploration_request {
     std::optional<std::chrono::nanoseconds> budget{};
     /// How long after the budget a running trial is abandoned, which interrupts the search.
     std::optional<std::chrono::nanoseconds> overrun{};
+    bool keeps_going = false;                     ///< after a failure
+    std::vector<failure_cause> skipped_causes{};  ///< their failures are only counted
+    /// With one of the two above, follows each call of explore_options::found. Null: the failure
+    /// has an earlier cause, or is nondeterministic.
+    std::function<void(const shrink_outcome*)> on_shrunk{};
 };
+
+/// usual_shrink_options(), without those that would run a fatal trial in this process.
+[[nodiscard]] shrink_options isolated_shrink_options(const application&, const schedule& failing,
+                                                     const trial_report&,
+                                                     std::optional<fault_plan>);
 
 /// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if
 /// interrupted.
@@ -45,27 +69,5 @@ struct exploration_request {
 /// Runs the finding twice more to detect nondeterminism, which would invalidate it.
 [[nodiscard]] std::optional<nondeterminism> leak_in(const application&, const exploration&,
                                                     const isolation_options&);
-
-/// What a random search tested.
-struct coverage_report {
-    keyed<keyed<std::uint64_t>> commands;  ///< responses by command and kind
-    keyed<std::uint64_t> faults;           ///< by effect
-    std::uint64_t behaviours = 0;
-    std::uint64_t last_new_behaviour = 0;  ///< a trial number
-    bool saturated = false;
-    std::int64_t virtual_ms_max = 0;
-    std::uint64_t clients_max = 0;
-    std::vector<std::string> not_tried;  ///< allowed by the plan, but in no trial
-    /// By function and outcome, if programs print a history.
-    std::optional<keyed<keyed<std::uint64_t>>> operations{};
-    /// By kind of place, those with a stall and those reached, if the plan allows stalls.
-    std::optional<keyed<keyed<std::uint64_t>>> stall_places{};
-};
-PARTITA_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour, saturated,
-                virtual_ms_max, clients_max, not_tried, operations, stall_places)
-
-[[nodiscard]] coverage_report coverage_of(const application&, const fault_plan&,
-                                          const explore_outcome&);
-[[nodiscard]] std::string format_coverage(const coverage_report&);
 
 }  // namespace partita::cli

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
@@ -80,36 +81,51 @@ std::string difference_sentence(const timeline& original, const neighbour_run& n
     return text + quote(original[left]) + "; without it, " + quote(neighbour.run[right]) + ".";
 }
 
-void run_neighbours(diagnosis& why) {
+void add_neighbour(diagnosis& why, neighbour_run each, const outcome& result) {
+    const why_subject& subject = why.subject;
+    each.verdict = result.verdict;
+    each.run = timeline_of(subject.app, each.schedule, result);
+    mark_causal_past(each.run, result);
+    if (!subject.recorded) each.difference = difference_of(why.run, each.run, why.because);
+    each.text = verdict_sentence(why, each, result);
+    if (!subject.recorded && !fails_equally(why.result, result))
+        each.text += difference_sentence(why.run, each);
+    const std::vector<std::string> unmet = unmet_deviations(result, each.schedule);
+    const auto is_unmet = [&](const deviation& it) {
+        return std::ranges::count(unmet, to_text(it)) != 0;
+    };
+    if (std::erase_if(each.schedule.deviations, is_unmet) != 0)
+        each.text += " That run does not reach " + counted(unmet.size(), "other deviation") + ".";
+    why.neighbours.push_back(std::move(each));
+}
+
+/// `repeats`: the trial itself runs first, as the check of determinism. Programs then start only
+/// once for that and for all neighbours.
+void run_neighbours(diagnosis& why, bool repeats) {
     why_subject& subject = why.subject;
+    const std::vector<neighbour_run> all = neighbours_of(subject.schedule, subject.app.host_names);
+    std::vector<schedule> schedules(repeats ? 1 : 0, subject.schedule);
+    for (const neighbour_run& each : std::span(all).first(std::min(all.size(), neighbours_max)))
+        schedules.push_back(each.schedule);
     std::size_t events = 0;
-    for (neighbour_run& each : neighbours_of(subject.schedule, subject.app.host_names)) {
-        if (why.neighbours.size() == neighbours_max || events >= neighbour_events_max) {
-            subject.notices.push_back("The trial is large or slow: removal was tried for only " +
-                                      counted(why.neighbours.size(), "line") + ".");
-            return;
+    const auto take = [&](std::size_t index, const outcome& result) {
+        if (repeats && index == 0) {
+            why.is_deterministic = result.trace_hash == why.result.trace_hash ||
+                                   may_kill_worker(result) || may_kill_worker(why.result);
+            return why.is_deterministic;
         }
-        const outcome result = run_isolated(subject.app, each.schedule, subject.isolation);
-        each.verdict = result.verdict;
-        each.run = timeline_of(subject.app, each.schedule, result);
-        for (const timeline_event& event : each.run.events)
+        add_neighbour(why, all[why.neighbours.size()], result);
+        for (const timeline_event& event : why.neighbours.back().run.events)
             events += 1 + event.content.size() / 200;
         // Each further hang would take another watchdog period.
         if (result.violation && result.violation->kind == "hang")
             events += neighbour_events_max / 2;
-        mark_causal_past(each.run, result);
-        if (!subject.recorded) each.difference = difference_of(why.run, each.run, why.because);
-        each.text = verdict_sentence(why, each, result);
-        if (!subject.recorded && !fails_equally(why.result, result))
-            each.text += difference_sentence(why.run, each);
-        const std::vector<std::string> unmet = unmet_deviations(result, each.schedule);
-        const auto is_unmet = [&](const deviation& it) {
-            return std::ranges::count(unmet, to_text(it)) != 0;
-        };
-        if (std::erase_if(each.schedule.deviations, is_unmet) != 0)
-            each.text +=
-                " That run does not reach " + counted(unmet.size(), "other deviation") + ".";
-        why.neighbours.push_back(std::move(each));
+        return events < neighbour_events_max;
+    };
+    run_each_isolated(subject.app, schedules, subject.isolation, take);
+    if (why.is_deterministic && why.neighbours.size() < all.size()) {
+        subject.notices.push_back("The trial is large or slow: removal was tried for only " +
+                                  counted(why.neighbours.size(), "line") + ".");
     }
 }
 
@@ -235,6 +251,29 @@ std::string replay_command(const why_subject& subject) {
     return legible_command({subject.program}) + " " + legible_command(subject.words) + " --trace\n";
 }
 
+diagnosis first_run_of(why_subject input) {
+    diagnosis why{std::move(input)};
+    const why_subject& subject = why.subject;
+    why.result = subject.recorded ? subject.recorded(subject.app)
+                                  : run_isolated(subject.app, subject.schedule, subject.isolation);
+    refuse_bad_input(why.result);
+    why.run = timeline_of(subject.app, subject.schedule, why.result);
+    mark_causal_past(why.run, why.result);
+    why.headline = clipped(legible(headline_of(subject.app.name, why.result)), 300);
+    why.replay = replay_command(subject);
+    if (shows_uncontrolled(subject.app, subject.schedule))
+        why.subject.notices.push_back("Not controlled: " + subject.app.uncontrolled);
+    if (why.result.violation)
+        why.because = clipped(legible(why.result.violation->explanation), 2'000);
+    return why;
+}
+
+void check_determinism(diagnosis& why) {
+    const why_subject& subject = why.subject;
+    why.is_deterministic =
+        !find_nondeterminism(subject.app, subject.schedule, why.result, subject.isolation);
+}
+
 }  // namespace
 
 why_subject replayed_subject(const session& invocation, const stored_schedule& input,
@@ -262,37 +301,27 @@ std::string quoted_line(const neighbour_run& neighbour) {
 }
 
 diagnosis describe_trial(why_subject input) {
-    diagnosis why{std::move(input)};
-    const why_subject& subject = why.subject;
-    why.result = subject.recorded ? subject.recorded(subject.app)
-                                  : run_isolated(subject.app, subject.schedule, subject.isolation);
-    refuse_bad_input(why.result);
-    why.run = timeline_of(subject.app, subject.schedule, why.result);
-    mark_causal_past(why.run, why.result);
-    why.headline = clipped(legible(headline_of(subject.app.name, why.result)), 300);
-    why.replay = replay_command(subject);
-    if (shows_uncontrolled(subject.app, subject.schedule))
-        why.subject.notices.push_back("Not controlled: " + subject.app.uncontrolled);
-    if (why.result.violation)
-        why.because = clipped(legible(why.result.violation->explanation), 2'000);
-    why.is_deterministic =
-        !find_nondeterminism(subject.app, subject.schedule, why.result, subject.isolation);
+    diagnosis why = first_run_of(std::move(input));
+    check_determinism(why);
     return why;
 }
 
 diagnosis diagnose(why_subject input) {
-    diagnosis why = describe_trial(std::move(input));
+    diagnosis why = first_run_of(std::move(input));
     const why_subject& subject = why.subject;
+    const bool checks_later = subject.app.has_slow_trials && !subject.recorded;
+    why.is_deterministic = true;
+    if (!checks_later) check_determinism(why);
     const bool hangs = why.result.violation && why.result.violation->kind == "hang";
     if (!subject.recorded && !hangs && why.run.events.size() < neighbour_events_max)
         why.storage = storage_log_of(subject.app, subject.schedule, why.result, subject.isolation);
     if (!subject.recorded)
         why.threads = thread_lanes_of(subject.app, subject.schedule, subject.isolation);
+    if (why.is_deterministic && (!subject.recorded || compare_with_simulation(why)))
+        run_neighbours(why, checks_later);
     if (!why.is_deterministic) {
         why.subject.notices.emplace_back(
             "Two runs of this schedule differ, so no line was removed. Replay it for details.");
-    } else if (!subject.recorded || compare_with_simulation(why)) {
-        run_neighbours(why);
     }
     if (why.result.violation) why.chain = chain_in(why);
     return why;

@@ -19,14 +19,17 @@ namespace {
 /// Frame tags of a single-trial worker: events, then the outcome or an exception.
 enum class item : std::uint8_t { event = event_item, done, exception };
 
-void serve_one(const application& application, const schedule& schedule, shared_log& log,
-               const pipe_end& pipe, heartbeat& pulse) {
+/// `space` is null for a trial that shares nothing with others.
+void serve_one(const application& application, const schedule& schedule, workspace* space,
+               shared_log& log, const pipe_end& pipe, heartbeat& pulse) {
     event_sender sender(log, pipe);
     take_down_crash(log.crash());
     payload last;
     pulse.begin(1);
     try {
-        const outcome result = run(application, schedule, {.listener = &sender});
+        const outcome result = space != nullptr
+                                   ? run(application, schedule, {.listener = &sender}, *space)
+                                   : run(application, schedule, {.listener = &sender});
         put_frame(last, item::done, static_cast<const trial_report&>(result),
                   static_cast<const trial_course&>(result));
     } catch (const std::exception& error) {
@@ -88,9 +91,11 @@ bool take_item(frame_reader frame, const schedule& schedule, outcome& result) {
 std::optional<worker_end> try_once(const application& application, const schedule& schedule,
                                    const isolation_options& options, outcome& result) {
     shared_log log;
-    worker_talk talk([&](pipe_end& pipe,
-                         heartbeat& pulse) { serve_one(application, schedule, log, pipe, pulse); },
-                     options.watchdog);
+    worker_talk talk(
+        [&](pipe_end& pipe, heartbeat& pulse) {
+            serve_one(application, schedule, nullptr, log, pipe, pulse);
+        },
+        options.watchdog);
     worker_end end;
     try {
         while (const auto frame = talk.next()) {
@@ -120,6 +125,36 @@ std::optional<worker_end> try_once(const application& application, const schedul
     return end;
 }
 
+/// Runs the schedules in one worker. Returns how many it has completed, or nullopt once `done` has
+/// returned false.
+std::optional<std::size_t> try_together(const application& application,
+                                        std::span<const schedule> schedules,
+                                        const isolation_options& options,
+                                        const std::function<bool(const outcome&)>& done) {
+    shared_log log;
+    worker_talk talk(
+        [&](pipe_end& pipe, heartbeat& pulse) {
+            workspace space;
+            for (const schedule& each : schedules)
+                serve_one(application, each, &space, log, pipe, pulse);
+        },
+        options.watchdog);
+    std::size_t count = 0;
+    outcome result;
+    try {
+        while (count < schedules.size()) {
+            const auto frame = talk.next();
+            if (!frame) break;
+            if (!take_item(frame_reader(*frame), schedules[count], result)) continue;
+            if (!done(std::exchange(result, outcome()))) return std::nullopt;
+            ++count;
+        }
+    } catch (const garbled_frame&) {
+        // The trial runs again by itself.
+    }
+    return count;
+}
+
 /// Records a backtrace at one event of a trial.
 class backtrace_recorder final : public observer {
    public:
@@ -147,6 +182,18 @@ outcome run_isolated(const application& application, const schedule& schedule,
     return retry;
 }
 
+void run_each_isolated(const application& application, std::span<const schedule> schedules,
+                       const isolation_options& options,
+                       const std::function<bool(std::size_t, const outcome&)>& done) {
+    std::size_t index = 0;
+    const auto take = [&](const outcome& result) { return done(index++, result); };
+    // Actors gain nothing from it, and may damage the memory of their process.
+    if (application.has_slow_trials && !try_together(application, schedules, options, take)) return;
+    while (index < schedules.size()) {
+        if (!take(run_isolated(application, schedules[index], options))) return;
+    }
+}
+
 divergence with_source(divergence found, const application& application, const schedule& schedule,
                        const isolation_options& options) {
     if (found.event == 0) return found;
@@ -169,7 +216,7 @@ std::optional<divergence> isolated_determinism(const application& application,
     if (!found) return std::nullopt;
     if (*found) return with_source(**found, application, schedule, options);
     if (application.detail_parameter.empty()) return std::nullopt;
-    // The runs in one worker share the start of their programs, which may be what differs.
+    // Details such as system calls can differ although no message does.
     partita::schedule detailed = schedule;
     detailed.application.parameters[application.detail_parameter] = "on";
     const outcome first = run_isolated(application, detailed, options);

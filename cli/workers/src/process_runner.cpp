@@ -51,8 +51,9 @@ struct process_runner::pool {
         slots_.resize(options.jobs);
     }
 
-    void run(std::span<const trial_request> requests, const sink& done) {
+    void run(std::span<const trial_request> requests, std::size_t window, const sink& done) {
         if (leak_) return;
+        window_ = window;
         requests_ = requests;
         done_ = &done;
         undispatched_ = delivered_ = 0;
@@ -124,8 +125,13 @@ struct process_runner::pool {
 
     // ---- dispatch ----
 
+    /// The first request that must not be read yet.
+    [[nodiscard]] std::size_t window_end() const {
+        return delivered_ + std::min(window_, requests_.size() - delivered_);
+    }
+
     [[nodiscard]] bool has_work() const {
-        return leak_at_ == no_trial && (undispatched_ < requests_.size() || !returned_.empty());
+        return leak_at_ == no_trial && (undispatched_ < window_end() || !returned_.empty());
     }
 
     [[nodiscard]] bool any_outstanding() const {
@@ -158,6 +164,7 @@ struct process_runner::pool {
     }
 
     [[nodiscard]] std::size_t chunk_size() const {
+        if (window_ < requests_.size()) return 1;
         const double by_time =
             trial_ns_ > 0 ? chunk_ns / trial_ns_ : static_cast<double>(chunk_first);
         const std::size_t share =
@@ -170,7 +177,7 @@ struct process_runner::pool {
     [[nodiscard]] range take_chunk() {
         const std::size_t limit = chunk_size();
         if (returned_.empty()) {
-            const range chunk{undispatched_, std::min(limit, requests_.size() - undispatched_)};
+            const range chunk{undispatched_, std::min(limit, window_end() - undispatched_)};
             undispatched_ += chunk.count;
             return chunk;
         }
@@ -321,6 +328,8 @@ struct process_runner::pool {
         // Searches end some trials early; those are inconclusive.
         if (!is_selected || !comparable || report_.verdict == verdict::inconclusive) return;
         if (sample_.empty()) first_sample_time_ = std::time(nullptr);
+        // Of slow trials, the first and the latest.
+        if (application_.has_slow_trials && sample_.size() > 1) sample_.pop_back();
         sample_.push_back({local_.describe(requests_[delivered_]), report_.trace_hash});
     }
 
@@ -419,6 +428,7 @@ struct process_runner::pool {
     std::vector<worker_slot> slots_;
     // State of the current batch.
     std::span<const trial_request> requests_;
+    std::size_t window_ = SIZE_MAX;
     const sink* done_ = nullptr;
     std::uint64_t first_number_ = 0;  ///< trials are numbered across batches
     std::size_t undispatched_ = 0;    ///< the first index that was never dispatched
@@ -443,7 +453,12 @@ process_runner::process_runner(const application& application, fault_plan plan,
 process_runner::~process_runner() = default;
 
 void process_runner::run(std::span<const trial_request> requests, const sink& done) {
-    pool_->run(requests, done);
+    pool_->run(requests, SIZE_MAX, done);
+}
+
+void process_runner::run_ahead(std::span<const trial_request> requests, std::size_t window,
+                               const sink& done) {
+    pool_->run(requests, window, done);
 }
 
 schedule process_runner::describe(const trial_request& request) const {

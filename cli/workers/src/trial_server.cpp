@@ -71,7 +71,7 @@ class trial_server {
             request_.what = std::min(request_.what, wanted::tally);  // a survey is slow
             // Smaller than in check_determinism, because this runs often.
             const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
-            if (run_guarded(number).trace_hash != report.trace_hash) {
+            if (run_guarded(number, true).trace_hash != report.trace_hash) {
                 reply_.leak = std::min(reply_.leak, number);
             }
         }
@@ -80,14 +80,17 @@ class trial_server {
         ++reply_.count;
     }
 
-    [[nodiscard]] trial_report run_guarded(std::uint64_t number) {
+    [[nodiscard]] trial_report run_guarded(std::uint64_t number, bool is_repetition = false) {
         pulse_.begin(number + 1);
+        const auto run_with = [&](observer* listener) {
+            return is_repetition
+                       ? trials_.repeat_prepared(request_.decisions, request_.what, listener)
+                       : trials_.run_prepared(request_.decisions, request_.what, listener);
+        };
         try {
-            if (request_.what < wanted::sites) {
-                return trials_.run_prepared(request_.decisions, request_.what);
-            }
+            if (request_.what < wanted::sites) return run_with(nullptr);
             hash_publisher publisher(pulse_);
-            return trials_.run_prepared(request_.decisions, request_.what, &publisher);
+            return run_with(&publisher);
         } catch (const std::exception& error) {
             // Thrown by a property or a model's condition, which is also user code.
             return lost_report({&base_, request_.decisions, request_.what}, violation_of(error),

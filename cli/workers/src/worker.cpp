@@ -21,6 +21,7 @@
 #include <thread>
 #include <utility>
 
+#include <partita/runtime/worker_process.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
 #include <partita/text/legible.hpp>
@@ -85,6 +86,7 @@ void exit_immediately(int status, void*) {
     close_ends_of_parent();
     redirect_output();
     progress_counter = &pulse.beats;
+    is_worker_process = true;
     on_exit(&exit_immediately, nullptr);
     try {
         body(pipe, pulse);

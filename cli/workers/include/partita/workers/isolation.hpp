@@ -42,6 +42,7 @@ class process_runner final : public runner {
 
     /// Does nothing once leak() is set. Throws interrupted after a signal (see interruptions).
     void run(std::span<const trial_request>, const sink& done) override;
+    void run_ahead(std::span<const trial_request>, std::size_t window, const sink& done) override;
     [[nodiscard]] schedule describe(const trial_request&) const override;
     [[nodiscard]] decision renamed(const decision&, const name_map&) const override;
     [[nodiscard]] std::size_t batch_size() const override;
@@ -67,6 +68,11 @@ class process_runner final : public runner {
 /// ("no failures" / "signal SIGSEGV", "signal SIGABRT", "hang", "exit 3") and its trace holds all
 /// events up to the end (the worker streams them).
 [[nodiscard]] outcome run_isolated(const application&, const schedule&, const isolation_options&);
+
+/// Calls `done` with the outcome of each schedule, as from run_isolated(), until it returns false.
+/// The trials of programs share one worker, and with it what they have in common.
+void run_each_isolated(const application&, std::span<const schedule>, const isolation_options&,
+                       const std::function<bool(std::size_t index, const outcome&)>& done);
 
 /// Appends the event's source line to `first`, if debug information is available.
 [[nodiscard]] divergence with_source(divergence, const application&, const schedule&,

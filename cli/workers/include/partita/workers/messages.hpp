@@ -77,15 +77,17 @@ PARTITA_MESSAGE(schedule, application, steps, deviations)
 PARTITA_MESSAGE(violation, property, kind, explanation)
 PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
 PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, first, last, has_more)
+PARTITA_MESSAGE(output_mark, node, wording, time)
+PARTITA_MESSAGE(trial_timeline, site_times, lines)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
-                crashed_after, waited_for, operations, places)
+                crashed_after, waited_for, operations, places, timeline, initiator)
 PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)
 PARTITA_MESSAGE(possible_wait, decision, message, node, races, is_earlier)
 PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost, sites, occurred,
                 tally, virtual_time, overlapping, vain, waits, contested, commuting, unobservable,
-                named_holds, amendments)
+                named_holds, amendments, work)
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)

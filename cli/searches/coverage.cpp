@@ -1,0 +1,202 @@
+#include <cli/searches/coverage.hpp>
+
+#include <algorithm>
+#include <array>
+
+#include <partita/runtime/trace_event.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/trials/programs.hpp>
+
+#include <cli/report/certificate_text.hpp>
+#include <cli/report/outcome_text.hpp>
+
+namespace partita::cli {
+namespace {
+
+struct effect_names {
+    const char* key;
+    const char* singular;
+    const char* plural;
+};
+/// In the order of trial_tally::effect.
+constexpr effect_names effects[] = {
+    {"lost", "lost message", "lost messages"},
+    {"late", "delayed message", "delayed messages"},
+    {"doubled", "duplicated message", "duplicated messages"},
+    {"altered", "corrupted message", "corrupted messages"},
+    {"crashes", "crash", "crashes"},
+    {"restarts", "restart", "restarts"},
+    {"pauses", "pause", "pauses"},
+    {"disk_faults", "disk fault", "disk faults"},
+    {"kills", "kill", "kills"},
+    {"stops", "stop", "stops"},
+    {"freezes", "freeze", "freezes"},
+    {"resets", "reset", "resets"},
+    {"segmentations", "split or joined packet", "split or joined packets"},
+    {"stalls", "stall", "stalls"}};
+static_assert(std::size(effects) == trial_tally::effect_count);
+
+/// In the order of place_kind.
+constexpr effect_names place_names[place_kinds] = {
+    {"calls", "place at a system call", "places at system calls"},
+    {"locks", "lock operation", "lock operations"},
+    {"atomics", "atomic instruction", "atomic instructions"},
+    {"accesses", "memory access", "memory accesses"}};
+
+std::vector<std::string> stall_lines(const coverage_report& report) {
+    std::vector<std::string> lines;
+    for (std::size_t kind = 0; report.stall_places && kind < place_kinds; ++kind) {
+        const keyed<std::uint64_t>& counts = report.stall_places->at(kind).second;
+        const std::uint64_t reached = counts.back().second;
+        if (reached == 0) continue;
+        lines.push_back("at " + grouped(counts.front().second) + " of " + grouped(reached) +
+                        " reached " +
+                        (reached == 1 ? place_names[kind].singular : place_names[kind].plural));
+    }
+    if (report.stall_places && lines.empty())
+        return {"none: no finished trial ran two threads at once"};
+    return lines;
+}
+
+constexpr std::uint32_t bit_of(event_kind kind) { return 1U << static_cast<unsigned>(kind); }
+
+/// Names the event kinds in `bits`: `a timer, a disk operation`.
+std::string kinds_in(std::uint32_t bits) {
+    constexpr std::array<std::pair<event_kind, std::string_view>, 7> names{
+        {{event_kind::deliver, "a received message"},
+         {event_kind::send, "a sent message"},
+         {event_kind::fire, "a timer"},
+         {event_kind::disk, "a disk operation"},
+         {event_kind::invoke, "the start of a command"},
+         {event_kind::respond, "the end of a command"},
+         {event_kind::restart, "a restart"}}};
+    std::vector<std::string_view> present;
+    for (const auto& [kind, name] : names) {
+        if ((bits & bit_of(kind)) != 0) present.push_back(name);
+    }
+    return joined(present);
+}
+
+std::string overlap_gap(const application& application, const explore_outcome& result) {
+    if (result.overlap_violation) {
+        return "commands that overlap: two violate '" + result.overlap_violation->property +
+               "' without a fault; see clients_most";
+    }
+    if (result.most.clients > 1 || application.commands.empty()) return "";
+    return application.clients_most == 1
+               ? "commands that overlap: the application allows one client"
+               : "commands that overlap";
+}
+
+/// Lists what the bounds allow but the search did not try.
+std::vector<std::string> gaps_of(const application& application, const fault_plan& plan,
+                                 const explore_outcome& result) {
+    constexpr std::chrono::hours long_enough(24);
+    const trial_tally& most = result.most;
+    std::vector<std::string> gaps = result.left_out;
+    if (most.time < long_enough) {
+        gaps.push_back("more than " + rounded_time(most.time) + " of virtual time in one trial");
+    }
+    if (result.abandoned != 0)
+        gaps.push_back("the end of " + counted(result.abandoned, "trial") + " with a wait of " +
+                       to_text(long_wait) + " or more: ended after " +
+                       grouped(long_wait_events_max) +
+                       " events in that wait, or at one of the limits; to try a whole wait, write "
+                       "a line such as 'wait 1h' into a schedule and use run");
+    // The clients of programs need no commands, and have no events of actors.
+    if (has_own_clients(application)) return gaps;
+    if (const std::string gap = overlap_gap(application, result); !gap.empty()) gaps.push_back(gap);
+    for (std::size_t index = 0; index < result.commands.size(); ++index) {
+        if (result.commands[index] == std::array<std::uint64_t, 3>{})
+            gaps.push_back("the command " + application.commands[index].name);
+    }
+    const std::string uncrashed =
+        plan.allows(fault_kind::crash) ? kinds_in(most.kinds & ~most.crashed_after) : "";
+    if (!uncrashed.empty()) gaps.push_back("a crash right after " + uncrashed);
+    const std::uint32_t overtaken = bit_of(event_kind::deliver) | bit_of(event_kind::fire);
+    const std::string unpassed =
+        plan.reverses(fault_kind::order) || plan.reverses(fault_kind::reordering)
+            ? kinds_in(most.kinds & overtaken & ~most.waited_for)
+            : "";
+    if (!unpassed.empty()) gaps.push_back("a message delayed until after " + unpassed);
+    return gaps;
+}
+
+/// A search is saturated if its last tenth showed no new behaviour.
+bool is_saturated(const explore_outcome& result, const std::vector<std::string>& gaps) {
+    constexpr std::uint64_t least = 1'000;
+    return gaps.empty() && result.trials >= least &&
+           result.last_fresh <= result.trials - result.trials / 10;
+}
+
+}  // namespace
+
+coverage_report coverage_of(const application& app, const fault_plan& plan,
+                            const explore_outcome& result) {
+    coverage_report report;
+    for (std::size_t index = 0; index < result.commands.size(); ++index) {
+        const auto [ok, failed, unknown] = result.commands[index];
+        report.commands.push_back(
+            {app.commands[index].name, {{"ok", ok}, {"failed", failed}, {"unknown", unknown}}});
+    }
+    report.operations = only_if(!result.operations.empty(), keyed_operations(result.operations));
+    if (result.stalls) {
+        report.stall_places.emplace();
+        for (std::size_t kind = 0; kind < place_kinds; ++kind) {
+            const auto [reached, used] = result.stalls->at(kind);
+            report.stall_places->push_back(
+                {place_names[kind].key, {{"used", used}, {"reached", reached}}});
+        }
+    }
+    // The effects on programs come last.
+    const std::size_t effect_count =
+        app.runs_programs ? std::size(effects) : std::size_t{trial_tally::killed};
+    for (std::size_t index = 0; index < effect_count; ++index)
+        report.faults.emplace_back(effects[index].key, result.effects[index]);
+    report.behaviours = result.behaviours;
+    report.work = result.work;
+    for (const auto& [name, trials, work, fresh] : result.shapes)
+        report.shapes.push_back({name, {{"trials", trials}, {"work", work}, {"new", fresh}}});
+    report.last_new_behaviour = result.last_fresh;
+    report.virtual_ms_max = result.most.time / std::chrono::milliseconds(1);
+    report.clients_max = result.most.clients;
+    report.not_tried = gaps_of(app, plan, result);
+    report.saturated = is_saturated(result, report.not_tried);
+    return report;
+}
+
+std::string format_coverage(const coverage_report& report) {
+    using namespace std::chrono;
+    std::vector<std::string> commands;
+    std::uint64_t succeeded = 0;
+    for (const auto& [name, responses] : report.commands) {
+        std::vector<std::string> counts;
+        for (const auto& [kind, count] : responses)
+            if (count != 0) counts.push_back(grouped(count) + " " + kind);
+        succeeded += responses.front().second;
+        if (!counts.empty()) commands.push_back(name + " " + joined(counts));
+    }
+    if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
+    std::vector<std::string> totals;  // a partition appears as the messages that it drops
+    for (std::size_t index = 0; index < report.faults.size(); ++index) {
+        const std::uint64_t count = report.faults[index].second;
+        const char* const noun = count == 1 ? effects[index].singular : effects[index].plural;
+        if (count != 0) totals.push_back(grouped(count) + " " + noun);
+    }
+    if (totals.empty()) totals = {"no message, node or disk faults"};
+    const std::string trials =
+        "up to " + rounded_time(report.virtual_ms_max * 1ms) + " of virtual time" +
+        (report.commands.empty() ? ""
+                                 : ", " + counted(report.clients_max, "command") + " at a time");
+    const std::string coverage =
+        counted(report.behaviours, "behaviour") + ", the last new one in trial " +
+        grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");
+    return fields("commands", commands) +
+           fields("operations", report.operations ? operation_lines(*report.operations)
+                                                  : std::vector<std::string>{}) +
+           fields("effects", {joined(totals)}) + fields("stalls", stall_lines(report)) +
+           fields("trials", {trials}) + fields("coverage", {coverage}) +
+           fields("not tried", report.not_tried);
+}
+
+}  // namespace partita::cli
