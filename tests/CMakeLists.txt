@@ -122,6 +122,13 @@ if(TARGET partita_program)
     add_subdirectory(deploy)
     add_subdirectory(maelstrom)
     add_subdirectory(processes)
+    # Fails if random searches find fewer of the known bugs of actors.
+    find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+    add_test(NAME bugs.most_quick_searches_find_their_bug
+             COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/bench/bugs/main.py --quick
+                     --jobs 1 --program $<TARGET_FILE:partita_program>
+                     --results ${CMAKE_CURRENT_BINARY_DIR}/bugs)
+    set_tests_properties(bugs.most_quick_searches_find_their_bug PROPERTIES LABELS bugs TIMEOUT 600)
 endif()
 
 # libFuzzer programs over every parser of outside bytes: the preset `fuzz` builds them, and

@@ -14,12 +14,11 @@ packages_of() {
     done
 }
 
-# missing_packages GROUP...: the packages that are not installed.
+# missing_packages NAME...: those that are not installed.
 missing_packages() {
-    local wanted
-    mapfile -t wanted < <(packages_of "$@" | sort -u)
-    comm -23 <(printf '%s\n' "${wanted[@]}") \
-        <(dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' "${wanted[@]}" 2>/dev/null |
+    [ $# -gt 0 ] || return 0
+    comm -23 <(printf '%s\n' "$@" | sort -u) \
+        <(dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' "$@" 2>/dev/null |
             sed -n 's/^ii *//p' | sort -u)
 }
 
@@ -33,9 +32,16 @@ apt() {
         apt-get -y -q -o DPkg::Lock::Timeout=300 "$@" </dev/null
 }
 
-# install_packages GROUP...: installs missing packages. Updates the package lists only if the first
-# attempt fails, and shows apt's output only if the second fails too.
+# install_packages GROUP...: installs the missing packages of these groups.
 install_packages() {
+    local names
+    mapfile -t names < <(packages_of "$@")
+    install_named_packages "${names[@]}"
+}
+
+# install_named_packages NAME...: updates the package lists only if the first attempt fails, and
+# shows apt's output only if the second fails too.
+install_named_packages() {
     local missing log
     if ! command -v dpkg-query >/dev/null; then
         say "not a Debian system: install what tools/packages.txt names yourself"

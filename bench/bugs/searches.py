@@ -1,0 +1,134 @@
+"""Runs one search of the benchmark, judges its result, and keeps that for a later run."""
+
+import hashlib
+import json
+import subprocess
+import tempfile
+import time
+from dataclasses import asdict, dataclass
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from entries import FOLDER, Entry
+
+VIOLATED = 1
+OTHER_BUGS_MAX = 4
+
+
+@dataclass(frozen=True)
+class Search:
+    program: Path
+    entry: Entry
+    seed: int
+    limit: tuple[str, str]  # `--trials N` or `--budget DURATION`
+
+
+@dataclass
+class Result:
+    outcome: str  # "found", "other" (another failure), "none" or "error"
+    trials: int = 0
+    seconds: float = 0
+    operations: int | None = None  # of the clients; older builds do not count them
+    shape: str = ""
+    violation: str = ""
+    schedule: str = ""
+    shrink_seconds: float | None = None
+    why_seconds: float | None = None
+
+
+@cache
+def digest_of(path: Path) -> str:
+    """Of a file, or of all files in a folder."""
+    digest = hashlib.sha256()
+    for each in sorted(path.rglob("*")) if path.is_dir() else [path]:
+        if each.is_file():
+            digest.update(each.read_bytes())
+    return digest.hexdigest()[:12]
+
+
+def partita(search: Search, *arguments: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(
+        [str(search.program), *arguments], cwd=search.entry.directory, stdin=subprocess.DEVNULL,
+        capture_output=True, text=True, check=False)
+
+
+def operations_in(report: dict[str, Any]) -> int | None:
+    counts = report.get("tested", {}).get("operations")
+    return None if counts is None else sum(sum(each.values()) for each in counts.values())
+
+
+def seconds_to_explain(search: Search, counterexample: str, corpus: Path) -> float:
+    start = time.monotonic()
+    partita(search, "why", counterexample, "--corpus", str(corpus))
+    return time.monotonic() - start
+
+
+def judge(search: Search, report: dict[str, Any], corpus: Path) -> Result:
+    entry = search.entry
+    result = Result("none", report["trials"], report["seconds"], operations_in(report))
+    if report["verdict"] != "violated":
+        return result
+    result.violation = "{property}: {kind}: {explanation}".format(**report["violation"])
+    result.shape = report.get("found_by", "")
+    if report["counterexamples"]:
+        counterexample = report["counterexamples"][0]
+        shown = partita(search, "corpus", "show", counterexample, "--corpus", str(corpus))
+        result.schedule = shown.stdout[shown.stdout.find("partita schedule"):]
+        if entry.is_program:
+            result.why_seconds = seconds_to_explain(search, counterexample, corpus)
+    is_expected = not entry.is_control and entry.is_shown_by(result.violation, result.schedule)
+    result.outcome = "found" if is_expected else "other"
+    return result
+
+
+def explore(search: Search, corpus: Path, options: list[str]) -> Result:
+    start = time.monotonic()
+    process = partita(
+        search, "explore", search.entry.subject, *search.entry.options, *search.limit,
+        "--seed", str(search.seed), "--jobs", "1", "--json", "--corpus", str(corpus), *options)
+    seconds = time.monotonic() - start
+    try:
+        report = json.loads(process.stdout)
+    except json.JSONDecodeError:
+        return Result("error", violation=process.stderr.strip())
+    if report.get("nondeterminism"):
+        return Result("error", violation="nondeterministic")
+    result = judge(search, report, corpus)
+    if "--no-shrink" not in options and process.returncode == VIOLATED:
+        # With the confirmation of the counterexample, which the user waits for too.
+        result.shrink_seconds = seconds - result.seconds
+    return result
+
+
+def run(search: Search, shrinks: bool) -> Result:
+    with tempfile.TemporaryDirectory() as folder:
+        corpus = Path(folder) / "found.db"
+        result = explore(search, corpus, [] if shrinks else ["--no-shrink", "--no-save"])
+        for _ in range(OTHER_BUGS_MAX if search.entry.skips_others else 0):
+            if result.outcome != "other":
+                break
+            later = explore(search, corpus, ["--skip-known"])
+            if later.outcome == "error":  # an older build does not have the option
+                break
+            result = later
+    return result
+
+
+def result_of(search: Search, store: Path, shrinks: bool) -> Result:
+    """Runs the search, unless the store has its result for the same build and programs."""
+    entry = search.entry
+    shrinks = entry.skips_others or (shrinks and (entry.is_program or bool(entry.needs)))
+    identity = json.dumps([asdict(search.entry), search.limit, shrinks,
+                           search.entry.is_program and digest_of(FOLDER / "programs")])
+    name = f"{search.entry.name}-{search.seed}-{hashlib.sha256(identity.encode()).hexdigest()[:8]}"
+    file = store / digest_of(search.program) / f"{name}.json"
+    if file.exists():
+        return Result(**json.loads(file.read_text(encoding="utf-8")))
+    result = run(search, shrinks)
+    if result.outcome != "error":
+        file.parent.mkdir(parents=True, exist_ok=True)
+        draft = file.with_suffix(".part")
+        draft.write_text(json.dumps(asdict(result)), encoding="utf-8")
+        draft.replace(file)
+    return result

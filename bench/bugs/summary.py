@@ -1,0 +1,90 @@
+"""Turns the results of searches into the figures of the benchmark."""
+
+import statistics
+from collections import Counter
+from dataclasses import dataclass
+
+from entries import Entry
+from searches import Result
+
+
+@dataclass
+class Row:
+    entry: Entry
+    results: list[Result]  # by seed
+
+    def count(self, outcome: str) -> int:
+        return sum(result.outcome == outcome for result in self.results)
+
+    def median(self, key: str) -> float | None:
+        """A search that missed the bug counts as more expensive than all others."""
+        costs = sorted(getattr(each, key) for each in self.results if each.outcome == "found")
+        middle = (len(self.results) - 1) // 2
+        return costs[middle] if middle < len(costs) else None
+
+
+def median_of(rows: list[Row], key: str) -> float | None:
+    values = [getattr(each, key) for row in rows for each in row.results if each.outcome == "found"]
+    values = [each for each in values if each is not None]
+    return statistics.median(values) if values else None
+
+
+@dataclass
+class Totals:
+    bugs: int
+    bugs_found_by_most_seeds: int
+    searches: int
+    searches_that_found: int
+    false_alarms: int
+    errors: int
+    median_shrink_seconds: float | None
+    median_why_seconds: float | None
+    finds_by_shape: dict[str, int]
+
+    @property
+    def share(self) -> float:
+        return self.searches_that_found / self.searches if self.searches else 1
+
+
+def totals_of(rows: list[Row]) -> Totals:
+    bugs = [row for row in rows if not row.entry.is_control]
+    programs = [row for row in bugs if row.entry.is_program]
+    shapes = Counter(each.shape for row in bugs for each in row.results
+                     if each.outcome == "found" and each.shape)
+    return Totals(
+        bugs=len(bugs),
+        bugs_found_by_most_seeds=sum(2 * row.count("found") > len(row.results) for row in bugs),
+        searches=sum(len(row.results) for row in bugs),
+        searches_that_found=sum(row.count("found") for row in bugs),
+        false_alarms=sum(row.count("other") for row in rows if row.entry.is_control),
+        errors=sum(row.count("error") for row in rows),
+        median_shrink_seconds=median_of(programs, "shrink_seconds"),
+        median_why_seconds=median_of(programs, "why_seconds"),
+        finds_by_shape=dict(shapes.most_common()))
+
+
+def format_cell(row: Row) -> str:
+    if row.entry.is_control:
+        text = "ALARM" if row.count("other") else "silent"
+        text += f" in {sum(each.trials for each in row.results):,} trials"
+    else:
+        text = f"{row.count('found'):2} of {len(row.results)}"
+        trials, seconds = row.median("trials"), row.median("seconds")
+        if trials is not None:
+            text += f" {trials:6,} trials {seconds:5.1f} s"
+        if row.count("other"):
+            text += f" ({row.count('other')} other)"
+    return text + (" ERROR" if row.count("error") else "")
+
+
+def format_totals(totals: Totals) -> str:
+    text = (f"{totals.searches_that_found} of {totals.searches} searches found their bug; "
+            f"{totals.bugs_found_by_most_seeds} of {totals.bugs} bugs by most seeds; "
+            f"false alarms: {totals.false_alarms}")
+    if totals.median_shrink_seconds is not None and totals.median_why_seconds is not None:
+        text += (f"\n    median: shrunk in {totals.median_shrink_seconds:.1f} s, "
+                 f"explained in {totals.median_why_seconds:.1f} s")
+    if totals.finds_by_shape:
+        shapes = ", ".join(f"{name} {count}" for name, count in totals.finds_by_shape.items())
+        text += f"\n    found by: {shapes}"
+    return text
