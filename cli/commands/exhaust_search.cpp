@@ -100,8 +100,10 @@ std::filesystem::path project_of(const application& app) {
 void describe_findings(const subject& target, const fault_plan& plan, process_runner& trials,
                        search_result& result) {
     certificate& found = result.found;
-    if (plan.allows(fault_kind::crash))
+    if (plan.allows(fault_kind::crash)) {
+        (void)trials.describe({&target.base});  // adds the plan's actions to the vocabulary
         result.never_crashed = events_without_crash(trials.words(), found.tried);
+    }
     if (found.lost != 0) {
         found.complete = false;
         found.bound += (found.bound.empty() ? "" : "; ") + std::string("nothing tried beyond ") +

@@ -81,8 +81,8 @@ TEST(certificate, includes_a_restart_where_heartbeats_never_stop) {
     plan.skips_unobservable = true;
     local_runner trials(target, plan);
     const certificate result = exhaust_dynamic(trials, undisturbed(target));
-    EXPECT_EQ(result.schedules, 214U);
-    EXPECT_EQ(result.executions, 210U);
+    EXPECT_EQ(result.schedules, 218U);
+    EXPECT_EQ(result.executions, 214U);
 }
 
 /// Without an overlay, `membership` sends nothing.

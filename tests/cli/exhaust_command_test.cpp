@@ -156,7 +156,7 @@ TEST(exhaust_command, reports_all_bounds_and_whether_they_excluded_schedules) {
         << one;
     const auto all = here.call(
         words("exhaust lampson-2pc --nodes 3 --kinds crash:good --tolerance 3 --json --no-save"));
-    EXPECT_EQ(all.json()["schedules"], 1375) << all;
+    EXPECT_EQ(all.json()["schedules"], 1391) << all;
     const auto unreduced =
         here.call(words("exhaust lampson-2pc --nodes 3 --kinds crash:good "
                         "--tolerance 3 --all-faults --json --no-save"));

@@ -16,6 +16,8 @@ PARTITA = os.path.abspath(sys.argv.pop(1))
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[1] / "examples" / "processes"
 IMPORTS = "import ctypes, os, socket, sys, time\n"
+# A search prints this after ten seconds, so it depends on the speed of the computer.
+PROGRESS = re.compile(r"^.*: [\d,]+ trials?, .* faults?\n", re.MULTILINE)
 os.environ["PATH"] = "/usr/bin:/bin"
 
 
@@ -28,7 +30,7 @@ class Case(unittest.TestCase):
     def partita(self, *words: str, code: int = 0) -> str:
         result = subprocess.run([PARTITA, *words], capture_output=True, text=True)
         self.assertEqual(result.returncode, code, result.stdout + result.stderr)
-        return result.stdout + result.stderr
+        return result.stdout + PROGRESS.sub("", result.stderr)
 
     def cluster(self, *lines: str) -> str:
         pathlib.Path("a.cluster").write_text("\n".join(["app processes", *lines]))

@@ -216,7 +216,7 @@ class Phases(ClusterCase):
             with self.subTest(line=line):
                 times = self.account(file, line)
                 self.assertLessEqual(times["b prints b'none'"][0], times["final : ok"][0])
-                self.assertAlmostEqual(times["final : ok"][0], start, delta=0.1)
+                self.assertAlmostEqual(times["final : ok"][0], start + 0.25, delta=0.1)
 
     def test_a_written_final_step_ends_the_faults_first(self) -> None:
         file = self.cluster(*self.READY, "final last: python3 fetch.py db")

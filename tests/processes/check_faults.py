@@ -45,8 +45,9 @@ else:
     os.write(file, b'a'), os.write(file, b'b')
 """
 # Wrong: it handles errors, but not the end of file.
-IGNORES_END = CONNECT + """link.settimeout(1)
+IGNORES_END = """time.sleep(1)
 try:
+    link = socket.create_connection(('n1', 7), 1)
     for _ in range(10): link.send(b'x'), time.sleep(0.3), link.recv(1)[0]
 except OSError:
     pass

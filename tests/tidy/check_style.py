@@ -75,6 +75,7 @@ def library_of(path):
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
            "runtime/processes/src/guest_process.cpp", "runtime/processes/src/launch.cpp",
+           "runtime/processes/src/cycle_counter.cpp",
            "examples/threads/")
 
 # The folders of the guest kernel. Each may include only earlier ones.

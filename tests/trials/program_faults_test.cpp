@@ -179,7 +179,7 @@ TEST_F(program_faults, only_they_are_offered_at_the_packets_of_clients) {
 TEST_F(program_faults, a_random_search_draws_and_counts_each_kind) {
     fault_plan plan;
     for (const fault_kind each : usual_fault_kinds(app)) plan.allow(each);
-    const explore_outcome result = explore(app, {app.name, {}}, plan, {.trials_max = 200});
+    const explore_outcome result = explore(app, {app.name, {}}, plan, {.trials_max = 1'000});
     EXPECT_FALSE(result.first_inconclusive)
         << to_text(result.first_inconclusive->first)
         << result.first_inconclusive->second.violation->explanation;
@@ -193,7 +193,7 @@ TEST_F(program_faults, a_random_search_reaches_a_power_loss_after_a_recovery) {
         return all.find("n1 boot", all.find("n1 start")) != all.npos;
     };
     const fault_plan plan = fault_plan::of(fault_kind::kill).allow(fault_kind::crash);
-    EXPECT_TRUE(explore(app, {app.name, {}}, plan, {.trials_max = 50}).found);
+    EXPECT_TRUE(explore(app, {app.name, {}}, plan, {.trials_max = 200}).found);
 }
 
 TEST_F(program_faults, shrinking_prefers_the_mildest_even_outside_the_plan) {

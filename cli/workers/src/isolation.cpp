@@ -214,14 +214,17 @@ std::optional<divergence> isolated_determinism(const application& application,
     const auto found = call_in_worker<std::optional<divergence>>(
         [&] { return check_determinism(application, schedule); }, options.watchdog);
     if (!found) return std::nullopt;
-    if (*found) return with_source(**found, application, schedule, options);
-    if (application.detail_parameter.empty()) return std::nullopt;
-    // Details such as system calls can differ although no message does.
+    const auto plain = [&]() -> std::optional<divergence> {
+        if (!*found) return std::nullopt;
+        return with_source(**found, application, schedule, options);
+    };
+    if (application.detail_parameter.empty()) return plain();
+    // Details such as system calls differ before any message does, or although none does.
     partita::schedule detailed = schedule;
     detailed.application.parameters[application.detail_parameter] = "on";
     const outcome first = run_isolated(application, detailed, options);
     const outcome second = run_isolated(application, detailed, options);
-    if (first.trace_hash == second.trace_hash) return std::nullopt;
+    if (first.trace_hash == second.trace_hash) return plain();
     return first_divergence(first.trace, second.trace);
 }
 

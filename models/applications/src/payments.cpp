@@ -19,14 +19,14 @@ constexpr planted_bug planted[] = {
      "Mohan et al., ARIES, 1992: recovery must be repeatable",
      R"(app payments bug=erases-journal-first
 n1 pay n2
-restart n2 at send n2 -> n1 receipt #1
-restart n2 at sync #3
+restart n1 at receive n2 -> n1 receipt #1
+restart n1 at sync #3
 )"},
     {"Y2", "trusts-sender", "a credit is confirmed unsynced, because its sender keeps it in memory",
      "well known", R"(app payments bug=trusts-sender
 n1 pay n2
-restart n1 after n2 -> n1 receipt #1
-restart n2 at timer flush #1
+restart n1 at sync #3
+restart n2 after n1 -> n2 credit #1
 )"},
     {"Y3", "forgets-credits", "a restarted node accepts the last credit again",
      "Lampson, Reliable messages and connection establishment, 1993",

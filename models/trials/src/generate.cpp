@@ -65,7 +65,9 @@ bool names_object(const command& request) {
            !parse_duration(request.arguments.front());
 }
 
-bool is_crash(const deviation& line) { return line.action == "crash" || line.action == "restart"; }
+bool is_crash(const deviation& line) {
+    return line.action == "crash" || line.action == "restart" || line.action == "kill";
+}
 
 fault_step ending_of(const application& application, const fault_step& start) {
     const auto fault = parse_fault(application, start);
@@ -138,8 +140,13 @@ void schedule_generator::begin_draw() {
     time_scale_ms_ = 0;
     injects_late_ = random_.chance(1, 4);
     in_use_ = commands_;
-    if (random_.chance(2, 3))
+    // Among many commands, halves would rarely be just the two that matter.
+    constexpr std::size_t commands_few = 4;
+    if (commands_.size() > commands_few && random_.chance(1, 4)) {
+        in_use_ = {pick(commands_, random_), pick(commands_, random_)};
+    } else if (random_.chance(2, 3)) {
         std::erase_if(in_use_, [this](const auto*) { return random_.chance(1, 2); });
+    }
     if (in_use_.empty()) in_use_ = commands_;
     clients_ = draw_clients();
     tests_overlap_ =

@@ -35,6 +35,7 @@ inline constexpr std::string_view jittering_latency = "uniform:100us..2ms";
 /// as a value, and repeating it would hide which command wrote it.
 [[nodiscard]] bool names_object(const command&);
 
+/// Also true for a kill.
 [[nodiscard]] bool is_crash(const deviation&);
 
 /// A partition between the first `count` nodes and the others.

@@ -87,25 +87,29 @@ command schedule_generator::draw_command_after(const std::string& previous) {
     return request;
 }
 
-/// Changing commands on one object, each after a wait of its own scale. Often a node misses some of
-/// them, and returns with an old state.
+/// Changing commands on one object, with long pauses. A fault begins before or just after one of
+/// them, so a node misses it and returns with an old state.
 schedule schedule_generator::draw_one_object() {
     schedule draft = draw_empty();
+    in_use_ = commands_;
     std::string previous;
+    const auto draw_next = [&] {
+        command request = draw_command_after(previous);
+        previous = request.name;
+        return step{std::move(request)};
+    };
     // Periodic work and expiry take longer than a command.
-    const auto draw_pause = [this] { return draw_wait(0, std::int64_t{250} << random_.below(6)); };
+    const auto draw_pause = [this] { return draw_wait(0, std::int64_t{500} << random_.below(5)); };
+    draft.steps = {draw_next(), draw_pause()};
     for (std::uint64_t parts = 1 + random_.below(3); parts > 0; --parts) {
         std::vector<step> steps;
-        for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
-            steps.emplace_back(draw_command_after(previous));
-            previous = std::get<command>(steps.back()).name;
-            if (random_.chance(left > 1 ? 3 : 1, 4)) steps.push_back(draw_pause());
-        }
-        const auto fault = can_cut() && random_.chance(2, 3)
-                               ? draw_cut_around(pick(nodes_, random_))
-                               : draw_fault(kinds_);
-        if (draft.steps.empty()) draft.steps = {draw_command_after(previous), draw_pause()};
-        add_during(fault, std::move(steps), draft);
+        (random_.chance(1, 2) ? steps : draft.steps).push_back(draw_next());
+        steps.push_back(draw_pause());
+        steps.push_back(draw_next());
+        add_during(can_cut() && random_.chance(3, 4) ? draw_cut_around(pick(nodes_, random_))
+                                                     : draw_fault(kinds_),
+                   std::move(steps), draft);
+        if (random_.chance(1, 2)) draft.steps.push_back(draw_pause());
     }
     return draft;
 }
@@ -126,7 +130,8 @@ void schedule_generator::learn_leader(const schedule& input, const trial_report&
 
 schedule schedule_generator::draw_first_leader() {
     schedule draft = draw_empty();
-    if (random_.chance(1, 4)) {
+    // Some systems elect a leader only when there is work.
+    if (random_.chance(1, 2)) {
         draft.steps.emplace_back(*draw_command());
         std::get<command>(draft.steps.back()).background = false;
     }
@@ -145,7 +150,10 @@ schedule schedule_generator::draw_at_leader() {
     const tried_schedule& origin = pick((series.all.empty() ? led_.front() : series).all, random_);
     schedule draft = origin.schedule;
     // A series that keeps to one command leaves more of its effects to conflict.
-    if (random_.chance(3, 4)) use_only_last_command_of(draft);
+    if (random_.chance(2, 3)) {
+        in_use_ = {pick(commands_, random_)};
+        if (fault_count(draft) != 0) use_only_last_command_of(draft);
+    }
     add_act_at(origin.initiator, draft);
     return draft;
 }
@@ -183,20 +191,25 @@ void schedule_generator::add_act_at(node_id leader, schedule& draft) {
         draft.steps.push_back(draw_wait(0, scale / 2));
     }
     const node_id victim = random_.chance(3, 4) ? leader : draw_node_except(leader);
+    // A mute leader still accepts commands from everywhere.
+    const bool is_mute = plan_.allows(fault_kind::omission) && random_.chance(was_slow ? 3 : 1, 4);
     std::optional<fault_step> fault;
-    if (was_slow && plan_.allows(fault_kind::omission) && random_.chance(3, 4)) {
+    if (is_mute) {
         fault = send_omission(victim.name());
     } else if (plan_.allows(fault_kind::partition) && random_.chance(7, 8)) {
         fault = draw_cut_around(victim);
     } else {
         fault = draw_fault(kinds_, victim.name());
     }
-    std::vector<step> act;
     // Another node falls behind, and need not be replaced.
     const bool is_leader = victim == leader;
-    for (auto left = is_leader ? pick(command_counts, random_) : 1 + random_.below(4); left > 0;
-         --left)
-        act.emplace_back(draw_command_at(random_.chance(7, 8) ? leader : pick(nodes_, random_)));
+    // The other nodes may notice the failure only through a command.
+    const bool is_everywhere = random_.chance(is_mute && !was_slow ? 6 : 1, 8);
+    std::vector<step> act;
+    for (auto left = is_leader && !is_everywhere ? pick(command_counts, random_)
+                                                 : 2 + random_.below(3);
+         left > 0; --left)
+        act.emplace_back(draw_command_at(is_everywhere ? pick(nodes_, random_) : leader));
     act.push_back(is_leader ? draw_wait(2 * scale, 4 * scale) : draw_wait(scale / 2, 3 * scale));
     add_during(fault, std::move(act), draft);
 }

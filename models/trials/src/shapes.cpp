@@ -74,7 +74,7 @@ constexpr std::array shapes{
           of_workloads<&actors::draw_rotation>},
     shape{"split", 0, 80, for_workloads<&actors::can_split>, of_workloads<&actors::draw_split>},
     shape{"quorums", 10, 3, for_workloads<&actors::can_cut>, of_workloads<&actors::draw_quorums>},
-    shape{"one object", 12, 3, for_workloads<&actors::has_commands>,
+    shape{"one object", 18, 3, for_workloads<&actors::has_commands>,
           of_workloads<&actors::draw_one_object>},
     // Changes to an earlier trial.
     shape{"at the leader", 10, 40, for_workloads<&actors::can_rotate>,
