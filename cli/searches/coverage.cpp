@@ -97,6 +97,9 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
     if (most.time < long_enough) {
         gaps.push_back("more than " + rounded_time(most.time) + " of virtual time in one trial");
     }
+    if (result.without_success != 0)
+        gaps.push_back("the history of " + counted(result.without_success, "trial") +
+                       " whose faults let no operation succeed");
     if (result.abandoned != 0)
         gaps.push_back("the end of " + counted(result.abandoned, "trial") + " with a wait of " +
                        to_text(long_wait) + " or more: ended after " +

@@ -210,13 +210,13 @@ class Phases(ClusterCase):
     def test_no_packet_is_delayed_once_the_final_clients_have_started(self) -> None:
         file = self.cluster("node a: python3 server.py", "final: true",
                             "node b: sh -c 'sleep 3; python3 fetch.py a; cat'")
-        for line, start in [("delay a -> b tcp_data #1 by 1h", 3603),
-                            ("pause a at send a -> b tcp_data #1 for 1m", 63),
-                            ("pause b at receive a -> b tcp_data #1 for 1h", 6)]:
+        for line, start in [("delay a -> b tcp_data #1 by 1h", 3604),
+                            ("pause a at send a -> b tcp_data #1 for 1m", 64),
+                            ("pause b at receive a -> b tcp_data #1 for 1h", 7)]:
             with self.subTest(line=line):
                 times = self.account(file, line)
                 self.assertLessEqual(times["b prints b'none'"][0], times["final : ok"][0])
-                self.assertAlmostEqual(times["final : ok"][0], start + 0.25, delta=0.1)
+                self.assertAlmostEqual(times["final : ok"][0], start, delta=0.1)
 
     def test_a_written_final_step_ends_the_faults_first(self) -> None:
         file = self.cluster(*self.READY, "final last: python3 fetch.py db")

@@ -31,6 +31,10 @@ bool is_inconclusive_by(std::string_view property, const trial_report& report) {
            report.violation->property == property;
 }
 
+bool has_no_success(const trial_report& report) {
+    return is_inconclusive_by("bounds", report) && report.violation->kind == no_success_kind;
+}
+
 std::uint64_t faults_begun(const schedule& input, const trial_report& report) {
     const auto begins_fault = [](const step& each) {
         const auto* const words = std::get_if<fault_step>(&each);
@@ -147,6 +151,11 @@ class random_search {
             return;
         }
         if (source_.is_discarded(report)) return;
+        // Faults may outlast a short workload. That proves nothing, but leaves nothing open either.
+        if (outcome_.trials > 1 && has_no_success(report) && fault_count(input) != 0) {
+            ++outcome_.without_success;
+            return;
+        }
         update_maxima(report.tally);
         if (is_inconclusive && ++outcome_.inconclusive == 1)
             outcome_.first_inconclusive.emplace(input, report);

@@ -274,8 +274,10 @@ shrink_options usual_shrink_options(const application& application, const schedu
     constexpr std::uint64_t programs_work = 16'000'000;
     constexpr std::uint64_t stalls_work = 64'000'000;
     constexpr std::uint64_t trials_min = 24;
+    constexpr std::uint64_t short_trial_work = 250'000;
+    const bool has_short_stalls = stall_count(failing) != 0 && report.work <= short_trial_work;
     const std::uint64_t work = !application.has_slow_trials ? actors_work
-                               : stall_count(failing) != 0  ? stalls_work
+                               : has_short_stalls           ? stalls_work
                                                             : programs_work;
     shrink_options options;
     options.work_max = std::max(work, trials_min * report.work);

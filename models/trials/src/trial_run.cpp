@@ -297,8 +297,8 @@ class trial_run final : private venue, private trial_control {
     }
 
     void fill_tally(outcome& report) {
-        if (timeline_) report.tally.timeline = timeline_->take();
         report.tally = meter_->take_tally(nemesis_.programs().counts());
+        if (timeline_) report.tally.timeline = timeline_->take();
         for (const output_mark& each : report.tally.timeline.lines)
             report.tally.behaviours.push_back(each.wording);
         if (threads_ && is_survey_) report.tally.places = threads_->survey();

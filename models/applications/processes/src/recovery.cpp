@@ -21,7 +21,15 @@ constexpr int late_fault_seconds_max = 10;
 /// Delayed packets and late faults extend a wait to at most this multiple of the bound.
 constexpr int bounds_per_wait_max = 3;
 
-constexpr duration final_start_grid = std::chrono::milliseconds(250);
+/// Final clients that begin at the same time in two trials share their start, so they begin at one
+/// of few times.
+duration wait_for_round_time(duration now) {
+    constexpr duration grid_max = std::chrono::seconds(4);
+    constexpr int points_min = 4;  // before `now`
+    duration grid = std::chrono::milliseconds(250);
+    while (grid < grid_max && 2 * grid * points_min <= now) grid *= 2;
+    return (grid - now % grid) % grid;
+}
 
 /// An operation of the printed history, and the line that began it.
 struct printed_operation {
@@ -89,8 +97,7 @@ class recovery {
             end_faults();
             trial_.settle();  // waits for delayed packets
             if (!wait_for_servers()) return;
-            // Final clients that begin at the same time in two trials share their start.
-            wait(final_start_grid - control_.now().time_since_epoch() % final_start_grid);
+            wait(wait_for_round_time(control_.now().time_since_epoch()));
         }
         if (!finals.empty()) run_final_clients(finals);
     }

@@ -90,7 +90,7 @@ std::optional<finding> check_history(const history_checker* checker, const name_
     if (outcome->verdict == verdict::violated) return finding_of(outcome);
     if (is_cut_short) return std::nullopt;
     if (std::ranges::count(*operations, response_kind::ok, &client_operation::outcome) == 0)
-        throw bound_reached{"no operation of a client succeeded"};
+        throw bound_reached{no_success_kind};
     return finding_of(outcome);
 }
 

@@ -166,7 +166,9 @@ const moment* program_generator::draw_moment(const placement_rule& rule,
                                              const moment_filter& filter,
                                              const timed_faults& faults) {
     using series_list = std::map<std::uint64_t, std::vector<const moment*>>;
-    std::map<moment_kind, series_list> choices;
+    std::map<node_id, std::map<moment_kind, series_list>> by_node;
+    // Otherwise a node that clients never call would get few faults.
+    const bool is_node_first = random_.chance(1, 2);
     for (const moment& each : trial.moments) {
         if (each.time < filter.begin || each.time > filter.end || each.node == filter.except ||
             (filter.only != node_id{} && each.node != filter.only) || !plan_.covers(each.node) ||
@@ -176,9 +178,12 @@ const moment* program_generator::draw_moment(const placement_rule& rule,
         if (faulty.contains(each.node) ||
             (row_of(rule.kind).makes_faulty && faulty.size() >= plan_.tolerance))
             continue;
-        choices[each.kind][each.series].push_back(&each);
+        by_node[is_node_first ? each.node : node_id{}][each.kind][each.series].push_back(&each);
     }
-    if (choices.empty()) return nullptr;
+    if (by_node.empty()) return nullptr;
+    const auto& choices =
+        std::next(by_node.begin(), static_cast<std::ptrdiff_t>(random_.below(by_node.size())))
+            ->second;
     const series_list& all_series =
         pick_weighted(choices, random_, [&](const auto& it) {
             return rule.at_moments.at(static_cast<std::size_t>(it.first));

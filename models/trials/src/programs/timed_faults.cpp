@@ -98,9 +98,7 @@ schedule timed_faults::to_schedule() const {
         wait_until(time);
         output.steps.emplace_back(fault);
     }
-    // With whole seconds, the final clients of many trials begin at one time, and share their
-    // start.
-    wait_until(std::chrono::floor<std::chrono::seconds>(last_end_) + 1s);
+    wait_until(last_end_ + 100ms);
     return canonical(std::move(output));
 }
 

@@ -13,6 +13,9 @@
 /// The history of clients that are programs, which is in the notes of a trace.
 namespace partita {
 
+/// The kind of an inconclusive trial whose history has no operation that succeeded.
+inline constexpr std::string_view no_success_kind = "no operation of a client succeeded";
+
 /// A note: one event, in a form that read_history() accepts.
 struct history_line {
     std::string line;
