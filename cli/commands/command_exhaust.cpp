@@ -233,7 +233,8 @@ int exhaust(const session& invocation, exhaust_arguments args) {
     const subject target = subject_of(invocation, args.trial);
     if (has_default_program_faults(args.plan, target)) {
         // Programs have thousands of sites, so pairs of faults would take days.
-        if (args.space == "dynamic" && !args.deviations) args.deviations = 1;
+        if (args.space == "dynamic" && !args.deviations)
+            args.deviations = std::max<std::uint64_t>(args.plan.crashes.value_or(1), 1);
         if (args.space == "static" || args.space == "worklist") args.plan.kinds = "omission";
     }
     fault_plan plan = exhaustive_plan_of(args.plan, target);

@@ -47,7 +47,9 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
                    const search_extension::preparation& setup, findings& store) {
     explore_options options = args.options;
     options.seed = *args.seed;
-    options.trials_max = args.trials.value_or(options.trials_max);
+    // The usual number would end a search of programs long before its budget.
+    if (args.trials || (args.budget && target.app.runs_programs))
+        options.trials_max = args.trials.value_or(UINT64_MAX);
     if (target.has_schedule) options.base = target.base;
     // Store it before shrinking, which may take long.
     options.found = [&](const schedule& failing, const trial_report& report) {
@@ -68,7 +70,7 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
                           .budget = setup.budget ? setup.budget : args.budget,
                           .overrun = setup.overrun,
                           .keeps_going = args.keeps_going,
-                          .skipped_causes = args.skips_known ? known_causes(target.app, args.corpus)
+                          .skipped_causes = args.skips_known ? known_causes(target, args.corpus)
                                                              : std::vector<failure_cause>{},
                           .on_shrunk = on_shrunk},
                          isolation);
@@ -97,6 +99,9 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
 
 /// The verdict of the whole search.
 verdict verdict_of(const exploration& result, const explore_arguments& args) {
+    for (const bug_group& each : result.groups) {
+        if (each.shrunk.report.verdict == verdict::violated) return verdict::violated;
+    }
     if (result.smallest) return result.smallest->report.verdict;
     if (result.outcome.report) return result.outcome.report->verdict;
     const bool untested = args.all_occur && std::ranges::count(result.outcome.occurred, 0U) != 0;
@@ -203,8 +208,9 @@ std::string format_varied_parameters(const application_reference& reference) {
 /// Formats the verdict, then the counterexample or the first inconclusive trial.
 std::string format_result(const explore_report& report) {
     const auto& finding = report.finding.group;
-    std::string text =
-        format_verdict(report.verdict, finding ? finding->violation.value_or_null : std::nullopt);
+    // The first of several bugs may be only a bound.
+    std::string text = format_verdict(finding ? finding->shrunk.report.verdict : report.verdict,
+                                      finding ? finding->violation.value_or_null : std::nullopt);
     if (report.verdict == verdict::holds) {
         text = report.known_failures.value_or(0) == 0
                    ? "verdict: holds in the trials that ran\n"
@@ -255,14 +261,17 @@ std::string format_search(const explore_report& report) {
     if (report.known_failures)
         counts += ", " + grouped(*report.known_failures) + " with a known failure";
     const std::string limit =
-        report.out_of_time && report.args.budget && !report.result.outcome.found
+        report.out_of_time && report.args.budget &&
+                (report.args.keeps_going || !report.result.outcome.found)
             ? "until the budget of " + to_text(*report.args.budget) + " was used up (--budget)"
             : "";
     const bool draws_sizes = has_own_clients(report.target.app) && !report.target.has_schedule;
     const std::string scope = "at random: " + format_scope(report.bounds) +
                               (report.bounds.membership ? "" : ", except by lasting faults");
     return fields("searched", {counts, limit, scope,
-                               format_varied_parameters(report.target.base.application)}) +
+                               report.result.outcome.has_other_worlds
+                                   ? format_varied_parameters(report.target.base.application)
+                                   : ""}) +
            fields("settings", shared_settings(report.bounds)) +
            fields("limits", {format_limits(report.target.app.bounds)}) +
            fields("faults", draws_sizes ? drawn_bound_lines(report.bounds.plan)
@@ -373,8 +382,8 @@ void add_explore(declaration& parser, session& invocation) {
     command.number(
         {"--seed", "S", "Seed that makes the search repeatable (default: random, and printed)"}, {},
         args.seed);
-    command.number({"--trials", "N", "At most N trials (default: 10000)"}, {1, UINT64_MAX},
-                   args.trials);
+    command.number({"--trials", "N", "At most N trials (default for actors: 10000)"},
+                   {1, UINT64_MAX}, args.trials);
     command.duration(
         {"--budget", "DURATION",
          "Stop after this real time, such as 60s (default for programs, without --trials: 3m)"},

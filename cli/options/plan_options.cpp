@@ -145,7 +145,7 @@ fault_plan random_plan_of(const plan_options& options, const subject& target) {
 }
 
 bool has_default_program_faults(const plan_options& options, const subject& target) {
-    return target.app.runs_programs && !options.kinds && !options.omissions && !options.crashes &&
+    return target.app.runs_programs && !options.kinds && !options.omissions &&
            declared_faults_of(target).kinds.empty();
 }
 

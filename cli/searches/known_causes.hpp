@@ -3,13 +3,14 @@
 #include <string>
 #include <vector>
 
+#include <cli/options/trial_options.hpp>
 #include <partita/trials/causes.hpp>
 
 namespace partita::cli {
 
-/// Returns the causes of the application's counterexamples in a corpus, except those that are
+/// Returns the causes of the subject's counterexamples in a corpus that have its parameters, except those that are
 /// marked as fixed. A missing file has none. Throws failure if it is unusable.
-[[nodiscard]] std::vector<failure_cause> known_causes(const application&,
+[[nodiscard]] std::vector<failure_cause> known_causes(const subject&,
                                                       const std::string& corpus_file);
 
 }  // namespace partita::cli

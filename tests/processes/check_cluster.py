@@ -212,7 +212,7 @@ class Phases(ClusterCase):
                             "node b: sh -c 'sleep 3; python3 fetch.py a; cat'")
         for line, start in [("delay a -> b tcp_data #1 by 1h", 3604),
                             ("pause a at send a -> b tcp_data #1 for 1m", 64),
-                            ("pause b at receive a -> b tcp_data #1 for 1h", 7)]:
+                            ("pause b at receive a -> b tcp_data #1 for 1h", 6)]:
             with self.subTest(line=line):
                 times = self.account(file, line)
                 self.assertLessEqual(times["b prints b'none'"][0], times["final : ok"][0])

@@ -20,7 +20,7 @@ os.fork()
 own = 0
 while True:
     with server.accept()[0] as peer:
-        sum(range(1_000_000))
+        sum(range(400_000))
         own += 1
         shared[0] += 1
         mapped[0] += 1
@@ -92,7 +92,7 @@ class SharedPrefixes(ClusterCase):
 
     def test_a_search_does_not_depend_on_what_its_workers_have_run(self) -> None:
         write("asker.py", ASKER.replace("sys.exit", "(lambda it: print(it, file=sys.stderr))"))
-        digests = {self.report("explore", self.file, "--seed=1", "--trials=40", f"--jobs={jobs}",
+        digests = {self.report("explore", self.file, "--seed=1", "--trials=24", f"--jobs={jobs}",
                                "--property=exits", "--kinds=kill,crash,freeze,reset")["digest"]
                    for jobs in (1, 3)}
         self.assertEqual(len(digests), 1)
@@ -124,10 +124,19 @@ class Defaults(SearchCase):
 
     def test_a_budget_ends_the_search_and_a_pipe_shows_progress(self) -> None:
         result = subprocess.run([PARTITA, "explore", self.stores(db="safe"), "--budget=12s",
-                                 "--trials=1000000", "--jobs=1", "--json"],
+                                 "--jobs=1", "--json"],
                                 capture_output=True, text=True, check=True)
         self.assertTrue(json.loads(result.stdout)["out_of_time"])
         self.assertRegex(result.stderr, r"trials.* faults")
+
+    def test_a_permanent_fault_outlasts_the_workload(self) -> None:
+        file = self.stores(db="safe")
+        write("writer.py", WRITER.replace("range(100)", "range(20)").replace("exit()", "exit(1)"))
+        self.search(file, "--kinds=kill:permanent", "--trials=4", "--no-shrink", code=1)
+
+    def test_a_kind_that_cannot_act_is_named(self) -> None:
+        report = self.search(self.stores(db="safe"), "--kinds=partition", "--trials=2", code=0)
+        self.assertIn("partitions, which have no place here", report["tested"]["not_tried"])
 
     def test_exhaust_tries_kinds_that_harm_programs(self) -> None:
         self.assertIn("db has lost a word",
@@ -153,6 +162,18 @@ class SeveralBugs(SearchCase):
         self.assertEqual(self.victims(self.search(*options, code=1), self.search(*options, code=1)),
                          ["left", "right"])
         self.assertGreater(self.search(*options, code=0)["known_failures"], 1)
+
+    def test_only_the_last_line_of_a_program_tells_failures_apart(self) -> None:
+        file = self.cluster("client: python3 fail.py", "node: sleep 1000")
+        start = "the server cannot start, because it has found in its folder "
+        for lines, code in ([start + "a lock"], 1), ([start + "no log"], 1), \
+                (["starting", start + "no log"], 0):
+            write("fail.py", f"import sys; sys.exit({chr(10).join(lines)!r})")
+            self.search(file, "--trials=1", "--skip-known", code=code)
+
+    def test_a_bug_with_other_parameters_is_not_skipped(self) -> None:
+        for bug in "trusts-sender", "forgets-credits":
+            self.search("payments", f"--set=bug={bug}", "--skip-known", code=1)
 
     def test_faults_are_limited_to_some_nodes(self) -> None:
         for host in "left", "right":

@@ -273,8 +273,8 @@ TEST(disk, a_random_search_finds_the_torn_note_and_shrinks_it) {
     const auto least =
         shrink(steadied(*observed.found, trials), trials, {.weaken = weakenings(app)});
     EXPECT_EQ(to_text(least.smallest),
-              "partita schedule 1\napp notebook\nn1 lazy x\nn1 read\nrestart n1 at command #2\n"
-              "keep n1 at write db #2\n");
+              "partita schedule 1\napp notebook\nn1 lazy x\nn1 hasty x\nn1 read\n"
+              "restart n1 at sync . #2\nkeep n1 at write db #2\n");
 }
 
 }  // namespace disk_test

@@ -50,7 +50,10 @@ class plan_filter {
         faulty.insert(victims.begin(), victims.end());
         const bool covered =
             std::ranges::all_of(victims, [&](node_id id) { return plan_.covers(id); });
-        return covered && faulty.size() <= plan_.tolerance;
+        // Nodes that restart at once are never down together, so all of them count as one.
+        const bool has_restart =
+            std::ranges::any_of(restarted_, [&](node_id id) { return !faulty.contains(id); });
+        return covered && faulty.size() + (has_restart ? 1 : 0) <= plan_.tolerance;
     }
 
     bool allows(const deviation& each) {
@@ -68,10 +71,12 @@ class plan_filter {
         }
         if (action->kind == fault_kind::crash && !crash_sites_.insert(each.site.text()).second)
             return false;
-        // Nodes that restart at once are never down together, so all count as the first.
-        if (each.action == "restart" && plan_.covers(victims.front())) {
-            if (first_restart_ == node_id{}) first_restart_ = victims.front();
-            victims.front() = first_restart_;
+        if (each.action == "restart") {
+            restarted_.push_back(victims.front());
+            const bool is_allowed =
+                plan_.covers(victims.front()) && tolerates({}) && use_budget(action->kind);
+            if (!is_allowed) restarted_.pop_back();
+            return is_allowed;
         }
         if (!tolerates(victims) || !use_budget(action->kind)) return false;
         faulty_.insert(faulty_.end(), victims.begin(), victims.end());
@@ -138,7 +143,7 @@ class plan_filter {
     std::vector<open_fault> open_;
     std::vector<node_id> faulty_;  // made faulty by deviations, at unknown times
     std::set<std::string> crash_sites_;
-    node_id first_restart_;
+    std::vector<node_id> restarted_;
 };
 
 }  // namespace

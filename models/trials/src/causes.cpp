@@ -11,6 +11,8 @@
 namespace partita {
 namespace {
 
+constexpr std::string_view output_lead = "; standard error ends with: ";
+
 bool is_digit(char it) { return it >= '0' && it <= '9'; }
 
 /// Names such as `alice-0` and `etcd_server` are one word.
@@ -34,9 +36,12 @@ bool has_digit(std::string_view word) { return std::ranges::any_of(word, is_digi
 std::string symptom_of(const application& app, const violation& problem) {
     std::string symptom = problem.property + ": " + problem.kind;
     if (!app.runs_programs || problem.property != "exits") return symptom;
-    const std::string_view text = problem.explanation;
-    const std::size_t separator = text.rfind(" | ");
-    const std::uint32_t wording = wording_of(text.substr(separator == text.npos ? 0 : separator));
+    std::string_view text = problem.explanation;
+    // These precede the first quoted line and each further one.
+    if (const std::size_t first = text.find(output_lead); first != text.npos)
+        text.remove_prefix(first + output_lead.size());
+    if (const std::size_t last = text.rfind(" | "); last != text.npos) text.remove_prefix(last);
+    const std::uint32_t wording = wording_of(text);
     return symptom + ": " + to_hex(wording);
 }
 

@@ -1,6 +1,7 @@
 #include <partita/trials/explore.hpp>
 
 #include <algorithm>
+#include <array>
 #include <stdexcept>
 #include <variant>
 
@@ -52,6 +53,7 @@ class random_search {
                   const progress_function& progress)
         : bounds_are_findings_(application.bounds_are_findings),
           reports_effort_(application.has_slow_trials),
+          reference_(reference),
           options_(options),
           trials_(trials),
           progress_(progress),
@@ -139,6 +141,7 @@ class random_search {
     void take_report(const detail::drawn_trial& trial, const trial_report& report) {
         const schedule& input = trial.schedule;
         count(report);
+        outcome_.has_other_worlds = outcome_.has_other_worlds || is_other_world(input);
         if (reports_effort_) faults_ += faults_begun(input, report);
         for (const auto& [name, value] : report.amendments) amendments_[name] = value;
         if (source_.learn(trial, report)) outcome_.last_fresh = outcome_.trials;
@@ -167,6 +170,13 @@ class random_search {
             take_failure(trial, report);
     }
 
+    [[nodiscard]] bool is_other_world(const schedule& input) const {
+        return std::ranges::any_of(std::array{"seed", "latency"}, [&](const char* name) {
+            return input.application.parameters.contains(name) &&
+                   !reference_.parameters.contains(name);
+        });
+    }
+
     void take_failure(const detail::drawn_trial& trial, const trial_report& report) {
         schedule failing = with_named_events(trial.schedule, report);
         if (options_.is_known && options_.is_known(failing, report)) return;
@@ -180,6 +190,7 @@ class random_search {
     void show_progress() const {
         if (!progress_) return;
         progress status{outcome_.trials, options_.trials_max, 0, 0};
+        if (options_.trials_max == UINT64_MAX) status.trials_total.reset();
         if (reports_effort_) {
             for (const function_outcomes& each : outcome_.operations)
                 status.operations += each.ok + each.failed + each.unknown;
@@ -216,6 +227,7 @@ class random_search {
     bool bounds_are_findings_;
     bool reports_effort_;
     bool is_over_ = false;
+    const application_reference& reference_;
     const explore_options& options_;
     runner& trials_;
     const progress_function& progress_;

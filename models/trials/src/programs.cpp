@@ -22,8 +22,10 @@ bool misses_kill(const schedule& variant, const trial_report& report,
 }  // namespace
 
 bool has_own_clients(const application& app) {
-    return app.runs_programs && !app.script &&
-           std::ranges::none_of(app.commands, &command_definition::on_node);
+    const auto only_waits = [](const command_definition& it) {
+        return it.name == "sleep" || it.name == "final";
+    };
+    return app.runs_programs && !app.script && std::ranges::all_of(app.commands, only_waits);
 }
 
 std::vector<fault_kind> all_fault_kinds(const application& application) {

@@ -164,7 +164,12 @@ void fault_placer::place_cut(const moment& place, timed_faults& faults) {
         const auto bits = static_cast<std::uint32_t>(random_.next());
         const fault_step groups =
             *row_of(fault_kind::partition).draw({place.node, bits, nodes_, plan_, {}});
-        return faults.add_step(place.time, groups, length);
+        std::set<node_id> faulty = faults.faulty_at(place.time);
+        const std::vector<node_id> victims = parse_fault(groups).value().faulty();
+        faulty.insert(victims.begin(), victims.end());
+        const bool is_tolerated = faulty.size() <= plan_.tolerance;
+        return faults.add_step(place.time, is_tolerated ? groups : isolation(place.node, nodes_),
+                               length);
     }
     constexpr std::array verbs{"isolate", "isolate", "isolate", "mute", "deafen"};
     faults.add_deviation(place.time, line_at(pick(verbs, random_), place, "for", length), length);

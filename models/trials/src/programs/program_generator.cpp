@@ -145,6 +145,12 @@ bool program_generator::is_turn_of_first_start() const {
 
 std::vector<std::string> program_generator::left_out() const {
     std::vector<std::string> lines;
+    for (const placement_rule& rule : placement_rules()) {
+        const bool is_drawn =
+            can_place({rule.kind}) || std::ranges::count(other_kinds_, rule.kind) != 0;
+        if (plan_.allows(rule.kind) && !is_drawn && rule.kind != fault_kind::omission)
+            lines.push_back(std::string(row_of(rule.kind).plural) + ", which have no place here");
+    }
     if (skips_packets_) lines.emplace_back("faults of single packets, which TCP hides");
     if (can_place_any() && worlds_.front().work_begin > duration{0} && !is_turn_of_first_start()) {
         lines.push_back("faults before the first request of a client, which begin after " +

@@ -11,6 +11,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// How long a permanent fault outlasts the undisturbed work of the clients.
+constexpr duration permanent_margin = 30s;
+
 std::optional<duration> length_of(const site_action& action) {
     if (action.arguments.time > duration{0}) return action.arguments.time;
     const bool is_instant = !row_of(action.kind).makes_faulty || action.form->verb == "restart";
@@ -20,7 +23,7 @@ std::optional<duration> length_of(const site_action& action) {
 }  // namespace
 
 timed_faults::timed_faults(const application& app, const measured_trial& trial)
-    : application_(&app), reference_(trial.schedule.application) {
+    : application_(&app), reference_(trial.schedule.application), work_end_(trial.work_end) {
     std::vector<std::pair<duration, fault_step>> steps;
     duration now{0};
     for (const step& each : trial.schedule.steps) {
@@ -56,7 +59,8 @@ void timed_faults::note(fault_kind kind, duration time, std::optional<duration> 
     if (!row_of(kind).makes_faulty) nodes.clear();
     faults_.push_back({time, length ? time + *length : duration::max(), std::move(nodes)});
     last_begin_ = std::max(last_begin_, time);
-    last_end_ = std::max(last_end_, time + length.value_or(duration{0}));
+    last_end_ =
+        std::max(last_end_, length ? time + *length : std::max(time, work_end_) + permanent_margin);
 }
 
 void timed_faults::add_step(duration time, const fault_step& words,

@@ -18,7 +18,7 @@ class timed_faults {
     /// The faults of a trial whose steps are waits and faults, apart from its undisturbed ones.
     timed_faults(const application&, const measured_trial&);
 
-    /// `length`: nullopt if the fault lasts until the steps end.
+    /// `length`: nullopt if the fault outlasts the workload; it ends with the steps.
     void add_step(duration time, const fault_step&, std::optional<duration> length);
     /// `time` is that of its site, and `length` how long its effect lasts.
     void add_deviation(duration time, deviation, std::optional<duration> length);
@@ -46,6 +46,7 @@ class timed_faults {
 
     const application* application_;
     application_reference reference_;
+    duration work_end_;
     std::multimap<duration, fault_step> steps_;
     std::vector<deviation> deviations_;
     std::vector<timed_fault> faults_;

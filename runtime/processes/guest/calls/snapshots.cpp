@@ -3,7 +3,6 @@
 
 #include "snapshots.hpp"
 
-#include <algorithm>
 #include <climits>
 #include <span>
 
@@ -26,14 +25,12 @@ void for_each_range_of_memory_file(const auto& visit) {
     }
 }
 
-/// A private mapping shows later writes to its file, but not those to a copy of the file. Code is
-/// an exception, because no program works while its code is overwritten.
-bool has_private_view_of_data() {
-    std::map<const real_file*, bool> is_code;
-    for_each_range_of_memory_file([&](const mapping& range, const real_file& file) {
-        if (!range.is_shared()) is_code[&file] |= has(range.protection, PROT_EXEC);
-    });
-    return std::ranges::any_of(is_code, [](const auto& it) { return !it.second; });
+/// A private mapping shows later writes to its file, but not those to a copy of the file.
+bool has_private_view() {
+    bool has_view = false;
+    for_each_range_of_memory_file(
+        [&](const mapping& range, const real_file&) { has_view = has_view || !range.is_shared(); });
+    return has_view;
 }
 
 /// Linux has close_range since version 5.9.
@@ -91,8 +88,7 @@ void begin_fork(long socket, bool shares_descriptors) {
 
 void become_snapshot() {
     const bool shares_descriptors = has_other_carriers();
-    const bool can_fork =
-        !has_private_view_of_data() && (!shares_descriptors || can_close_ranges());
+    const bool can_fork = !has_private_view() && (!shares_descriptors || can_close_ranges());
     std::vector<std::int32_t> needed{as<std::int32_t>(simulator_socket())};
     for (const long each : real_descriptors()) needed.push_back(as<std::int32_t>(each));
     answer(protocol::frozen{can_fork, shares_descriptors}, needed);

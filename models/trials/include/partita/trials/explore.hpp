@@ -69,6 +69,7 @@ struct explore_outcome {
     /// A violation caused by overlapping commands without a fault, in an application that does not
     /// call application_builder::clients_most. It does not count as a failure.
     std::optional<violation> overlap_violation{};
+    bool has_other_worlds = false;      ///< a trial had another seed or latency than the first
     std::uint64_t without_success = 0;  ///< trials whose faults let no operation succeed
     std::uint64_t abandoned = 0;        ///< trials that reached a bound after a long wait was drawn
     std::vector<function_outcomes> operations{};  ///< totals of trial_tally::operations
