@@ -57,7 +57,8 @@ void run_trials(benchmark::State& state, const std::string& command, int request
     const application echo =
         define_application("echo")
             .nodes({.usual = 1})
-            .bounds({.settle_max = std::chrono::seconds(10) + std::chrono::milliseconds(20 * requests)})
+            .bounds(
+                {.settle_max = std::chrono::seconds(10) + std::chrono::milliseconds(20 * requests)})
             .on_start([&](node& here, const settings&) {
                 here.spawn_behaviour("echo", std::make_unique<echo_node>(command, remaining));
             });

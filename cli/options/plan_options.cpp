@@ -275,7 +275,8 @@ std::vector<std::string> drawn_bound_lines(const fault_plan& plan) {
     }
     if (!unbounded.empty()) lines.insert(lines.begin(), joined(unbounded));
     if (kinds_of(plan) != std::vector{fault_kind::stall})
-        lines.emplace_back("up to 5 in a trial, of 1ms to 30s where no size is named");
+        lines.emplace_back(
+            "up to 5 in a trial other than stalls, of 1ms to 30s where no size is named");
     if (limits_nodes(plan))
         lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + " at once");
     return lines;

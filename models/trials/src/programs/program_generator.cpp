@@ -74,7 +74,10 @@ void program_generator::learn_kinds(const measured_trial& world) {
                                         (has_rule && kind != fault_kind::omission &&
                                          (kind != fault_kind::disk || plan_.has_only_slow_disks));
         if (!plan_.allows(kind) || is_drawn_elsewhere) continue;
-        if (affects_single_packets(kind) && nodes_.size() == 1) continue;
+        if (affects_single_packets(kind) && nodes_.size() == 1) {
+            skips_packets_ = true;
+            continue;
+        }
         const bool has_better_kinds = std::ranges::any_of(
             usable_rules_,
             [](const placement_rule* it) { return it->kind != fault_kind::omission; });
@@ -151,7 +154,9 @@ std::vector<std::string> program_generator::left_out() const {
         if (plan_.allows(rule.kind) && !is_drawn && rule.kind != fault_kind::omission)
             lines.push_back(std::string(row_of(rule.kind).plural) + ", which have no place here");
     }
-    if (skips_packets_) lines.emplace_back("faults of single packets, which TCP hides");
+    if (skips_packets_)
+        lines.emplace_back(nodes_.size() == 1 ? "faults of single packets, which need two servers"
+                                              : "faults of single packets, which TCP hides");
     if (can_place_any() && worlds_.front().work_begin > duration{0} && !is_turn_of_first_start()) {
         lines.push_back("faults before the first request of a client, which begin after " +
                         std::to_string(draws_before_first_start) + " trials");
