@@ -192,7 +192,7 @@ def main() -> int:
     if arguments.program is None:
         print("tools/bench bugs: expected --program", file=sys.stderr)
         return 2
-    builds = list(dict.fromkeys(filter(None, [arguments.program, arguments.compare])))
+    builds: list[Path] = list(dict.fromkeys(filter(None, [arguments.program, arguments.compare])))
     return (measure_speed if arguments.speed else measure_bugs)(entries, builds, arguments)
 
 
