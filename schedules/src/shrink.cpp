@@ -181,7 +181,7 @@ class shrinker {
             return {smallest_, report_, trials_, false, work_};
         }
         failure_ = *report_.violation;
-        failing_.insert(to_text(smallest_));
+        remember(to_text(smallest_));
         try {
             do {
                 reduce();
@@ -214,8 +214,16 @@ class shrinker {
         if (!has_same_failure(candidate, report)) return false;
         smallest_ = std::move(candidate);
         report_ = std::move(report);
-        failing_.insert(std::move(text));
+        remember(std::move(text));
         return true;
+    }
+
+    /// Records that the schedule fails with `report_`. Reports can be large, so few are kept.
+    void remember(std::string text) {
+        constexpr std::size_t reports_max = 4;
+        if (recent_.size() == reports_max) recent_.erase(recent_.begin());
+        recent_.emplace_back(text, report_);
+        failing_.insert(std::move(text));
     }
 
     [[nodiscard]] bool has_same_failure(const schedule& candidate,
@@ -306,12 +314,13 @@ class shrinker {
     }
 
     /// Tries a smaller number. If it is known to fail and was later rounded up, restores it,
-    /// because the larger number is not minimal. Reports can be large, so they are not kept.
+    /// because the larger number is not minimal.
     bool attempt_at(word_position position, const quantity& smaller) {
         if (is_ambiguous(position, smaller)) return false;
         schedule candidate = with_word(smallest_, position, text_of(smaller));
         if (!failing_.contains(to_text(candidate))) return attempt(std::move(candidate));
-        report_ = run_trial(candidate);
+        const auto recent = std::ranges::find(recent_, to_text(candidate), &failed_trial::first);
+        report_ = recent != recent_.end() ? recent->second : run_trial(candidate);
         smallest_ = std::move(candidate);
         return true;
     }
@@ -471,6 +480,8 @@ class shrinker {
     violation failure_;
     std::set<std::string> tried_;
     std::set<std::string> failing_;  // subset of tried_
+    using failed_trial = std::pair<std::string, trial_report>;
+    std::vector<failed_trial> recent_;  // the last of failing_
     std::size_t trials_ = 0;
     std::uint64_t work_ = 0;
     std::size_t last_resort_size_ = SIZE_MAX;  // elements

@@ -166,8 +166,8 @@ class SeveralBugs(SearchCase):
     def test_only_the_last_line_of_a_program_tells_failures_apart(self) -> None:
         file = self.cluster("client: python3 fail.py", "node: sleep 1000")
         start = "the server cannot start, because it has found in its folder "
-        for lines, code in ([start + "a lock"], 1), ([start + "no log"], 1), \
-                (["starting", start + "no log"], 0):
+        for lines, code in ([start + "a lock"], 1), (["starting", start + "a lock"], 0), \
+                ([start + "no log"], 1):
             write("fail.py", f"import sys; sys.exit({chr(10).join(lines)!r})")
             self.search(file, "--trials=1", "--skip-known", code=code)
 

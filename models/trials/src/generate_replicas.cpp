@@ -38,7 +38,7 @@ void schedule_generator::add_during(const std::optional<fault_step>& fault, std:
 schedule schedule_generator::draw_quorums() {
     schedule draft = draw_empty();
     in_use_ = commands_;
-    const auto command_at = [this](command request, node_id target) {
+    const auto command_at = [](command request, node_id target) {
         if (!request.node.empty()) request.node = target.name();
         request.background = false;
         return step{std::move(request)};

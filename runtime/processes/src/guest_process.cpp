@@ -154,11 +154,11 @@ std::string_view guest_process::peek(std::size_t size) {
 }
 
 std::string_view guest_process::receive() {
-    constexpr std::size_t record_bytes_max = protocol::data_bytes_max + 256;
+    constexpr std::size_t size_max = protocol::data_bytes_max + 256;
     for (;;) {
         count_progress();
         const std::size_t size = protocol::record_bytes(peek(sizeof(protocol::record_header)));
-        if (size > record_bytes_max) lose_process();
+        if (size > size_max) lose_process();
         const std::string_view bytes = peek(size);
         position_ += size;
         const protocol::record next = protocol::record_in(bytes);

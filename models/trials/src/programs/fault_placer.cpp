@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 using rule = placement_rule;
 // clang-format off
-constexpr std::array rules{
+constexpr std::array all_rules{
     //                                 request reply sync write message heartbeat output time
     rule{fault_kind::kill,         6, {3,      3,    4,   3,    5,      1,        2,     1}},
     rule{fault_kind::stop,         1, {3,      3,    2,   2,    4,      1,        2,     1}},
@@ -86,7 +86,7 @@ std::vector<const moment*> unsynced_before(const moment& place, const measured_t
 
 }  // namespace
 
-std::span<const placement_rule> placement_rules() { return rules; }
+std::span<const placement_rule> placement_rules() { return all_rules; }
 
 bool suits(const placement_rule& row, const moment& place) {
     if (row.at_moments.at(static_cast<std::size_t>(place.kind)) == 0) return false;
