@@ -31,7 +31,7 @@ def listen(options: dict[str, Any]) -> None:
             subscription.subscribe("news")
             for _ in subscription.listen():
                 return
-        except redis.ConnectionError as error:
+        except (redis.ConnectionError, redis.TimeoutError) as error:
             print(error, file=sys.stderr)
 
 
