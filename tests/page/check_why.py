@@ -33,7 +33,7 @@ FAULTS = {
     "late_copy": (LOST_COMMIT + "duplicate n1 -> n3 commit #1 by 2s", "path.copy"),
     "corruption": (LOST_COMMIT + "corrupt n1 -> n3 commit #1", "path.altered"),
     "order": (LOST_COMMIT + "hold n2 -> n1 prepared #1 past 1", "path.late"),
-    "local_order": (LOST_COMMIT + "hold n1 at local prepare #1 past 1", ".row.is-fault"),
+    "local_order": (LOST_COMMIT + "hold n1 at local prepare #1 past 1", "#event-14.fault"),
     "partition": (STALE_READ, "path.partition"),
     "heal": (STALE_READ + "fault heal\nn3 read x", "path.partition"),
     "crash": (LOST_COMMIT + "crash n3 at receive n1 -> n3 commit #1 for 2s", "path.down"),
