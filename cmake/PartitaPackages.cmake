@@ -16,6 +16,8 @@ set(partita_packages
     # Debian's packages of these have no CMake files.
     "PkgConfig::libcares  libc-ares-dev        = pkg-config libcares>=1.18"
     "PkgConfig::libdw     libdw-dev            = pkg-config libdw>=0.188"
+    "PkgConfig::libnghttp2 libnghttp2-dev      = pkg-config libnghttp2>=1.40"
+    "Library::http_parser libhttp-parser-dev   = library http_parser"
     "PkgConfig::libzstd   libzstd-dev          = pkg-config libzstd>=1.5"
     "PkgConfig::libxxhash libxxhash-dev        = pkg-config libxxhash>=0.8"
     "PkgConfig::libraft   libraft-dev          = OPTIONAL pkg-config raft>=0.15")
@@ -45,6 +47,17 @@ function(partita_find_target target)
         find_package(PkgConfig ${ARGN})
         if(PKG_CONFIG_FOUND)
             pkg_check_modules(${name} ${ARGN} IMPORTED_TARGET GLOBAL ${module})
+        endif()
+    elseif(package MATCHES "^library;(.*)") # it has no file for pkg-config either
+        set(name ${CMAKE_MATCH_1})
+        list(FILTER ARGN INCLUDE REGEX "^REQUIRED$")
+        find_library(${name}_LIBRARY ${name} ${ARGN})
+        find_path(${name}_HEADERS ${name}.h ${ARGN})
+        if(${name}_LIBRARY AND ${name}_HEADERS)
+            add_library(${target} UNKNOWN IMPORTED GLOBAL)
+            set_target_properties(
+                ${target} PROPERTIES IMPORTED_LOCATION ${${name}_LIBRARY}
+                                     INTERFACE_INCLUDE_DIRECTORIES ${${name}_HEADERS})
         endif()
     else()
         find_package(${package} ${ARGN})

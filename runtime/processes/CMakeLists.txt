@@ -1,4 +1,6 @@
-partita_add_library(processes COLD PUBLIC partita::actors PRIVATE Zydis::Zydis PkgConfig::libdw)
+partita_add_library(
+    processes COLD PUBLIC partita::actors
+    PRIVATE Zydis::Zydis PkgConfig::libdw PkgConfig::libnghttp2 Library::http_parser)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     return()  # check_program() reports this
 endif()
@@ -33,12 +35,21 @@ foreach(folder protocol guest/base guest/host guest/tasks guest/files guest/tree
                 -MD -MF ${unit}.d -c ${unit}.cpp -o ${unit}.o)
     list(APPEND guest_objects ${unit}.o)
 endforeach()
+# The library that programs load to report assertions. The guest kernel contains it.
+add_custom_command(
+    OUTPUT voidstar.so DEPENDS sdk/voidstar.cpp protocol/machine_records.hpp VERBATIM
+    COMMAND ${CMAKE_CXX_COMPILER} ${guest_flags} -fPIC -shared -nostdlib -s
+            -Wl,--hash-style=both,--build-id=none ${CMAKE_CURRENT_SOURCE_DIR}/sdk/voidstar.cpp
+            -o voidstar.so)
+
 # `guest` keeps its symbols, for finding the offset of a fault.
 add_custom_command(
-    OUTPUT guest_image.cpp BYPRODUCTS guest guest_image DEPENDS ${guest_objects} embed.cmake
+    OUTPUT guest_image.cpp BYPRODUCTS guest guest_image
+    DEPENDS ${guest_objects} voidstar.so embed.cmake
     VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} ${guest_objects} -static -nostdlib
-            -Wl,-Ttext-segment=0x600000000000,--no-relax -lstdc++ -o guest
+            -Wl,-Ttext-segment=0x600000000000,--no-relax,-z,noexecstack
+            -Wl,-b,binary,voidstar.so,-b,elf64-x86-64 -lstdc++ -o guest
     COMMAND ${CMAKE_STRIP} guest -o guest_image
     COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake)
 target_sources(partita_processes PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/guest_image.cpp)

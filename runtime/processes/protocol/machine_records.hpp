@@ -8,9 +8,17 @@ namespace partita::protocol {
 
 constexpr record_kind machine_record(std::uint16_t code) { return {subject::machine, code}; }
 
+/// The working directory of all jobs, wherever the real one is. The four directories above it show
+/// those above the real one.
+inline constexpr std::string_view working_directory = "/simulated/3/2/1/here";
+/// Programs report assertions through the files in this directory; see docs/assertions.md.
+inline constexpr std::string_view report_directory = "/run/partita";
+inline constexpr std::string_view message_file = "/run/partita/sdk.jsonl";
+inline constexpr std::string_view stop_faults_file = "/run/partita/stop-faults";
+
 // ---- to the guest kernel ----
 
-/// The first record. Data: the absolute working directory of all jobs.
+/// The first record. Data: the real directory that `working_directory` shows.
 struct configure {
     static constexpr record_kind kind = machine_record(1);
     std::uint32_t user = 0;  ///< of the node's program; see host/machine.hpp
@@ -20,7 +28,9 @@ struct configure {
     std::uint8_t reports_limits = 0;
     std::uint16_t is_first = 0;  ///< it sends `start_ended` when it first needs the simulator
     std::uint32_t processors = 1;
-    std::uint32_t hang_ms = 0;  ///< of real processor time without a system call
+    std::uint32_t hang_ms = 0;          ///< of real processor time without a system call
+    std::int64_t memory_bytes_max = 0;  ///< of the node's program; 0: it is not measured
+    std::uint64_t is_debugged = 0;      ///< see debugger_records.hpp
 };
 
 /// One for each host, in the order of their addresses. Data: its name.
@@ -57,7 +67,7 @@ struct signal_job {
     std::uint16_t to_all = 0;  ///< to all of its processes instead of the first
 };
 
-/// Data: bytes for the job's standard input.
+/// Data: bytes for the job's standard input. Without data, it ends the input.
 struct job_input {
     static constexpr record_kind kind = machine_record(7);
     std::uint32_t job = 0;
@@ -173,6 +183,18 @@ struct limit_reached {
 /// The programs depend on a file of the real machine. Data: its absolute path.
 struct input_used {
     static constexpr record_kind kind = machine_record(21);
+};
+
+/// Data: a line that a process has written to `message_file`, without its end.
+struct program_message {
+    static constexpr record_kind kind = machine_record(25);
+    std::uint32_t job = 0;
+};
+
+/// The node's program uses more than configure::memory_bytes_max. Sent once. Data: the name of the
+/// process that was running.
+struct memory_exceeded {
+    static constexpr record_kind kind = machine_record(26);
 };
 
 }  // namespace partita::protocol

@@ -15,8 +15,8 @@ inline constexpr std::int64_t never = INT64_MAX;
 inline constexpr std::uint32_t data_bytes_max = 1 << 20;
 
 /// Selects the part of the simulator or the guest kernel that handles a record.
-enum class subject : std::uint16_t { machine, disk, network, threads };
-inline constexpr std::size_t subjects = 4;
+enum class subject : std::uint16_t { machine, disk, network, threads, debugger };
+inline constexpr std::size_t subjects = 5;
 
 struct record_kind {
     protocol::subject subject{};

@@ -157,4 +157,10 @@ struct mutex_cycle {
     static constexpr record_kind kind = thread_record(14);
 };
 
+/// The thread's process dies of SIGSEGV or a similar signal. Data: the name of the process.
+struct thread_crashed {
+    static constexpr record_kind kind = thread_record(15);
+    std::int32_t signal = 0;
+};
+
 }  // namespace partita::protocol

@@ -2,6 +2,7 @@
 
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -18,6 +19,13 @@ std::string quoted_end(std::string_view stream, const std::deque<std::string>& l
         text +=
             (text.empty() ? "; " + std::string(stream) + " ends with: " : " | ") + escaped(each);
     return text;
+}
+
+/// The runtimes of Go, Rust and Java print the message of a fatal error before its stack.
+bool announces_crash(std::string_view line) {
+    return line.starts_with("panic: ") || line.starts_with("fatal error: ") ||
+           line.starts_with("Exception in thread ") ||
+           (line.starts_with("thread '") && line.find("' panicked at ") != line.npos);
 }
 
 }  // namespace
@@ -37,8 +45,10 @@ void job_output::add(output_stream stream, std::string_view bytes, const line_si
         line += bytes.substr(0, end);
         bytes.remove_prefix(end + 1);
         if (line.ends_with('\r')) line.pop_back();
-        if (const auto start = line.find_first_not_of(" \t"); start != line.npos)
-            last.push_back(line.substr(start, quoted_bytes_max));
+        // Python and compilers underline the line before.
+        if (line.find_first_not_of(" \t^~") != line.npos)
+            last.push_back(line.substr(line.find_first_not_of(" \t"), quoted_bytes_max));
+        if (announces_crash(line)) crash_message_ = last.back();
         if (last.size() > last_lines_max) last.pop_front();
         on_line(stream, line);
         line.clear();
@@ -60,6 +70,9 @@ program_end job_output::finish(const protocol::job_ended& ending, const line_sin
     }
     if (end.status == 0 && ending.left_children != 0)
         end.description += " and left other processes behind; a server must stay in the foreground";
+    if (end.status != 0 && !crash_message_.empty() &&
+        std::ranges::count(last_lines_.back(), crash_message_) == 0)
+        end.description += " after `" + escaped(crash_message_) + "`";
     // Some servers log only to standard output.
     const auto& [output, errors] = last_lines_;
     const bool quotes_output = errors.empty() && end.status != 0;

@@ -30,6 +30,7 @@ class job_output {
     // By output_stream.
     std::array<std::string, 2> incomplete_;
     std::array<std::deque<std::string>, 2> last_lines_;
+    std::string crash_message_;  // the last line that has announced one
 };
 
 }  // namespace partita::detail

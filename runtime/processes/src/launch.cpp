@@ -23,15 +23,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The twin that checks determinism has another environment, and gets the original values under
-/// other names.
-std::string original_variable(const std::string& name, const char* fallback) {
-    const char* value = std::getenv(("PARTITA_ORIGINAL_" + name).c_str());
-    if (value == nullptr && std::getenv("PARTITA_TWIN") == nullptr)
-        value = std::getenv(name.c_str());
-    return value != nullptr ? value : fallback;
-}
-
 /// A command with all its variables, and without the words that set them.
 struct launch {
     std::vector<std::string> arguments;
@@ -58,9 +49,19 @@ bool is_assignment(const std::string& word) {
 
 launch launch_of(const program& target, const std::vector<std::string>& command) {
     launch start;
-    start.variables = {"PATH=" + original_variable("PATH", "/usr/bin:/bin"),
-                       "HOME=" + original_variable("HOME", "/"), "LANG=C.UTF-8", "TZ=UTC",
-                       "PYTHONDONTWRITEBYTECODE=1"};
+    const std::string directories =
+        target.search_path ? *target.search_path : directories_for({command}, target.directory);
+    const std::string messages(protocol::message_file);
+    start.variables = {
+        "PATH=" + directories + (directories.empty() ? "" : ":") + std::string(usual_search_path),
+        "HOME=" + std::string(protocol::working_directory), "LANG=C.UTF-8", "TZ=UTC",
+        "PYTHONDONTWRITEBYTECODE=1",
+        // The instructions rdrand and rdseed cannot be trapped. These libraries can be told not to
+        // use them.
+        "OPENSSL_ia32cap=~0x4000000000000000:~0x40000", "SYSTEMD_RDRAND=0",
+        "PARTITA_REPORT=" + messages, "ANTITHESIS_SDK_LOCAL_OUTPUT=" + messages,
+        "ANTITHESIS_OUTPUT_DIR=" + std::string(protocol::report_directory),
+        "ANTITHESIS_STOP_FAULTS=" + std::string(protocol::stop_faults_file)};
     for (const std::string& each : target.environment) start.set(each);
     auto word = command.begin();
     for (; word != command.end() && is_assignment(*word); ++word) start.set(*word);
@@ -125,12 +126,20 @@ result<void> check_format(const fs::path& directory, const std::string& executab
 
 }  // namespace
 
+/// The twin that checks determinism has another environment, and gets the original value under
+/// another name.
+std::string users_search_path() {
+    const char* value = std::getenv("PARTITA_ORIGINAL_PATH");
+    if (value == nullptr && std::getenv("PARTITA_TWIN") == nullptr) value = std::getenv("PATH");
+    return value != nullptr ? value : "";
+}
+
 std::string directory_of(const program& target) {
     std::error_code ignored;
     return fs::canonical(original_path(target.directory), ignored).string();
 }
 
-std::string configuration_records(const program& target, node_id self, bool is_first) {
+std::string configuration_records(const program& target, node_id self, boot_mode mode) {
     const auto owner = account_of(target.user);
     if (!owner) cannot_simulate("no user: " + owner.error().message);
     std::string records;
@@ -141,9 +150,11 @@ std::string configuration_records(const program& target, node_id self, bool is_f
                             .real_user = getuid(),
                             .traces_calls = target.traces_calls,
                             .reports_limits = target.notes_limits,
-                            .is_first = is_first,
+                            .is_first = mode.is_first,
                             .processors = target.processors,
-                            .hang_ms = static_cast<std::uint32_t>(program_hang_time.count())},
+                            .hang_ms = static_cast<std::uint32_t>(program_hang_time.count()),
+                            .memory_bytes_max = static_cast<std::int64_t>(target.memory_bytes_max),
+                            .is_debugged = mode.is_debugged},
         directory_of(target));
     for (const network_host& each : target.hosts)
         protocol::append_record(records, protocol::add_host{each.node == self}, each.name);

@@ -8,11 +8,23 @@
 // What the guest kernel needs to know of this machine to start a command.
 namespace partita::detail {
 
-/// The absolute working directory of a program.
+inline constexpr std::string_view usual_search_path =
+    "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/// The PATH of the user who runs Partita.
+[[nodiscard]] std::string users_search_path();
+/// The absolute working directory of a program on this machine.
 [[nodiscard]] std::string directory_of(const program&);
 
-/// Returns the `configure` record and those of the hosts. See protocol::configure for `is_first`.
-[[nodiscard]] std::string configuration_records(const program&, node_id self, bool is_first);
+/// See protocol::configure.
+struct boot_mode {
+    bool is_first = false;
+    bool is_debugged = false;
+};
+
+/// Returns the `configure` record and those of the hosts.
+[[nodiscard]] std::string configuration_records(const program&, node_id self, boot_mode);
+
 /// Returns the `start_job` record for a command of the program's node.
 [[nodiscard]] std::string job_record(const program&, const std::vector<std::string>& command,
                                      job_id, bool is_program);

@@ -4,6 +4,7 @@
 #include <csignal>
 #include <map>
 #include <optional>
+#include <set>
 
 #include <partita/runtime/context_access.hpp>
 #include <partita/runtime/inputs.hpp>
@@ -12,10 +13,12 @@
 #include <partita/runtime/ports.hpp>
 
 #include "conversation.hpp"
+#include "inspection.hpp"
 #include "job_output.hpp"
 #include "launch.hpp"
 #include "program_disk.hpp"
 #include "program_network.hpp"
+#include "program_reports.hpp"
 #include "program_threads.hpp"
 
 namespace partita {
@@ -60,12 +63,13 @@ class uptime_clock {
 }  // namespace detail
 
 /// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
-class process_actor::session final : public machine_port {
+class process_actor::session final : public machine_port, public inspected_machine {
    public:
     session(process_actor& owner, program target) : owner_(owner), program_(std::move(target)) {}
     session(const session&) = delete;
     session& operator=(const session&) = delete;
     ~session() {
+        if (inspector_ != nullptr) inspector_->on_shutdown();
         if (node_ != nullptr && node_->machine() == this) node_->set_machine(nullptr);
     }
 
@@ -92,25 +96,36 @@ class process_actor::session final : public machine_port {
                                                 : 1000s + 100s * (host - program_.hosts.begin()));
         const auto is_killed = [this] { return is_kill_pending_; };
         network_.emplace(program_.hosts, mix_bits(seed_.random), is_killed);
-        disk_.emplace(*volume, node_->real_clock(), program_, detail::directory_of(program_),
-                      is_killed);
+        disk_.emplace(*volume, node_->real_clock(), program_,
+                      std::string(protocol::working_directory), is_killed);
         threads_.emplace(program_, self.node(), node_->thread_sites());
+        if (!program_.search_path)
+            program_.search_path = directories_for({program_.command}, program_.directory);
+        const trial_resources* const resources = node_->resources();
+        if (resources == nullptr || resources->inspector == nullptr ||
+            resources->inspector->inspected_node() != self.node())
+            return;
+        inspector_ = resources->inspector;
+        inspector_->on_boot(*this);
     }
 
     void start_program(context& self) {
         if (program_job_ != 0) return;
         ending_ = ending::none;
         program_job_ = last_job_ + 1;
-        start_job(self, program_.command);
+        start_job(self, program_.command, {.is_workload = true});
     }
 
-    job_id start_job(context& self, const std::vector<std::string>& command) {
+    job_id start_job(context& self, const std::vector<std::string>& command,
+                     const job_options& options) {
         const job_id job = ++last_job_;
-        jobs_[job];
-        requests_ += detail::job_record(program_, command, job, job == program_job_);
+        request_job(job, command, options);
         run(self);
         return job;
     }
+
+    [[nodiscard]] job_id next_job() const { return last_job_ + 1; }
+    [[nodiscard]] job_id program_job() const { return program_job_; }
 
     void kill_job(context& self, job_id job) {
         request_signal(job, SIGKILL);
@@ -123,17 +138,14 @@ class process_actor::session final : public machine_port {
 
     void write_input(context& self, std::string_view bytes) {
         if (program_job_ == 0) return;
-        for (std::size_t done = 0; done < bytes.size(); done += protocol::data_bytes_max) {
-            protocol::append_record(requests_, protocol::job_input{program_job_},
-                                    bytes.substr(done, protocol::data_bytes_max));
-        }
+        request_input(program_job_, bytes);
         run(self);
     }
 
-    program_status inspect_program(context& self) {
-        if (program_job_ == 0) return {};
-        protocol::append_record(requests_, protocol::list_waits{program_job_});
-        std::string last_errors = jobs_.at(program_job_).last_errors();
+    program_status inspect_job(context& self, job_id job) {
+        if (!jobs_.contains(job)) return {};
+        protocol::append_record(requests_, protocol::list_waits{job});
+        std::string last_errors = jobs_.at(job).last_errors();
         run(self);
         return {threads_->take_waits(), std::move(last_errors)};
     }
@@ -161,6 +173,8 @@ class process_actor::session final : public machine_port {
    private:
     /// Which fault is ending the program, or has ended it.
     enum class ending : std::uint8_t { none, stopped, killed };
+    /// The job of run_command(), which the actor does not know.
+    static constexpr job_id inspecting_job = UINT32_MAX;
 
     // ---- machine_port ----
 
@@ -211,6 +225,51 @@ class process_actor::session final : public machine_port {
         wake();
     }
 
+    // ---- inspected_machine ----
+
+    [[nodiscard]] bool is_halted() const override { return !is_in_run_ || is_stopped_; }
+
+    [[nodiscard]] std::vector<inspected_process> processes() override {
+        return process_ ? detail::list_processes(*process_) : std::vector<inspected_process>{};
+    }
+
+    // Not a request, because that would let the guest kernel run at another time than usual.
+    void set_stops(const stop_conditions& stops) override {
+        first_stops_ = detail::stop_record(stops);
+        if (process_) process_->send_encoded(first_stops_);
+    }
+
+    [[nodiscard]] const volume_port& disk() const override { return disk_->volume(); }
+
+    void run_command(inspecting_command command) override {
+        request_job(inspecting_job, command.words, {.input = ""});
+        command_ = std::move(command);
+        wake();
+    }
+
+    // ---- requests ----
+
+    void request_job(job_id job, const std::vector<std::string>& command,
+                     const job_options& options) {
+        jobs_[job];
+        if (options.is_workload) workload_jobs_.insert(job);
+        if (options.seed)
+            protocol::append_record(
+                requests_,
+                protocol::set_seed{mix_bits(seed_.random + *options.seed), seed_.listing});
+        requests_ += detail::job_record(program_, command, job, job == program_job_);
+        if (!options.input) return;
+        request_input(job, *options.input);
+        protocol::append_record(requests_, protocol::job_input{job});
+    }
+
+    void request_input(job_id job, std::string_view bytes) {
+        for (std::size_t done = 0; done < bytes.size(); done += protocol::data_bytes_max) {
+            protocol::append_record(requests_, protocol::job_input{job},
+                                    bytes.substr(done, protocol::data_bytes_max));
+        }
+    }
+
     void request_signal(job_id job, std::uint16_t signal) {
         if (jobs_.contains(job))
             protocol::append_record(requests_, protocol::signal_job{job, signal, 1});
@@ -233,7 +292,10 @@ class process_actor::session final : public machine_port {
         const bool is_first = node_->incarnation() == 1 &&
                               node_->real_clock().now() == time_point{} && disk_->is_blank();
         process_.emplace(node_->resources() != nullptr ? node_->resources()->cache : nullptr);
-        std::string setup = detail::configuration_records(program_, self.node(), is_first);
+        std::string setup = detail::configuration_records(
+                                program_, self.node(),
+                                {.is_first = is_first, .is_debugged = inspector_ != nullptr}) +
+                            first_stops_;
         if (is_first) {
             threads_->take_records(setup);  // this trial's sites may lie inside the start
             protocol::append_record(setup, start_seed_);
@@ -285,6 +347,9 @@ class process_actor::session final : public machine_port {
             }
             network_->flush(self);
         } while (has_work());
+        if (inspector_ == nullptr) return;
+        is_in_run_ = false;
+        inspector_->on_idle();
     }
 
     void restart_if_due(context& self) {
@@ -320,6 +385,11 @@ class process_actor::session final : public machine_port {
                     [this](std::string_view records) { process_->send_encoded(records); });
             case protocol::subject::machine:
                 return apply_to_machine(self, next);
+            case protocol::subject::debugger:
+                is_stopped_ = true;
+                inspector_->on_stop(detail::stop_in(next));
+                is_stopped_ = false;
+                return process_->send(protocol::reply{});
         }
     }
 
@@ -349,6 +419,11 @@ class process_actor::session final : public machine_port {
                                   .result = call.result,
                                   .digest = call.digest,
                                   .thread_number = static_cast<std::uint32_t>(call.thread_number)});
+        } else if (next.is<protocol::program_message>()) {
+            if (!is_kill_pending_ || next.as<protocol::program_message>().job != program_job_)
+                reports_.add(self, next.data, node_->resources());
+        } else if (next.is<protocol::memory_exceeded>()) {
+            self.note(memory_excess{std::string(next.data)});
         } else if (next.is<protocol::input_used>()) {
             report_input(next.data);
         } else if (next.is<protocol::row_used>()) {
@@ -381,10 +456,11 @@ class process_actor::session final : public machine_port {
 
     detail::job_output::line_sink line_sink_of(context& self, job_id job) {
         return [this, &self, job](output_stream stream, std::string_view line) {
-            if (job != program_job_) return owner_.on_job_line(self, job, stream, line);
+            if (job == inspecting_job) return command_.on_line(stream, line);
             if (const trial_resources* const resources = node_->resources();
                 resources != nullptr && resources->output != nullptr)
-                resources->output->on_line(self.node(), line);
+                resources->output->on_line(self.node(), line, workload_jobs_.contains(job));
+            if (job != program_job_) return owner_.on_job_line(self, job, stream, line);
             owner_.on_line(self, stream, line);
         };
     }
@@ -395,6 +471,8 @@ class process_actor::session final : public machine_port {
         if (record.job == program_job_ && ending_ != ending::none && !program_.restarts)
             job.mapped().drop_incomplete_output();
         const program_end end = job.mapped().finish(record, line_sink_of(self, record.job));
+        workload_jobs_.erase(record.job);
+        if (record.job == inspecting_job) return command_.on_end(end);
         if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
         program_job_ = 0;
         if (ending_ != ending::none) return owner_.on_killed(self, end);
@@ -432,11 +510,18 @@ class process_actor::session final : public machine_port {
     timer_id timer_;
 
     std::map<job_id, detail::job_output> jobs_;  // that have not ended
+    std::set<job_id> workload_jobs_;
+    detail::program_reports reports_;
     job_id last_job_ = 0;
     job_id program_job_ = 0;  // 0 unless the program has processes
     ending ending_ = ending::none;
     bool is_kill_pending_ = false;  // `requests_` has the signal
     bool restarts_ = false;         // as soon as the program has ended
+
+    machine_inspector* inspector_ = nullptr;
+    std::string first_stops_;  // a record for a guest kernel that has yet to start
+    bool is_stopped_ = false;  // within machine_inspector::on_stop()
+    inspecting_command command_;
 };
 
 process_actor::process_actor(program target)
@@ -455,12 +540,23 @@ handling process_actor::on_envelope(context& self, const envelope& message) {
 void process_actor::boot(context& self) { session_->boot(self); }
 void process_actor::start_program(context& self) { session_->start_program(self); }
 job_id process_actor::start_job(context& self, const std::vector<std::string>& command) {
-    return session_->start_job(self, command);
+    return session_->start_job(self, command, {});
 }
+
+job_id process_actor::start_job(context& self, const std::vector<std::string>& command,
+                                const job_options& options) {
+    return session_->start_job(self, command, options);
+}
+
+job_id process_actor::next_job() const { return session_->next_job(); }
 void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
 void process_actor::sync_disk(context&) { session_->sync_disk(); }
 program_status process_actor::inspect_program(context& self) {
-    return session_->inspect_program(self);
+    return session_->inspect_job(self, session_->program_job());
+}
+
+program_status process_actor::inspect_job(context& self, job_id job) {
+    return session_->inspect_job(self, job);
 }
 void process_actor::write_input(context& self, std::string_view bytes) {
     session_->write_input(self, bytes);

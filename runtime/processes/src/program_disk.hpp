@@ -23,6 +23,7 @@ class program_disk {
     program_disk(volume_port&, clock_port& real_clock, const program&, const std::string& home,
                  std::function<bool()> is_killed);
 
+    [[nodiscard]] const volume_port& volume() const { return volume_; }
     /// Whether nothing was ever stored.
     [[nodiscard]] bool is_blank() const { return volume_.is_blank(); }
     /// Emits the restore_* records of a boot.

@@ -8,6 +8,7 @@
 #include <partita/text/hash.hpp>
 
 #include "guest_process.hpp"
+#include "job_output.hpp"
 
 namespace partita::detail {
 namespace {
@@ -270,6 +271,10 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
     } else if (next.is<protocol::thread_wait>()) {
         waits_.push_back(wait_in(next, uptime));
         waits_.back().stack = take_stack();
+    } else if (next.is<protocol::thread_crashed>()) {
+        self.note(crash_backtrace{std::string(next.data),
+                                  signal_name(next.as<protocol::thread_crashed>().signal),
+                                  take_stack()});
     } else if (next.is<protocol::mutex_cycle>()) {
         self.note(program_deadlock{waits_text(take_waits())});
     } else if (next.is<protocol::loop_found>()) {

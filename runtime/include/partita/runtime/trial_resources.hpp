@@ -1,12 +1,15 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string_view>
 
 #include <partita/runtime/ids.hpp>
 
 namespace partita {
+
+class machine_inspector;
 
 /// What the machines of one trial keep for later trials. It changes only what a trial costs.
 struct trial_cache {
@@ -18,7 +21,8 @@ struct trial_cache {
 /// Receives the lines that programs print. They are in a trace only on request.
 class output_observer {
    public:
-    virtual void on_line(node_id, std::string_view line) = 0;
+    /// `is_workload`: false for the output of a set-up command or a probe.
+    virtual void on_line(node_id, std::string_view line, bool is_workload) = 0;
 
    protected:
     ~output_observer() = default;
@@ -28,6 +32,9 @@ class output_observer {
 struct trial_resources {
     trial_cache* cache = nullptr;  ///< null: each program runs from its beginning
     output_observer* output = nullptr;
+    machine_inspector* inspector = nullptr;  ///< see partita/processes/inspection.hpp
+    /// Ends all faults, and lets none begin for this long. May be empty.
+    std::function<void(duration)> suspend_faults{};
     /// What their programs have done, in units of about one system call. The cache has no effect.
     std::uint64_t work = 0;
 };

@@ -13,6 +13,7 @@
 #include "../net/network.hpp"
 #include "../proc/generated.hpp"
 #include "../proc/waits.hpp"
+#include "../sites/debugger.hpp"
 #include "../sites/visits.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
@@ -59,7 +60,7 @@ class job_stream final : public description {
     std::size_t burst_bytes_ = 0;
 };
 
-/// By job, the simulator's end of standard input. It is never closed while the job can read.
+/// By job, the simulator's end of standard input. It stays open until the simulator ends the input.
 constinit shared_state<std::map<unsigned, std::shared_ptr<pipe_end>>> job_inputs;
 
 std::array<rlimit, RLIM_NLIMITS> usual_limits() {
@@ -131,12 +132,15 @@ void start_job(const protocol::start_job& header, std::string_view words) {
 void add_input(unsigned job, std::string_view bytes) {
     const auto it = job_inputs->find(job);
     if (it == job_inputs->end()) return;
+    if (bytes.empty()) return void(job_inputs->erase(it));
     it->second->buffer()->bytes.append(bytes);
     it->second->notify_ends(readable);
 }
 
 void configure_machine(const protocol::configure& settings, std::string_view home) {
-    machine().home = home;
+    machine().real_home = home;
+    machine().memory_bytes_max = settings.memory_bytes_max;
+    machine().is_debugged = settings.is_debugged != 0;
     machine().user = settings.user;
     machine().group = settings.group;
     machine().real_user = settings.real_user;
@@ -191,6 +195,7 @@ extern "C" [[noreturn]] void start_kernel(const long* first_stack) {
     mount_generated_files();
     start_network();
     start_sites();
+    start_debugger();
     receive_configuration();
     start_trapping();
 }

@@ -14,8 +14,10 @@
 #include "../host/machine.hpp"
 #include "../memory/address_space.hpp"
 #include "../memory/loader.hpp"
+#include "../memory/memory_use.hpp"
 #include "../proc/waits.hpp"
 #include "../sites/breakpoints.hpp"
+#include "../sites/debugger.hpp"
 #include "../sites/loops.hpp"
 #include "../sites/visits.hpp"
 #include "../tasks/gaps.hpp"
@@ -205,6 +207,7 @@ void count_entry(const thread& self) {
 
 void begin_call(thread& self) {
     self.call.is_active = true;
+    if (machine().memory_bytes_max != 0) check_memory_use(self);
     visit_call(self, self.registers[REG_RAX], false);
 }
 
@@ -214,6 +217,8 @@ void begin_call(thread& self) {
     plant_breakpoints(next);
     auto registers = next.registers;
     if (next.stop.address != 0) leave_breakpoint(next, registers.data());
+    if (machine().is_debugged)
+        leave_for_debugger(next, registers.data(), next.vector_registers.bytes().data(), true);
     is_in_kernel = false;
     continue_thread(next, registers.data());
 }
@@ -235,8 +240,10 @@ void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& cont
         if (details.si_arch != AUDIT_ARCH_X86_64)
             reach_limit("unsupported program: it makes 32-bit system calls");
         address_space& memory = *self.owner->memory;
-        memory.stubs.count_trap(memory, self.registers[REG_RIP] - syscall_instruction_bytes,
-                                self.registers[REG_RAX], direct_entry(on_direct_call));
+        // A debugger must see the program's own instructions.
+        if (!machine().is_debugged)
+            memory.stubs.count_trap(memory, self.registers[REG_RIP] - syscall_instruction_bytes,
+                                    self.registers[REG_RAX], direct_entry(on_direct_call));
         begin_call(self);
     } else if (!emulate_cycle_counter(self, details)) {
         deliver_fault(self, details);
@@ -276,11 +283,17 @@ void on_signal(int signal, siginfo_t* details, ucontext_t* context) {
     is_in_kernel = true;
     thread* const self = current_thread();
     if (self == nullptr) set_first_vector_registers(vector_area_of(*context));
-    if (signal == SIGPROF) {
+    const bool is_debugged = machine().is_debugged && self != nullptr;
+    if (is_debugged && take_debugger_signal(*self, *details, *context)) {
+        // The program has not noticed it.
+    } else if (signal == SIGPROF) {
         on_tick(*context);
     } else if (self == nullptr || needs_scheduler(*self, *details, *context)) {
         continue_program();
     }
+    if (is_debugged)
+        leave_for_debugger(*self, context->uc_mcontext.gregs, vector_area_of(*context).data(),
+                           false);
     is_in_kernel = false;
     continue_context(*context);
 }
@@ -322,6 +335,8 @@ void start_trapping() {
     install_handler();
     if (real(SYS_prctl, PR_SET_TSC, PR_TSC_SIGSEGV) < 0)
         report_harmless("rdtsc", "can read the real time with rdtsc on this machine");
+    // With huge pages, the real machine would decide which pages count as touched.
+    if (machine().memory_bytes_max != 0) real(SYS_prctl, PR_SET_THP_DISABLE, 1, 0, 0, 0);
     start_ticks(tick_interval);
     install_filter();
     // This call has no thread. The handler returns into the first program instead.

@@ -16,7 +16,7 @@ class inode;
 /// Call once during the boot, before the simulator's first record. Sets the disk's record receiver.
 void start_file_tree();
 
-/// The context of a new job: machine().home, `/` and the umask 022. Needs no current thread.
+/// The context of a new job: the working directory, `/` and the umask 022. Needs no current thread.
 std::shared_ptr<file_context> new_file_context();
 std::shared_ptr<file_context> copy_of(const file_context&);
 std::string working_directory_of(const file_context&);

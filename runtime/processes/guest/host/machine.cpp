@@ -1,5 +1,7 @@
 #include "machine.hpp"
 
+#include <protocol/machine_records.hpp>
+
 #include <partita/text/hash.hpp>
 
 #include "../base/heap.hpp"
@@ -13,6 +15,25 @@ constinit shared_state<std::uint64_t> random_state;
 }  // namespace
 
 machine_settings& machine() { return *settings_state; }
+
+bool is_within(std::string_view path, std::string_view directory) {
+    return path.starts_with(directory) &&
+           (path.size() == directory.size() || path[directory.size()] == '/');
+}
+
+std::string real_path(std::string_view path) {
+    std::string_view shown = protocol::working_directory;
+    std::string_view original = machine().real_home;
+    if (original == "/") original = {};
+    for (; !shown.empty(); shown = shown.substr(0, shown.rfind('/'))) {
+        if (is_within(path, shown)) {
+            const std::string whole = std::string(original).append(path.substr(shown.size()));
+            return whole.empty() ? "/" : whole;
+        }
+        original = original.substr(0, original.rfind('/'));
+    }
+    return std::string(path);
+}
 
 std::uint64_t next_random() { return mix_bits(*random_state += golden_step); }
 

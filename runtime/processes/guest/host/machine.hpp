@@ -8,7 +8,7 @@
 
 namespace partita::guest {
 
-// Memory is not measured, so its figures are constant.
+// The figures about memory that programs see are constant.
 inline constexpr long memory_bytes = 4L << 30;
 inline constexpr long free_memory_bytes = 3L << 30;
 inline constexpr long resident_bytes = 32 << 20;  ///< of each process
@@ -18,7 +18,7 @@ inline constexpr std::string_view kernel_version = "#1 SMP Partita";
 
 /// What the simulator has configured.
 struct machine_settings {
-    std::string home;                ///< the first working directory of each job
+    std::string real_home;           ///< the directory that protocol::working_directory shows
     std::vector<std::string> hosts;  ///< host N, from 1, has the address 10.0.0.N
     std::size_t own_host = 0;        ///< from 1; 0 if the node has no network
     std::string host_name = "localhost";
@@ -31,11 +31,18 @@ struct machine_settings {
     std::uint64_t listing_seed = 0;  ///< selects the order of directory entries
     /// What programs see. One thread runs at a time in any case.
     unsigned processors = 1;
-    long hang_time = 0;  ///< real processor time without a system call
+    long hang_time = 0;         ///< real processor time without a system call
+    long memory_bytes_max = 0;  ///< 0: memory is not measured
+    bool is_debugged = false;
     bool traces_calls = false;
     bool reports_limits = false;
 };
 machine_settings& machine();
+/// Whether the absolute path is the directory or lies below it.
+bool is_within(std::string_view path, std::string_view directory);
+/// The file of the real machine that an absolute path without links shows.
+std::string real_path(std::string_view path);
+
 /// A bit for each processor.
 inline unsigned long processor_mask() { return ~0UL >> (64 - machine().processors); }
 

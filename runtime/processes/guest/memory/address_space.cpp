@@ -37,6 +37,8 @@ address_space::address_space() : identity_(new_memory_object()) {}
 
 address_space::address_space(const address_space& parent)
     : stubs(parent.stubs),
+      touched_bytes(parent.touched_bytes),
+      inherited_bytes(parent.touched_bytes),
       arguments(parent.arguments),
       environment(parent.environment),
       auxiliary_vector(parent.auxiliary_vector),

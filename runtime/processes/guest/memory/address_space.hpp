@@ -87,6 +87,9 @@ class address_space {
     std::uint64_t breakpoint_version = 0;
 
     call_stubs stubs;
+    /// The last measurement of memory_use.hpp, and how much of it a fork has inherited.
+    long touched_bytes = 0;
+    long inherited_bytes = 0;
 
     // As the last execve left them, for /proc.
     std::string arguments;

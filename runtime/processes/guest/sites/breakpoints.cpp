@@ -99,7 +99,7 @@ bool is_wanted(const watched_point& point) {
 
 void describe(watched_code& code, const std::string& path, long file_bytes) {
     if (code.number != 0) return;
-    send(protocol::describe_code{file_bytes}, path);
+    send(protocol::describe_code{file_bytes}, real_path(path));
     code.number = as<std::uint32_t>(exchange_records_unnoticed());
     code.points = std::exchange(breakpoints->received, {});
     code.renewed_for = watching().last_thread;

@@ -3,6 +3,7 @@
 #include <protocol/thread_records.hpp>
 
 #include "../host/link.hpp"
+#include "../host/machine.hpp"
 #include "../memory/address_space.hpp"
 #include "../tasks/scheduler.hpp"
 
@@ -32,7 +33,7 @@ void send_position(const thread& target) {
         send(protocol::code_range{as<std::uint64_t>(start), as<std::uint64_t>(range.end),
                                   as<std::uint64_t>(range.offset),
                                   range.source ? range.source->file_bytes : 0},
-             range.source ? range.source->name : "");
+             range.source ? real_path(range.source->name) : "");
     }
     protocol::thread_position position;
     std::copy_n(target.registers.begin(), protocol::position_registers, position.registers);

@@ -57,12 +57,6 @@ bool count_visit(place_state& place, unsigned number) {
 }
 
 /// A shell that only waits for its command does not race with it.
-bool awaits_child(const thread& other) {
-    const long number = other.registers[REG_RAX];
-    return other.call.is_retry && (number == SYS_wait4 || number == SYS_waitid ||
-                                   number == SYS_vfork || number == SYS_clone);
-}
-
 bool has_rival(const thread& self) {
     if (self.owner->threads.size() > 1) return true;
     if (!visits->settings.has_threads) return false;
@@ -74,6 +68,12 @@ bool has_rival(const thread& self) {
 }
 
 }  // namespace
+
+bool awaits_child(const thread& other) {
+    const long number = other.registers[REG_RAX];
+    return other.call.is_retry && (number == SYS_wait4 || number == SYS_waitid ||
+                                   number == SYS_vfork || number == SYS_clone);
+}
 
 watch_settings& watching() { return visits->settings; }
 

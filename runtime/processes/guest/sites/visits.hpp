@@ -22,6 +22,8 @@ struct watch_settings {
     std::uint64_t version = 1;
 };
 watch_settings& watching();
+/// Whether the thread is blocked until a child process changes.
+bool awaits_child(const thread&);
 
 /// Call during the boot.
 void start_sites();

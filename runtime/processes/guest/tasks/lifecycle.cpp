@@ -18,6 +18,7 @@ struct job_state {
 };
 constinit shared_state<std::map<unsigned, job_state>> jobs;
 void (*exit_hook)(thread&) = nullptr;
+void (*death_hook)(int status) = nullptr;
 
 void end_thread(thread& target) {
     exit_hook(target);
@@ -112,6 +113,7 @@ void leave_job(const process& member) {
 }  // namespace
 
 void set_exit_hook(void (*hook)(thread&)) { exit_hook = hook; }
+void set_death_hook(void (*hook)(int status)) { death_hook = hook; }
 
 void join_job(process& member, unsigned number) {
     job_state& job = (*jobs)[number];
@@ -145,6 +147,7 @@ void exit_thread(int status) {
 }
 
 void exit_process(int status) {
+    death_hook(status);
     thread& self = this_thread();
     process& owner = *self.owner;
     end_other_threads();

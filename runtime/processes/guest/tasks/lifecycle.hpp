@@ -16,6 +16,9 @@ inline constexpr int continued_status = 0xffff;
 /// that memory's carrier, before the thread exits or replaces its program.
 void set_exit_hook(void (*)(thread&));
 
+/// Sets the function that exit_process() calls first, while the process is still whole.
+void set_death_hook(void (*)(int status));
+
 /// Adds the process to a job. The first one becomes the job's first process.
 void join_job(process&, unsigned job);
 /// Sends a signal to the first process of the job, or to all of its processes.

@@ -69,6 +69,7 @@ struct carrier {
 
     int order = waits;       ///< a real futex
     bool is_forked = false;  ///< false until the scheduler has created the real process
+    int real_id = 0;         ///< only on a machine that is debugged, once a thread has run in it
 };
 
 /// The state of a system call across its attempts.

@@ -1,7 +1,5 @@
 #include "content.hpp"
 
-#include <protocol/machine_records.hpp>
-
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../tasks/signals.hpp"
@@ -123,9 +121,8 @@ long open_content(inode& node) {
         node.content = real_file::in_memory(node.size);
         if (node.size > 0 && node.is_on_disk()) load_from_disk(node);
     } else {
-        send(protocol::input_used{}, node.origin);
-        node.content = std::make_shared<real_file>(TRY(check_real_descriptor(
-            real(SYS_open, node.origin.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK))));
+        node.content =
+            std::make_shared<real_file>(TRY(check_real_descriptor(node.system.open_image(node))));
     }
     if (!node.is_own() || node.is_on_disk())
         node.cache_position = by_use.insert(by_use.end(), &node);

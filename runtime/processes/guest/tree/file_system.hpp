@@ -35,6 +35,8 @@ class file_system {
     virtual result<std::vector<listed_entry>> list(const std::string& path) = 0;
     /// Opens a regular file. The caller has checked the permissions.
     virtual result<std::shared_ptr<description>> open(const entry_pointer&, int flags);
+    /// Returns a real descriptor with the content of a regular image, which is only read.
+    virtual long open_image(const inode&);
 
     [[nodiscard]] bool is_durable() const { return kind == storage::disk; }
     [[nodiscard]] bool accepts_changes() const { return kind != storage::computed; }
@@ -70,5 +72,7 @@ ino_t serial_of(std::string_view path);
 /// A file system whose images are the files of the real machine.
 std::unique_ptr<file_system> make_overlay(file_system::storage, long type);
 std::unique_ptr<file_system> make_devices();
+/// Mounts the files through which programs report assertions.
+void mount_report_files();
 
 }  // namespace partita::guest::tree

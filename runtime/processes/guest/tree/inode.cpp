@@ -1,5 +1,7 @@
 #include "inode.hpp"
 
+#include <protocol/machine_records.hpp>
+
 #include "../host/machine.hpp"
 #include "content.hpp"
 #include "disk.hpp"
@@ -167,9 +169,9 @@ std::string path_of(const directory_entry& entry, const directory_entry* root) {
 }
 
 std::string_view without_home(std::string_view path) {
-    const std::string& home = machine().home;
+    constexpr std::string_view home = protocol::working_directory;
     if (path == home) return ".";
-    const bool is_below = path.starts_with(home) && path[home.size()] == '/';
+    const bool is_below = is_within(path, home);
     return is_below ? path.substr(home.size() + 1) : path;
 }
 

@@ -137,7 +137,7 @@ void detach(const directory_entry&);
 std::string join_path(std::string_view directory, std::string_view name);
 /// The absolute path below `root`, or below the root of the tree if the entry is outside `root`.
 std::string path_of(const directory_entry&, const directory_entry* root = nullptr);
-/// Removes machine().home from the start of the path, because it differs between machines.
+/// Removes the working directory of the jobs from the start of the path.
 std::string_view without_home(std::string_view path);
 std::uint64_t hash_name(std::string_view, std::uint64_t seed);
 

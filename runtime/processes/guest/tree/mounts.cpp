@@ -3,6 +3,7 @@
 #include <linux/magic.h>
 #include <sys/statvfs.h>
 
+#include <algorithm>
 #include <set>
 
 #include "../base/heap.hpp"
@@ -92,6 +93,11 @@ ino_t serial_of(std::string_view path) {
 
 void mount(std::string_view path, std::unique_ptr<file_system> system) {
     mounts->systems.insert_or_assign(std::string(path), std::move(system));
+}
+
+bool has_mount_within(std::string_view path) {
+    return std::ranges::any_of(mounts->systems,
+                               [&](const auto& it) { return is_within(it.first, path); });
 }
 
 const entry_pointer& root_entry() {
@@ -187,6 +193,7 @@ void start_file_tree() {
     tree::mount("/dev/shm", tree::make_overlay(memory, TMPFS_MAGIC));
     tree::mount("/run", tree::make_overlay(memory, TMPFS_MAGIC));
     tree::mounts->unnamed = tree::make_overlay(memory, TMPFS_MAGIC);
+    tree::mount_report_files();
     set_receiver(protocol::subject::disk, tree::receive_disk_record);
 }
 

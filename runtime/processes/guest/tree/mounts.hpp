@@ -10,6 +10,8 @@ namespace partita::guest::tree {
 /// Covers the image with that path.
 void mount(std::string_view path, std::unique_ptr<file_system>);
 
+/// Whether the absolute path is a mount point or has one below it.
+bool has_mount_within(std::string_view path);
 const entry_pointer& root_entry();
 /// The file system of the files that are in no directory, such as those of memfd_create.
 file_system& unnamed_files();

@@ -95,7 +95,7 @@ long remove_name(const location& place) {
     return 0;
 }
 
-bool is_within(const directory_entry& entry, const entry_pointer& ancestor) {
+bool lies_within(const directory_entry& entry, const entry_pointer& ancestor) {
     const directory_entry* step = &entry;
     while (step != nullptr && step != ancestor.get()) step = step->parent.get();
     return step != nullptr;
@@ -110,8 +110,8 @@ long check_rename_paths(const location& from, const location& to, unsigned flags
     if (to.entry && has(flags, RENAME_NOREPLACE)) return -EEXIST;
     if (from.has_slash && !from.entry->node->is_directory()) return -ENOTDIR;
     if (to.has_slash && !(exchanges ? to : from).entry->node->is_directory()) return -ENOTDIR;
-    if (is_within(*to.directory, from.entry)) return -EINVAL;
-    if (to.entry && is_within(*from.directory, to.entry)) return exchanges ? -EINVAL : -ENOTEMPTY;
+    if (lies_within(*to.directory, from.entry)) return -EINVAL;
+    if (to.entry && lies_within(*from.directory, to.entry)) return exchanges ? -EINVAL : -ENOTEMPTY;
     return 0;
 }
 

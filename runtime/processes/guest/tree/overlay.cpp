@@ -8,7 +8,7 @@
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
 #include "content.hpp"
-#include "file_system.hpp"
+#include "mounts.hpp"
 
 namespace partita::guest::tree {
 namespace {
@@ -21,10 +21,28 @@ bool is_scratch_directory(std::string_view path) {
     return path == "/tmp" || path == "/var/tmp" || path == "/dev/shm";
 }
 
-/// The sockets and process ids in /run belong to the machine's servers, not to the node's.
-bool is_visible(std::string_view path, unsigned type) {
-    return !path.starts_with("/run/") || type == S_IFDIR || type == S_IFLNK ||
-           without_home(path) != path;
+/// The sockets and process ids in /run belong to the machine's servers, not to the node's. A
+/// directory above the working directory may be the real root, whose special directories change.
+bool is_visible(std::string_view path, std::string_view original, unsigned type) {
+    if (is_within(original, machine().real_home)) return true;
+    if (path != original && (original == "/proc" || original == "/sys" || original == "/dev"))
+        return false;
+    return !original.starts_with("/run/") || type == S_IFDIR || type == S_IFLNK;
+}
+
+/// The real working directory is a link to the simulated one, so that its files have one inode.
+bool is_link_to_home(std::string_view path, std::string_view original) {
+    return original == machine().real_home && path != protocol::working_directory &&
+           !has_mount_within(original);
+}
+
+/// The name in the directory that leads to the working directory, if there is one.
+std::optional<std::string> name_towards_home(std::string_view path) {
+    constexpr std::string_view home = protocol::working_directory;
+    if (path == "/") path = {};
+    if (path == home || !is_within(home, path)) return std::nullopt;
+    const std::string_view rest = home.substr(path.size() + 1);
+    return std::string(rest.substr(0, rest.find('/')));
 }
 
 protocol::inode_attributes attributes_of(const struct stat& status) {
@@ -49,24 +67,34 @@ class overlay final : public file_system {
     using file_system::file_system;
 
     result<inode_pointer> find(const std::string& path) override {
+        const std::string original = real_path(path);
+        if (is_link_to_home(path, original)) {
+            inode_pointer link = make_image(path, image_attributes(S_IFLNK | ACCESSPERMS));
+            link->link_target = protocol::working_directory;
+            return link;
+        }
+        // Its real attributes differ between copies of a project.
+        if (is_within(protocol::working_directory, path))
+            return make_image(path, image_attributes(S_IFDIR | 0755));
         struct stat status {};
-        const long error = real(SYS_lstat, path.c_str(), &status);
+        const long error = real(SYS_lstat, original.c_str(), &status);
         const bool is_mount_point = path == "/run" || path == "/dev/shm";
         if (is_mount_point && (error != 0 || !S_ISDIR(status.st_mode)))
             return make_image(path, image_attributes(S_IFDIR | S_ISVTX | ACCESSPERMS));
-        if (error != 0) return error;
-        if (!is_visible(path, status.st_mode & S_IFMT)) return -ENOENT;
+        // What the real user may not look up is missing, as it is on other machines.
+        if (error != 0) return error == -EACCES ? -ENOENT : error;
+        if (!is_visible(path, original, status.st_mode & S_IFMT)) return -ENOENT;
         // These count even if they are not opened: a link selects another file, a program may test
         // for a directory, and an interpreter may read its cache of a source instead of the source.
-        if (S_ISLNK(status.st_mode) || (without_home(path) != path && path != machine().home))
-            send(protocol::input_used{}, path);
+        if (S_ISLNK(status.st_mode) || is_within(path, protocol::working_directory))
+            send(protocol::input_used{}, original);
         inode_pointer image = make_image(path, attributes_of(status));
         if (image->is_regular()) {
             image->size = status.st_size;
             image->pages.add(0, image->size);
         } else if (image->is_link()) {
             char target[PATH_MAX];
-            const long size = TRY(real(SYS_readlink, path.c_str(), target, sizeof target));
+            const long size = TRY(real(SYS_readlink, original.c_str(), target, sizeof target));
             image->link_target.assign(target, as<std::size_t>(size));
         }
         return image;
@@ -74,21 +102,18 @@ class overlay final : public file_system {
 
     result<std::vector<listed_entry>> list(const std::string& path) override {
         std::vector<listed_entry> entries;
-        if (is_scratch_directory(path) && path != machine().home) {
-            const std::string& home = machine().home;
-            const std::size_t start = path.size() + 1;
-            if (home.starts_with(path + "/"))
-                entries.push_back({home.substr(start, home.find('/', start) - start), DT_DIR});
-            return entries;
-        }
-        const long opened = real(SYS_open, path.c_str(), O_DIRECTORY | O_NOFOLLOW);
+        const std::string original = real_path(path);
+        const std::optional<std::string> next = name_towards_home(path);
+        if (next) entries.push_back({*next, DT_DIR});
+        if (is_scratch_directory(original) && path != protocol::working_directory) return entries;
+        const long opened = real(SYS_open, original.c_str(), O_DIRECTORY | O_NOFOLLOW);
         if (opened == -ENOENT) return entries;
         const real_file directory(TRY(check_real_descriptor(opened)));
         alignas(dirent64) char buffer[2 * page_bytes];
         while (const long size = TRY(real(SYS_getdents64, *directory, buffer, sizeof buffer))) {
             for (long position = 0; position < size;) {
                 const auto* const entry = as<const dirent64*>(buffer + position);
-                add_listed(path, *entry, entries);
+                if (next != entry->d_name) add_listed(path, *entry, entries);
                 position += entry->d_reclen;
             }
         }
@@ -102,17 +127,24 @@ class overlay final : public file_system {
         if (name == "." || name == ".." || name.starts_with(corpus_prefix)) return;
         const std::string path = join_path(directory, name);
         auto file_type = as<unsigned>(DTTOIF(entry.d_type));
-        if (entry.d_type == DT_UNKNOWN) {
+        const std::string original = real_path(path);
+        if (entry.d_type == DT_UNKNOWN || is_link_to_home(path, original)) {
             auto image = find(path);
             if (!image.ok()) return;
             file_type = (*image)->type();
         }
-        if (is_visible(path, file_type))
+        if (is_visible(path, original, file_type))
             entries.push_back({std::string(name), as<unsigned char>(IFTODT(file_type))});
     }
 };
 
 }  // namespace
+
+long file_system::open_image(const inode& image) {
+    const std::string original = real_path(image.origin);
+    send(protocol::input_used{}, original);
+    return real(SYS_open, original.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+}
 
 std::unique_ptr<file_system> make_overlay(file_system::storage kind, long type) {
     return std::make_unique<overlay>(kind, type);

@@ -2,6 +2,8 @@
 
 #include <limits.h>
 
+#include <protocol/machine_records.hpp>
+
 #include "../files/descriptor_table.hpp"
 #include "../host/machine.hpp"
 #include "mounts.hpp"
@@ -146,7 +148,7 @@ std::shared_ptr<file_context> new_file_context() {
     auto context = std::make_shared<file_context>();
     context->root = context->directory = tree::root_entry();
     auto home = tree::path_walk(context->root, false)
-                    .run(context->root, machine().home, tree::last_link::follows);
+                    .run(context->root, protocol::working_directory, tree::last_link::follows);
     // A program may have removed it.
     if (home.ok() && home->entry && home->entry->node->is_directory())
         context->directory = home->entry;

@@ -45,6 +45,10 @@ struct trace_event {
     const envelope* message = nullptr;  ///< for events of a message
     event_id cause;                     ///< in addition to the node's previous event
     std::string_view text;
+    /// For programs that read a trace: the name of a fault, such as `kill`, `partition` or
+    /// `end partition`. Unlike the text, it is not part of the hash.
+    std::string_view reason{};
+    node_id subject{};  ///< the node that a fault affects, if it is one
 };
 
 /// Receives trace events.

@@ -2,12 +2,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <partita/processes/threads.hpp>
 #include <partita/runtime/context.hpp>
+#include <partita/runtime/request_reader.hpp>
 #include <partita/text/result.hpp>
 
 namespace partita {
@@ -25,7 +27,8 @@ enum class disk_model : std::uint8_t { ext4, posix };
 struct program {
     /// The executable and its arguments. A name without `/` is searched in PATH.
     std::vector<std::string> command;
-    /// The working directory, relative to Partita's. The program's changes to files are private.
+    /// The working directory, relative to Partita's. The program sees it under a fixed
+    /// path, and its changes to files are private.
     std::string directory = ".";
     /// The nodes that its sockets reach. Their process actors must have the same name as this one.
     std::vector<network_host> hosts{};
@@ -44,7 +47,18 @@ struct program {
     bool has_fresh_start = false;
     std::vector<loop_site> loops{};
     bool restarts = true;  ///< after the faults `kill` and `stop`
+    /// The directories in PATH before the usual ones, separated by colons. Nothing: those that
+    /// directories_for() selects for `command`.
+    std::optional<std::string> search_path{};
+    std::uint64_t memory_bytes_max = 0;  ///< see memory_excess; 0: no limit
 };
+
+/// Programs get a fixed PATH. Returns the directories of the user's PATH that must precede it, so
+/// that each program which these commands or their scripts name is the one that the user would get.
+[[nodiscard]] std::string directories_for(const std::vector<std::vector<std::string>>& commands,
+                                          const std::string& working_directory);
+/// The features of this processor that a program can learn from `cpuid`: `sse4.2 avx2 ...`.
+[[nodiscard]] std::string processor_features();
 
 /// Returns an error if the executable or the user is missing, or this machine cannot simulate it.
 /// Leading words of the form `NAME=value` in a command are variables for that command.
@@ -55,8 +69,7 @@ struct program {
 
 /// For application::uncontrolled.
 inline constexpr std::string_view uncontrolled_in_programs =
-    "files that programs read from this machine, PATH, HOME, the working directory, the "
-    "instructions cpuid and rdrand";
+    "files that programs read from this machine, the instructions cpuid and rdrand";
 
 /// A note: the program used something that differs from Linux but cannot change a verdict. See
 /// program::notes_limits.
@@ -89,6 +102,12 @@ struct program_orphans {
 };
 PARTITA_MESSAGE(program_orphans, count)
 
+/// A note: the processes of the program have touched more memory than program::memory_bytes_max.
+struct memory_excess {
+    std::string program;  ///< the name of the process that was running
+};
+PARTITA_MESSAGE(memory_excess, program)
+
 /// A note: the first use of a row of the table of calls; see program::traces_calls.
 struct row_use {
     std::string name;
@@ -110,6 +129,13 @@ enum class output_stream : std::uint8_t { standard_output, standard_error };
 
 /// Identifies a command that runs next to the program; see process_actor::start_job.
 using job_id = std::uint32_t;
+
+struct job_options {
+    bool is_workload = false;  ///< searches learn from its output, as from that of the program
+    std::optional<std::string> input{};  ///< all of its standard input; nothing: that stays open
+    /// Changes the machine's random bytes from now on.
+    std::optional<std::uint64_t> seed{};
+};
 
 /// How a program or a job has ended.
 struct program_end {
@@ -147,6 +173,9 @@ class process_actor : public behaviour {
     /// Starts another command on the machine, whether or not the program is running. Faults of the
     /// program do not affect it. Requires: boot().
     job_id start_job(context&, const std::vector<std::string>& command);
+    job_id start_job(context&, const std::vector<std::string>& command, const job_options&);
+    /// The result of the next start_job(), whose job may end before that returns.
+    [[nodiscard]] job_id next_job() const;
     /// Kills all processes of a job. on_job_exit() follows, unless the job has ended already.
     void kill_job(context&, job_id);
     /// Makes all changes to files durable. This is not a site.
@@ -156,6 +185,7 @@ class process_actor : public behaviour {
 
     /// Has no threads unless the program is running. Call from on_envelope().
     [[nodiscard]] program_status inspect_program(context&);
+    [[nodiscard]] program_status inspect_job(context&, job_id);
 
     /// Receives each line that the program prints, without its end.
     virtual void on_line(context&, output_stream, std::string_view line) = 0;
@@ -175,5 +205,7 @@ class process_actor : public behaviour {
 
 /// Whether such a packet carries bytes that a program has sent.
 [[nodiscard]] bool carries_data(const message_type&);
+/// For application::read_requests.
+[[nodiscard]] std::unique_ptr<request_reader> make_request_reader();
 
 }  // namespace partita

@@ -38,6 +38,14 @@ PARTITA_MESSAGE(thread_stall, place, time, thread, name, splits_access, stack)
 /// `stalls for 4ms before munmap in unmap (file.c:12)`.
 [[nodiscard]] std::string to_text(const thread_stall&);
 
+/// A note: a process dies of SIGSEGV, SIGBUS, SIGILL, SIGFPE or SIGABRT.
+struct crash_backtrace {
+    std::string program;
+    std::string signal;
+    std::vector<stack_frame> stack{};  ///< of the thread that has received the signal
+};
+PARTITA_MESSAGE(crash_backtrace, program, signal, stack)
+
 /// What one thread is doing.
 struct thread_wait {
     std::string program;  ///< the name of its process

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <partita/runtime/ids.hpp>
+#include <partita/runtime/message.hpp>
+
+namespace partita {
+
+/// What one packet of a program carries of one request or reply; see docs/requests.md.
+struct request_part {
+    /// `POST /charges`, `200 for POST /charges`: printable ASCII without quotes and backslashes.
+    std::string name;
+    std::uint64_t ordinal = 0;  ///< among those with this name, source and destination, from 1
+    /// For a reader: the beginning of all of it if it ends here, otherwise this packet's part.
+    std::string text{};
+    bool begins = false;  ///< its name has become known
+    bool ends = false;
+    bool is_reply = false;
+    bool is_repeat = false;   ///< TCP has sent these bytes before
+    bool is_unknown = false;  ///< the protocol is not recognised, so the packet is named by port
+};
+
+/// Finds the requests in the packets of one trial. It only reads them.
+class request_reader {
+   public:
+    virtual ~request_reader() = default;
+    /// Call for all messages between nodes, in the order in which they are sent.
+    [[nodiscard]] virtual std::vector<request_part> read(node_id source, node_id destination,
+                                                         const message_type&,
+                                                         std::span<const std::byte> payload) = 0;
+};
+
+}  // namespace partita

@@ -1,0 +1,80 @@
+#include "memory_use.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <protocol/machine_records.hpp>
+
+#include "../base/heap.hpp"
+#include "../host/link.hpp"
+#include "../host/machine.hpp"
+#include "address_space.hpp"
+
+namespace partita::guest {
+namespace {
+
+struct memory_use_state {
+    long calls = 0;
+    bool is_reported = false;
+};
+constinit shared_state<memory_use_state> memory_use;
+
+/// A peak can end with a call that frees memory, and can last through one that waits. A fork needs
+/// the figure that its child inherits.
+bool needs_measurement(long call) {
+    constexpr long calls_per_measurement = 64;
+    constexpr std::array<long, 24> calls{
+        SYS_munmap,     SYS_brk,         SYS_madvise,       SYS_mremap,         SYS_exit_group,
+        SYS_execve,     SYS_fork,        SYS_clone,         SYS_nanosleep,      SYS_clock_nanosleep,
+        SYS_pause,      SYS_poll,        SYS_ppoll,         SYS_select,         SYS_pselect6,
+        SYS_epoll_wait, SYS_epoll_pwait, SYS_futex,         SYS_accept,         SYS_accept4,
+        SYS_recvfrom,   SYS_wait4,       SYS_rt_sigsuspend, SYS_rt_sigtimedwait};
+    return ++memory_use->calls % calls_per_measurement == 0 || std::ranges::count(calls, call) != 0;
+}
+
+long touched_bytes_in(long start, long end) {
+    std::array<unsigned char, page_bytes> pages{};
+    long count = 0;
+    for (; start < end; start += std::ssize(pages) * page_bytes) {
+        const long size = std::min(std::ssize(pages), (end - start) / page_bytes);
+        if (real(SYS_mincore, start, size * page_bytes, pages.data()) != 0) break;
+        count += std::count_if(pages.begin(), pages.begin() + size, [](auto it) { return it & 1; });
+    }
+    return count * page_bytes;
+}
+
+/// Requires: the memory is in this real process.
+long touched_bytes_of(const address_space& memory) {
+    long bytes = 0;
+    for (const auto& [start, range] : memory.ranges()) {
+        const bool is_anonymous = !range.source || !range.source->content;
+        if (is_anonymous && has(range.protection, PROT_WRITE))
+            bytes += touched_bytes_in(start, range.end);
+    }
+    return bytes;
+}
+
+/// A child shares what it has inherited with its parent, so only its growth counts.
+long bytes_of_job(unsigned job) {
+    std::set<std::uint64_t> counted;
+    long bytes = 0;
+    for (const auto& [id, each] : all_processes()) {
+        if (each.job == job && each.memory && counted.insert(each.memory->identity()).second)
+            bytes += std::max(each.memory->touched_bytes - each.memory->inherited_bytes, 0L);
+    }
+    return bytes;
+}
+
+}  // namespace
+
+void check_memory_use(const thread& self) {
+    if (self.number == 0 || memory_use->is_reported || !needs_measurement(self.registers[REG_RAX]))
+        return;
+    process& owner = *self.owner;
+    owner.memory->touched_bytes = touched_bytes_of(*owner.memory);
+    if (bytes_of_job(owner.job) <= machine().memory_bytes_max) return;
+    memory_use->is_reported = true;
+    send(protocol::memory_exceeded{}, owner.name);
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,12 @@
+#pragma once
+
+#include "../tasks/process.hpp"
+
+// Compares the memory of the node's program with machine().memory_bytes_max. It counts the pages
+// of heaps and stacks that the program has touched, which do not depend on the real machine.
+namespace partita::guest {
+
+/// Call at the beginning of each system call of a machine that has a limit.
+void check_memory_use(const thread&);
+
+}  // namespace partita::guest

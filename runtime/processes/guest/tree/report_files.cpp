@@ -1,0 +1,100 @@
+// The files through which programs report assertions: the library of Antithesis' SDKs, the file for
+// messages, and the program that stops the faults. See docs/assertions.md.
+#include <linux/magic.h>
+#include <sys/mman.h>
+
+#include <protocol/machine_records.hpp>
+
+#include "mounts.hpp"
+#include "open_file.hpp"
+
+// The linker defines these for the file voidstar.so.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming)
+extern "C" const char _binary_voidstar_so_start[], _binary_voidstar_so_end[];
+
+namespace partita::guest::tree {
+namespace {
+
+constexpr std::string_view library_file = "/usr/lib/libvoidstar.so";
+constexpr std::string_view stop_faults_script =
+    "#!/bin/sh\nprintf '{\"stop_faults\": %s}\\n' \"$1\" >>/run/partita/sdk.jsonl\n";
+
+std::string_view content_of(std::string_view path) {
+    if (path == library_file) return {_binary_voidstar_so_start, _binary_voidstar_so_end};
+    return path == protocol::stop_faults_file ? stop_faults_script : "";
+}
+
+/// Sends each line to the simulator. The file stays empty, so truncating it loses nothing.
+class open_message_file final : public open_file {
+   public:
+    using open_file::open_file;
+
+    long read_at(io_buffer& /*buffer*/, long /*offset*/) override { return 0; }
+
+    long write_at(io_buffer& buffer, long /*offset*/) override {
+        const long total = as<long>(buffer.remaining());
+        while (buffer.remaining() > 0) add(TRY(buffer.take(protocol::data_bytes_max)));
+        return total;
+    }
+
+   private:
+    void add(std::string_view bytes) {
+        for (;;) {
+            const std::string_view part = bytes.substr(0, bytes.find('\n'));
+            line_ += part;
+            if (line_.size() > protocol::data_bytes_max)
+                reach_limit("message limit: a program has reported a line of more than 1 MiB");
+            if (part.size() == bytes.size()) return;
+            bytes.remove_prefix(part.size() + 1);
+            send(protocol::program_message{this_process().job}, std::exchange(line_, {}));
+        }
+    }
+
+    std::string line_;  // that has no end yet
+};
+
+/// Serves the directory, which takes other files too, and the library.
+class report_file_system final : public file_system {
+   public:
+    report_file_system() : file_system(storage::memory, TMPFS_MAGIC) {}
+
+    result<inode_pointer> find(const std::string& path) override {
+        if (path == protocol::report_directory)
+            return make_image(path, image_attributes(S_IFDIR | ACCESSPERMS));
+        if (path == protocol::message_file)
+            return make_image(path, image_attributes(S_IFREG | DEFFILEMODE));
+        if (content_of(path).empty()) return -ENOENT;
+        inode_pointer image = make_image(path, image_attributes(S_IFREG | 0755));
+        image->size = std::ssize(content_of(path));
+        image->pages.add(0, image->size);
+        return image;
+    }
+
+    result<std::vector<listed_entry>> list(const std::string& /*path*/) override {
+        std::vector<listed_entry> entries;
+        for (const std::string_view each : {protocol::message_file, protocol::stop_faults_file})
+            entries.push_back({std::string(each.substr(each.rfind('/') + 1)), DT_REG});
+        return entries;
+    }
+
+    result<std::shared_ptr<description>> open(const entry_pointer& entry, int flags) override {
+        if (path_of(*entry) != protocol::message_file) return file_system::open(entry, flags);
+        return std::make_shared<open_message_file>(entry, flags);
+    }
+
+    long open_image(const inode& image) override {
+        const long file = TRY(real(SYS_memfd_create, "partita-image", 0));
+        const std::string_view bytes = content_of(image.origin);
+        real(SYS_write, file, bytes.data(), bytes.size());
+        return file;
+    }
+};
+
+}  // namespace
+
+void mount_report_files() {
+    for (const std::string_view each : {protocol::report_directory, library_file})
+        mount(each, std::make_unique<report_file_system>());
+}
+
+}  // namespace partita::guest::tree

@@ -1,0 +1,166 @@
+#include "connection_reader.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <partita/runtime/packet_types.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/utf8.hpp>
+
+namespace partita::detail::requests {
+namespace {
+
+struct protocol_row {
+    match (*matches)(std::string_view start);
+    std::unique_ptr<decoder> (*make)();
+    bool may_begin_at_server = false;
+};
+
+/// The first row that does not say `no` decides.
+constexpr protocol_row protocols[] = {{match_http2, make_http2_decoder},
+                                      {match_http1, make_http1_decoder},
+                                      {match_redis, make_redis_decoder},
+                                      {match_postgres, make_postgres_decoder},
+                                      {match_lines, make_lines_decoder, true}};
+
+/// A name becomes part of a label, whose words have a syntax.
+std::string as_label(std::string_view name) {
+    constexpr std::size_t name_bytes_max = 100;
+    std::string text(name.substr(0, name_bytes_max));
+    std::ranges::replace_if(
+        text,
+        [](char it) {
+            return it < ' ' || it > '~' ||
+                   std::string_view("\"\\#>{}").find(it) != std::string_view::npos;
+        },
+        '_');
+    text = partita::joined(words_in(text), " ");
+    return text.empty() || std::ranges::count(packet_types, text) != 0 ? text + "_" : text;
+}
+
+/// Text has its blanks collapsed. Of binary data, it keeps the runs that look like text.
+std::string readable(std::string bytes) {
+    constexpr std::size_t run_bytes_min = 2;
+    const auto is_control = [](unsigned char it) { return it < ' ' || it == 0x7f; };
+    std::ranges::replace_if(
+        bytes, [](char it) { return it == '\t' || it == '\r' || it == '\n'; }, ' ');
+    // The content may have been cut within a character.
+    const std::size_t whole = bytes.find_last_of(" \",:") + 1;
+    if (std::ranges::none_of(bytes, is_control) &&
+        is_utf8(std::string_view(bytes).substr(0, whole)))
+        return partita::joined(words_in(bytes), " ");
+    std::ranges::replace_if(
+        bytes, [&](unsigned char it) { return is_control(it) || it > '~'; }, ' ');
+    std::vector<std::string> runs = words_in(bytes);
+    std::erase_if(runs, [](const std::string& it) {
+        return it.size() < run_bytes_min && (it < "0" || it > "9");
+    });
+    return partita::joined(runs, " ");
+}
+
+}  // namespace
+
+std::vector<request_part> connection_reader::read(side sender, std::string_view bytes,
+                                                  name_counts& counts) {
+    sender_ = sender;
+    counts_ = &counts;
+    if (bytes.empty()) {
+        if (decoder_) decoder_->finish(sender, *this);
+    } else if (!decode(bytes)) {
+        add_unknown(bytes);
+    }
+    for (request_part& each : parts_) each.text = readable(std::move(each.text));
+    return std::exchange(parts_, {});
+}
+
+bool connection_reader::decode(std::string_view bytes) {
+    if (is_unknown_) return false;
+    std::string earlier;
+    if (!decoder_) {
+        first_bytes_[sender_] += bytes;
+        select_protocol();
+        if (!decoder_) return false;
+        earlier = std::exchange(first_bytes_[sender_], {});
+        bytes = earlier;
+    }
+    // What the other side has sent before the protocol was known is read with its next bytes.
+    if (!first_bytes_[sender_].empty()) {
+        earlier = std::exchange(first_bytes_[sender_], {}).append(bytes);
+        bytes = earlier;
+    }
+    const auto has_too_many = [&] { return open_[sender_].size() > open_requests_max; };
+    if (decoder_->read(sender_, bytes, *this) && !has_too_many()) return true;
+    decoder_.reset();
+    open_ = {};
+    is_unknown_ = true;
+    return false;
+}
+
+void connection_reader::select_protocol() {
+    const std::string& start = first_bytes_[sender_];
+    match verdict = match::no;
+    for (const protocol_row& row : protocols) {
+        if (sender_ == side::server && !row.may_begin_at_server) continue;
+        verdict = row.matches(start);
+        if (verdict == match::yes) decoder_ = row.make();
+        if (verdict != match::no) break;
+    }
+    // A server of HTTP/2 may send its settings before the client's first bytes.
+    const bool may_follow = verdict == match::undecided ||
+                            (sender_ == side::server && first_bytes_[side::client].empty());
+    if (decoder_ || (may_follow && start.size() <= buffer_bytes_max)) return;
+    first_bytes_ = {};
+    is_unknown_ = true;
+}
+
+void connection_reader::add_unknown(std::string_view bytes) {
+    const std::string name =
+        (sender_ == side::client ? "to port " : "from port ") + std::to_string(port_);
+    parts_.push_back({.name = name,
+                      .ordinal = next_ordinal(name),
+                      .text = name + ": " + std::string(bytes.substr(0, content_bytes_max)),
+                      .begins = true,
+                      .ends = true,
+                      .is_reply = sender_ == side::server,
+                      .is_unknown = true});
+}
+
+std::uint64_t connection_reader::next_ordinal(const std::string& name) {
+    return ++(*counts_)[name];
+}
+
+request_part& connection_reader::part_of(const open_message& message) {
+    const auto is_its = [&](const request_part& it) {
+        return it.ordinal == message.ordinal && it.name == message.name;
+    };
+    // Only the last few can be open, so a packet of many messages takes linear time.
+    constexpr std::ptrdiff_t searched_max = 64;
+    const auto first = parts_.end() - std::min(searched_max, std::ssize(parts_));
+    if (const auto it = std::find_if(first, parts_.end(), is_its); it != parts_.end()) return *it;
+    return parts_.emplace_back(request_part{
+        .name = message.name, .ordinal = message.ordinal, .is_reply = message.is_reply});
+}
+
+void connection_reader::begin(std::uint32_t stream, std::string_view name, bool is_reply) {
+    open_message& message = open_[sender_][stream];
+    message = {as_label(name), 0, is_reply};
+    message.ordinal = next_ordinal(message.name);
+    part_of(message).begins = true;
+}
+
+void connection_reader::add(std::uint32_t stream, std::string_view content) {
+    const auto it = open_[sender_].find(stream);
+    if (it == open_[sender_].end()) return;
+    append_content(it->second.content, content);
+    append_content(part_of(it->second).text, content);
+}
+
+void connection_reader::end(std::uint32_t stream) {
+    auto entry = open_[sender_].extract(stream);
+    if (!entry) return;
+    request_part& part = part_of(entry.mapped());
+    part.ends = true;
+    part.text = entry.mapped().content.empty() ? part.name : std::move(entry.mapped().content);
+}
+
+}  // namespace partita::detail::requests

@@ -1,0 +1,154 @@
+// What a trial takes from the machine that runs it, apart from files.
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <set>
+#include <sstream>
+
+#ifdef __x86_64__
+#include <cpuid.h>
+#endif
+
+#include <partita/processes/process_actor.hpp>
+#include <partita/text/list.hpp>
+
+#include "launch.hpp"
+
+namespace partita {
+namespace {
+
+namespace files = std::filesystem;
+
+std::vector<std::string> directories_in(std::string_view search_path) {
+    std::vector<std::string> directories;
+    std::istringstream parts{std::string(search_path)};
+    for (std::string each; std::getline(parts, each, ':');) directories.push_back(each);
+    return directories;
+}
+
+/// The first of the directories that has the program, or an empty text.
+std::string directory_with(const std::string& name, const std::vector<std::string>& directories,
+                           const files::path& start) {
+    std::error_code ignored;
+    const auto match = std::ranges::find_if(directories, [&](const std::string& it) {
+        const files::path file = start / it / name;
+        return access(file.c_str(), R_OK | X_OK) == 0 && files::is_regular_file(file, ignored);
+    });
+    return match == directories.end() ? "" : match->empty() ? "." : *match;
+}
+
+std::vector<std::string> shell_tokens(std::string text) {
+    std::ranges::replace_if(
+        text,
+        [](char it) {
+            return std::string_view("\n\r\t;|&()`'\"=").find(it) != std::string_view::npos;
+        },
+        ' ');
+    return words_in(text);
+}
+
+/// The line `#!` of a script, and the rest too if it is for a shell.
+std::string commands_in_script(const files::path& file) {
+    constexpr std::size_t bytes_max = 64 << 10;
+    std::error_code ignored;
+    if (!files::is_regular_file(file, ignored)) return "";
+    std::string text(bytes_max, '\0');
+    text.resize(
+        static_cast<std::size_t>(std::ifstream(file).read(text.data(), std::ssize(text)).gcount()));
+    const std::string first_line = text.starts_with("#!") ? text.substr(0, text.find('\n')) : "";
+    const auto is_shell = [](const std::string& it) { return it.ends_with("sh"); };
+    return file.extension() == ".sh" || std::ranges::any_of(shell_tokens(first_line), is_shell)
+               ? text
+               : first_line;
+}
+
+/// Every word that may name a program: in the commands, and in the scripts that they name.
+std::set<std::string> possible_programs(const std::vector<std::vector<std::string>>& commands,
+                                        const files::path& start) {
+    constexpr std::size_t words_max = 10'000;
+    std::set<std::string> words;
+    std::vector<std::string> texts;
+    texts.reserve(commands.size());
+    for (const auto& each : commands) texts.push_back(joined(each, " "));
+    while (!texts.empty() && words.size() < words_max) {
+        const std::vector<std::string> tokens = shell_tokens(std::move(texts.back()));
+        texts.pop_back();
+        for (const std::string& each : tokens) {
+            if (words.insert(each).second) texts.push_back(commands_in_script(start / each));
+        }
+    }
+    std::erase_if(words, [](const std::string& it) { return it.find('/') != std::string::npos; });
+    return words;
+}
+
+std::string needed_directories(const std::vector<std::vector<std::string>>& commands,
+                               const files::path& start) {
+    const std::vector<std::string> usual = directories_in(detail::usual_search_path);
+    std::vector<std::string> directories = directories_in(detail::users_search_path());
+    std::set<std::string> needed;
+    std::error_code ignored;
+    for (const std::string& name : possible_programs(commands, start)) {
+        const std::string own = directory_with(name, directories, start);
+        const std::string fixed = directory_with(name, usual, start);
+        if (!own.empty() && (fixed.empty() || !files::equivalent(start / own, fixed, ignored)))
+            needed.insert(own);
+    }
+    std::ranges::replace(directories, std::string(), std::string("."));
+    std::erase_if(directories, [&](const std::string& it) { return needed.erase(it) == 0; });
+    return joined(directories, ":");
+}
+
+}  // namespace
+
+/// Each boot asks, and one process must always get the same answer.
+std::string directories_for(const std::vector<std::vector<std::string>>& commands,
+                            const std::string& working_directory) {
+    using question = std::pair<std::vector<std::vector<std::string>>, std::string>;
+    static thread_local std::map<question, std::string> answers;
+    const auto [entry, is_new] = answers.try_emplace({commands, working_directory});
+    if (is_new) entry->second = needed_directories(commands, original_path(working_directory));
+    return entry->second;
+}
+
+std::string processor_features() {
+    std::vector<std::string> names;
+#ifdef __x86_64__
+    enum output : std::uint8_t { ebx = 1, ecx, edx };
+    struct feature {
+        const char* name;
+        unsigned leaf;
+        output word;
+        unsigned bit;
+    };
+    // Those by which libraries select their code.
+    constexpr feature features[] = {
+        {"sse3", 1, ecx, 0},        {"pclmul", 1, ecx, 1},    {"ssse3", 1, ecx, 9},
+        {"fma", 1, ecx, 12},        {"sse4.1", 1, ecx, 19},   {"sse4.2", 1, ecx, 20},
+        {"movbe", 1, ecx, 22},      {"popcnt", 1, ecx, 23},   {"aes", 1, ecx, 25},
+        {"avx", 1, ecx, 28},        {"f16c", 1, ecx, 29},     {"rdrand", 1, ecx, 30},
+        {"bmi1", 7, ebx, 3},        {"avx2", 7, ebx, 5},      {"bmi2", 7, ebx, 8},
+        {"erms", 7, ebx, 9},        {"rtm", 7, ebx, 11},      {"avx512f", 7, ebx, 16},
+        {"avx512dq", 7, ebx, 17},   {"rdseed", 7, ebx, 18},   {"adx", 7, ebx, 19},
+        {"avx512ifma", 7, ebx, 21}, {"avx512cd", 7, ebx, 28}, {"sha", 7, ebx, 29},
+        {"avx512bw", 7, ebx, 30},   {"avx512vl", 7, ebx, 31}, {"avx512vbmi", 7, ecx, 1},
+        {"gfni", 7, ecx, 8},        {"vaes", 7, ecx, 9},      {"vpclmul", 7, ecx, 10},
+        {"avx512vnni", 7, ecx, 11}, {"fsrm", 7, edx, 4},      {"amx", 7, edx, 24}};
+    const auto ask = [](unsigned leaf) {
+        std::array<unsigned, 4> words{};
+        __get_cpuid_count(leaf, 0, words.data(), &words[ebx], &words[ecx], &words[edx]);
+        return words;
+    };
+    const std::array<unsigned, 4> basic = ask(0);
+    const std::array vendor{basic[ebx], basic[edx], basic[ecx]};
+    names.emplace_back(reinterpret_cast<const char*>(vendor.data()), sizeof vendor);
+    for (const feature& each : features) {
+        if ((ask(each.leaf).at(each.word) >> each.bit & 1) != 0) names.emplace_back(each.name);
+    }
+#endif
+    return joined(names, " ");
+}
+
+}  // namespace partita
