@@ -53,15 +53,22 @@ duration nemesis::before_command(std::uint64_t number) {
     return restart_time_ - environment_.now();
 }
 
-void nemesis::note(std::string_view text) {
+void nemesis::note(std::string_view text) { note(text, {}, {}); }
+
+void nemesis::note(std::string_view text, std::string_view reason, node_id subject) {
     last_fault_ = std::max(last_fault_, environment_.now());
-    environment_.events->record({event_kind::fault,
-                                 environment_.now(),
-                                 environment_.control->nodes().front(),
-                                 {},
-                                 nullptr,
-                                 {},
-                                 text});
+    environment_.events->record({.kind = event_kind::fault,
+                                 .at = environment_.now(),
+                                 .node = environment_.control->nodes().front(),
+                                 .actor = {},
+                                 .cause = {},
+                                 .text = text,
+                                 .reason = reason,
+                                 .subject = subject});
+}
+
+void nemesis::note_at(std::string_view verb, node_id id) {
+    note(std::string(verb) + " " + id.name(), verb, id);
 }
 
 // ---- quiescence --------------------------------------------------------------------------------
@@ -105,7 +112,8 @@ result<void> nemesis::inject(const read_fault& fault) {
                             std::to_string(nodes.size()) + " nodes of this schedule");
         }
     }
-    note(to_text(step{fault.words}));
+    note(to_text(step{fault.words}),
+         fault.words.name == "end" ? "end " + fault.name : fault.words.name, fault.arguments.node);
     if (environment_.recorded && (fault.acts<on_messages>() || fault.acts<on_nodes>())) return {};
     if (fault.acts<by_application>()) {
         if (auto status = environment_.custom(fault); !status) return status;

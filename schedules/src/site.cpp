@@ -71,6 +71,34 @@ site_id site_id_of(std::string_view label) {
     return hasher.id();
 }
 
+std::optional<message_label_parts> message_in_label(std::string_view label) {
+    constexpr std::string_view arrow = " -> ";
+    const auto [stem, ordinal] = detail::parts_of(label);
+    const std::size_t middle = stem.find(arrow);
+    if (middle == stem.npos || middle == 0 || ordinal == 0) return std::nullopt;
+    const std::size_t source = stem.rfind(' ', middle - 1) + 1;
+    const std::string_view rest = stem.substr(middle + arrow.size());
+    const std::size_t blank = rest.find(' ');
+    if (blank == rest.npos) return std::nullopt;
+    const std::string_view name = rest.substr(blank + 1);
+    const bool is_quoted = name.starts_with('"') && name.find('"', 1) == name.size() - 1 &&
+                           name.find(' ') != name.npos;
+    return message_label_parts{.place = stem.substr(0, source),
+                               .source = stem.substr(source, middle - source),
+                               .destination = rest.substr(0, blank),
+                               .name = is_quoted ? name.substr(1, name.size() - 2) : name,
+                               .ordinal = ordinal,
+                               .is_quoted = is_quoted};
+}
+
+std::string with_message(const message_label_parts& parts, std::string_view name,
+                         std::uint64_t ordinal) {
+    const std::string_view quote = name.find(' ') == name.npos ? "" : "\"";
+    std::string label(parts.place);
+    label.append(parts.source).append(" -> ").append(parts.destination).append(" ");
+    return label.append(quote).append(name).append(quote).append(" #") + std::to_string(ordinal);
+}
+
 site_label::site_label(std::string_view text) : id_(site_id_of(text)) {
     text_.reserve(text.size());
     for (auto word = detail::take_word(text); !word.empty(); word = detail::take_word(text))

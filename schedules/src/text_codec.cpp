@@ -294,10 +294,19 @@ class text_parser {
                                   shown(tokens[0].text) + " (in a command #1 must be quoted)");
         std::string action = read_name(tokens[0], "an action such as omit");
         const token_list site = tokens.subspan(1, ordinal);
-        for (const word& each : site)
-            if (each.text.empty() || std::ranges::any_of(each.text, is_blank))
+        std::vector<std::string> words;
+        for (const word& each : site) {
+            const bool has_blank = std::ranges::any_of(each.text, is_blank);
+            // Only the name of a request may have blanks.
+            const bool is_name = words.size() + 2 == site.size() && words.size() >= 3 &&
+                                 words[words.size() - 2] == arrow &&
+                                 each.text.find_first_of("\"\\\t#") == std::string::npos &&
+                                 joined(words_in(each.text), " ") == each.text;
+            if (each.text.empty() || (has_blank && !is_name))
                 refuse_word(each, "a non-empty site word without blanks");
-        return {std::move(action), site_label(joined_names(site, &word::text, " ")),
+            words.push_back(has_blank ? '"' + each.text + '"' : each.text);
+        }
+        return {std::move(action), site_label(joined(words, " ")),
                 texts_of(tokens.subspan(ordinal + 1))};
     }
 
@@ -326,7 +335,13 @@ std::string to_text(const command& input) { return detail::line_of(input); }
 std::string to_text(const deviation& input) {
     auto line = detail::quote_first_word(input.action);
     std::string_view rest = input.site.text();
+    const auto message = message_in_label(rest);
     for (auto word = detail::take_word(rest); !word.empty(); word = detail::take_word(rest)) {
+        if (message && message->is_quoted && word.data() + 1 == message->name.data()) {
+            line += ' ' + in_quotes(message->name);
+            rest.remove_prefix(message->name.size() + 2 - word.size());
+            continue;
+        }
         const bool is_ordinal = rest.empty() && detail::ordinal_of(word);
         line += ' ';
         line += is_ordinal ? std::string(word) : detail::quote_if_needed(word);

@@ -113,7 +113,10 @@ void trace::keep(const trace_event& event) {
     }
     entry.text_at = static_cast<std::uint32_t>(texts_.size());
     entry.text_size = static_cast<std::uint32_t>(event.text.size());
+    entry.reason_size = static_cast<std::uint32_t>(event.reason.size());
+    entry.subject = event.subject;
     texts_ += event.text;
+    texts_ += event.reason;
     events_.push_back(entry);
 }
 
@@ -130,6 +133,11 @@ std::uint64_t trace::hash() const { return mix_bits(hash_ ^ count_); }
 
 std::string_view trace::text(const traced_event& event) const {
     return std::string_view(texts_).substr(event.text_at, event.text_size);
+}
+
+std::string_view trace::reason(const traced_event& event) const {
+    if (event.kind == event_kind::drop) return text(event);  // one of a few fixed phrases
+    return std::string_view(texts_).substr(event.text_at + event.text_size, event.reason_size);
 }
 
 std::span<const std::byte> trace::payload(const traced_event& event) const {

@@ -167,6 +167,7 @@ class row_maker {
         using enum event_kind;
         if (event.kind == arrive) return false;  // its effects are shown
         if (options_.all) return true;
+        if (options_.describe && options_.describe(event) == "") return false;
         if (is_one_of(event.kind, spawn, exit, local)) return false;
         if (is_one_of(event.kind, deliver, fire) && event.type == nullptr)
             return false;  // a wake-up
@@ -202,6 +203,7 @@ class row_maker {
     }
 
     [[nodiscard]] std::string name_of(const traced_event& event) const {
+        if (auto text = options_.describe ? options_.describe(event) : std::nullopt) return *text;
         return event.type == nullptr ? "wake-up" : std::string(event.type->name);
     }
     [[nodiscard]] std::string name_of(node_id id) const { return shown_name(options_, id.name()); }
@@ -211,6 +213,7 @@ class row_maker {
         return joined_names(words_in(words_of(event)), name, " ");
     }
     [[nodiscard]] std::string message_of(const traced_event& event) const {
+        if (auto text = options_.describe ? options_.describe(event) : std::nullopt) return *text;
         return legible(trace_.message_text(event));
     }
     [[nodiscard]] std::string words_of(const traced_event& event) const {

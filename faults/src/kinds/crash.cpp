@@ -28,7 +28,7 @@ constexpr own_word quiet_word{
     }};
 
 disposition crash_here(const passing& context, nemesis& injector) {
-    injector.note("crash " + context.here.name());
+    injector.note_at("crash", context.here);
     injector.crash(context.here);
     return disposition::drop("node crashed");
 }
@@ -109,7 +109,7 @@ constexpr std::array crash_sites{
               .fits = fits_every_message,
               .act =
                   [](const fault_arguments&, const passing& context, nemesis& injector) {
-                      injector.note("restart " + context.here.name());
+                      injector.note_at("restart", context.here);
                       injector.restart_at_once(context.here);
                       return disposition::drop("node crashed");
                   },

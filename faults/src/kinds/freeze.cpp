@@ -31,7 +31,7 @@ constexpr std::array freeze_sites{site_form{
     .act =
         [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
             if (!runs_program(context.here, injector)) return disposition::pass();
-            injector.note("freeze " + context.here.name());
+            injector.note_at("freeze", context.here);
             injector.programs().freeze(context.here);
             injector.inject_after(arguments.time, {"thaw", {context.here.name()}});
             return disposition::pass();

@@ -31,7 +31,7 @@ constexpr std::array pause_sites{site_form{
     .fits = fits_every_message,
     .act =
         [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
-            injector.note("pause " + context.here.name());
+            injector.note_at("pause", context.here);
             injector.stall(context.here, arguments.time);
             injector.resume_after(context.here, arguments.time);
             return disposition::pass();

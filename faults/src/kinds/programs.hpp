@@ -22,7 +22,7 @@ inline constexpr duration usual_grace = std::chrono::seconds(10);
 inline disposition end_program_here(program_action action, duration downtime, node_id here,
                                     nemesis& injector) {
     if (!runs_program(here, injector)) return disposition::pass();
-    injector.note((action == program_action::kill ? "kill " : "stop ") + here.name());
+    injector.note_at(action == program_action::kill ? "kill" : "stop", here);
     if (injector.end_program(here, action, usual_grace) && downtime > duration{0})
         injector.restart_after(here, downtime);
     return disposition::pass();  // the machine still sends or receives the packet
@@ -43,10 +43,10 @@ template <stream_action action>
 disposition alter_stream_here(const fault_arguments& arguments, const passing& context,
                               nemesis& injector) {
     if (!fits_stream<action>(arguments, context)) return disposition::pass();
-    const char* const verb = action == stream_action::reset   ? "reset "
-                             : action == stream_action::split ? "split "
-                                                              : "join ";
-    injector.note(verb + context.here.name());
+    const char* const verb = action == stream_action::reset   ? "reset"
+                             : action == stream_action::split ? "split"
+                                                              : "join";
+    injector.note_at(verb, context.here);
     injector.programs().alter_stream(context.here, action, context.message,
                                      arguments.bit.value_or(0));
     // Otherwise the peer could read the packet before the reset arrives.

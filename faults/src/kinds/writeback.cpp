@@ -97,9 +97,10 @@ constexpr std::array writeback_sites{site_form{
             if (context.operation == nullptr) return disposition::pass();
             keep(*context.operation, parse_sectors(arguments.text).value_or(sector_list{{}}));
             injector.note("the disk of " + context.here.name() + " keeps " +
-                          std::string(to_text(context.operation->verb)) + " " +
-                          std::string(context.operation->file) + " #" +
-                          std::to_string(context.operation->ordinal));
+                              std::string(to_text(context.operation->verb)) + " " +
+                              std::string(context.operation->file) + " #" +
+                              std::to_string(context.operation->ordinal),
+                          "keep", context.here);
             return disposition::pass();
         },
     .weaker =

@@ -68,8 +68,10 @@ check_outcome overwritten_read(const register_view& view, std::uint32_t read, st
     text += ", although it knew of the later " + quote(operation(newer)) + ". ";
     text += path_text(view, shortest_path(graph, source, newer, meter), quote) + ". ";
     text += path_text(view, shortest_path(graph, newer, read, meter), quote);
-    return violated("read of an overwritten value", text,
-                    {operation(read), operation(newer), operation(source)}, meter);
+    check_outcome outcome = violated("read of an overwritten value", text,
+                                     {operation(read), operation(newer), operation(source)}, meter);
+    outcome.edges = {{operation(newer), operation(read)}};
+    return outcome;
 }
 
 /// Checks that no write in the causal past of a read overwrote the value that it returned.

@@ -8,6 +8,9 @@
 #include "report.hpp"
 #include "transactions/transaction_view.hpp"
 
+#include <partita/text/decimal.hpp>
+#include <partita/text/number.hpp>
+
 namespace partita {
 namespace detail {
 namespace {
@@ -275,6 +278,17 @@ void exchange_with_null(const Lookup& initial_of, client_history& history, bool 
 
 }  // namespace
 }  // namespace detail
+
+std::optional<history_value> initial_value(const std::string& word) {
+    if (word == "unknown") return std::nullopt;
+    if (word == "null" || word == "nil") return history_value{};
+    if (word == "true" || word == "false") return history_value{word == "true"};
+    if (word.size() >= 2 && word.front() == '"' && word.back() == '"')
+        return history_value{word.substr(1, word.size() - 2)};
+    const std::string text = canonical_decimal(word).value_or(word);
+    const auto number = parse_number<std::int64_t>(text);
+    return number ? history_value{*number} : history_value{text};
+}
 
 result<check_outcome> check_from(const std::optional<history_value>& initial,
                                  const history_checker& checker, client_history& history,

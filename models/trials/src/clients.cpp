@@ -61,12 +61,29 @@ client_history clients_of(const history& operations) {
 std::optional<finding> finding_of(const result<check_outcome>& check) {
     if (!check) return finding{"unusable history", check.error().message};
     if (check->verdict == verdict::holds) return std::nullopt;
-    if (check->verdict == verdict::violated)
-        return finding{check->kind, check->explanation, check->prefix_end};
+    if (check->verdict == verdict::violated) {
+        return finding{.kind = check->kind,
+                       .explanation = check->explanation,
+                       .decided = check->prefix_end,
+                       .citation = {{check->evidence.begin(), check->evidence.end()},
+                                    {check->edges.begin(), check->edges.end()}}};
+    }
     if (check->kind == "step bound") throw bound_reached{"steps of the checker"};
     static thread_local std::string reason;  // must outlive the exception
     reason = check->kind;
     throw bound_reached{reason};
+}
+
+std::optional<finding> finding_of(const result<check_outcome>& check,
+                                  const client_history& operations) {
+    std::optional<finding> failure = finding_of(check);
+    if (!failure) return failure;
+    citation& cited = failure->citation;
+    cited.by_line = true;
+    for (std::uint64_t& each : cited.operations) each = operations.at(each).line;
+    for (auto& [first, second] : cited.edges)
+        std::tie(first, second) = std::pair(operations.at(first).line, operations.at(second).line);
+    return failure;
 }
 
 }  // namespace partita

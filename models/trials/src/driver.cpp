@@ -273,8 +273,12 @@ bool driver::check(std::span<const property> properties, bool all) {
         count_progress();
         const auto failure = each.check(facts);
         if (!failure) continue;
-        if (!output.violation) output.decided = failure->decided;
-        set_verdict(verdict::violated, {each.name, failure->kind, failure->explanation});
+        if (!output.violation) {
+            output.decided = failure->decided;
+            output.citation = failure->citation;
+        }
+        set_verdict(verdict::violated, {failure->property.empty() ? each.name : failure->property,
+                                        failure->kind, failure->explanation});
         return false;
     }
     return true;

@@ -30,6 +30,7 @@ class driver final : private live_trial {
     /// Executes the steps, lets the venue settle, and checks the properties unless there is already
     /// a verdict.
     void run();
+    [[nodiscard]] bool is_disturbed() const override { return disturbed_; }
 
     std::string_view command_text;  ///< of the latest command, for its `invoke` event
     /// The driver sets verdict, course and occurrences; the caller sets the rest.
@@ -47,7 +48,6 @@ class driver final : private live_trial {
     // The interface for the application's script.
     response take(std::string_view line) override;
     void settle() override;
-    bool is_disturbed() const override { return disturbed_; }
     const partita::history& history() const override { return output.history; }
     const partita::trace& trace() override { return venue_.trace(); }
     trial_control* control() override { return venue_.simulation(); }

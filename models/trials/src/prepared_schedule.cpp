@@ -11,6 +11,7 @@
 #include <partita/text/list.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/requests.hpp>
 
 namespace partita {
 namespace detail {
@@ -200,6 +201,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
         }
         output.steps.push_back(std::move(*entry));
     }
+    output.names_requests = names_request(application, input);
     std::set<std::string> crash_sites;
     for (const deviation& each : input.deviations) {
         auto entry = parse_action(each);

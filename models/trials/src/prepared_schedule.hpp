@@ -40,6 +40,7 @@ struct prepared_schedule {
     action_table actions;  ///< the actions that `decisions` refers to
     decision_set decisions;
     std::vector<thread_site> stalls;  ///< the sites of its stalls
+    bool names_requests = false;
     bool after_others = false;    ///< a decision depends on another node; see nemesis_environment
     std::vector<node_id> faulty;  ///< nodes that the schedule itself makes faulty
 };

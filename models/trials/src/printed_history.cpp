@@ -11,16 +11,18 @@
 namespace partita {
 namespace {
 
-struct printed_line {
+struct client_line {
     node_id node;
     std::string text;  ///< empty if it was withdrawn
 };
 
-std::vector<printed_line> printed_lines(const trace& log) {
-    std::vector<printed_line> lines;
+std::vector<client_line> client_lines(const trace& log, const std::vector<node_id>& clients) {
+    std::vector<client_line> lines;
     for (const traced_event& each : log.events()) {
-        if (auto note = note_in<history_line>(log, each))
-            lines.push_back({each.node, std::move(note->line)});
+        if (auto note = note_in<history_line>(log, each)) {
+            const bool is_wanted = clients.empty() || std::ranges::count(clients, each.node) != 0;
+            lines.push_back({each.node, is_wanted ? std::move(note->line) : ""});
+        }
         const auto withdrawal = note_in<history_withdrawal>(log, each);
         if (!withdrawal) continue;
         for (std::size_t index = withdrawal->first_line - 1; index < lines.size(); ++index) {
@@ -35,16 +37,29 @@ std::vector<printed_line> printed_lines(const trace& log) {
 result<client_history> printed_history(const trace& log) { return printed_history(log, {}); }
 
 result<client_history> printed_history(const trace& log, const name_map& hosts) {
+    return printed_history(log, hosts, {});
+}
+
+std::string printed_history_text(const trace& log, const std::vector<node_id>& clients) {
+    std::string text;
+    for (const client_line& each : client_lines(log, clients)) {
+        if (!each.text.empty()) text += each.text + "\n";
+    }
+    return text;
+}
+
+result<client_history> printed_history(const trace& log, const name_map& hosts,
+                                       const std::vector<node_id>& clients) {
     constexpr std::size_t quoted_bytes_max = 200;
     constexpr std::string_view source = "output of the clients";
-    const std::vector<printed_line> lines = printed_lines(log);
+    const std::vector<client_line> lines = client_lines(log, clients);
     std::string text;
-    for (const printed_line& each : lines) text += each.text + "\n";
+    for (const client_line& each : lines) text += each.text + "\n";
     auto operations = parse_history(text, source, {.form = form_of(text), .line_order = true});
     if (operations) return operations;
     std::string& message = operations.error().message;
     if (const std::size_t index = operations.error().index; index < lines.size()) {
-        const printed_line& line = lines[index];
+        const client_line& line = lines[index];
         message += "; " + host_name(hosts, line.node) + " printed " +
                    in_quotes(line.text.substr(0, quoted_bytes_max)) +
                    (line.text.size() > quoted_bytes_max ? "..." : "");

@@ -22,10 +22,10 @@ bool misses_kill(const schedule& variant, const trial_report& report,
 }  // namespace
 
 bool has_own_clients(const application& app) {
-    const auto only_waits = [](const command_definition& it) {
-        return it.name == "sleep" || it.name == "final";
+    const auto is_of_cluster = [](const command_definition& it) {
+        return it.name == "sleep" || it.name == "final" || it.name == "start";
     };
-    return app.runs_programs && !app.script && std::ranges::all_of(app.commands, only_waits);
+    return app.runs_programs && !app.script && std::ranges::all_of(app.commands, is_of_cluster);
 }
 
 std::vector<fault_kind> all_fault_kinds(const application& application) {

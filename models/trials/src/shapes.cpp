@@ -204,6 +204,8 @@ drawn_trial trial_source::draw() {
         if (each.applies(generators_)) total += weight * payoff_percent(counts_[index]);
         weights_.push_back(total);
     }
+    if (total == 0 && generators_.programs && generators_.programs->draws_workloads())
+        return {generators_.programs->draw_world(), &shape_named("another world")};
     if (total == 0)
         return {generators_.workloads.draw_other_world(generators_.undisturbed),
                 &shape_named("another world")};

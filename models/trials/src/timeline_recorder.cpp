@@ -14,18 +14,18 @@ action_id timeline_recorder::choose(const site& point, std::span<const action_id
     return answer;
 }
 
-void timeline_recorder::on_line(node_id id, std::string_view line) {
+void timeline_recorder::on_line(node_id id, std::string_view line, bool is_workload) {
     constexpr std::size_t lines_max = 4'096;
     constexpr std::uint32_t repeats_max = 4;
-    if (timeline_.lines.size() == lines_max) return;
+    if (!is_workload || timeline_.lines.size() == lines_max) return;
     const std::uint32_t wording = wording_of(line);
     if (++line_counts_[{id, wording}] <= repeats_max)
         timeline_.lines.push_back({id.name(), wording, world_.now().time_since_epoch()});
 }
 
-trial_timeline timeline_recorder::take() {
-    const auto shift = [this](duration& time) {
-        time = std::max(time - start_.time_since_epoch(), duration{0});
+trial_timeline timeline_recorder::take(time_point start) {
+    const auto shift = [start](duration& time) {
+        time = std::max(time - start.time_since_epoch(), duration{0});
     };
     std::ranges::for_each(timeline_.site_times, shift);
     std::ranges::for_each(timeline_.lines, shift, &output_mark::time);

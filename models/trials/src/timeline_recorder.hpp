@@ -17,16 +17,14 @@ class timeline_recorder final : public chooser, public output_observer {
         : next_(next), world_(simulation) {}
 
     action_id choose(const site&, std::span<const action_id> alternatives) override;
-    void on_line(node_id, std::string_view line) override;
+    void on_line(node_id, std::string_view line, bool is_workload) override;
 
-    void begin_steps() { start_ = world_.now(); }
-    /// Call once. Earlier times than begin_steps() become 0.
-    [[nodiscard]] trial_timeline take();
+    /// Call once. Times count from `start`, and earlier ones become 0.
+    [[nodiscard]] trial_timeline take(time_point start);
 
    private:
     scripted_chooser& next_;
     const world& world_;
-    time_point start_;
     trial_timeline timeline_;
     std::map<std::pair<node_id, std::uint32_t>, std::uint32_t> line_counts_;  // by wording
 };

@@ -11,11 +11,14 @@
 
 #include "behaviour.hpp"
 #include "driver.hpp"
+#include "fault_suspension.hpp"
 #include "gated_chooser.hpp"
 #include "generate.hpp"
 #include "joining.hpp"
+#include "program_records.hpp"
 #include "recording_player.hpp"
 #include "repetition.hpp"
+#include "request_sites.hpp"
 #include "stalls/thread_visits.hpp"
 #include "timeline_recorder.hpp"
 
@@ -103,13 +106,16 @@ class trial_run final : private venue, private trial_control {
           is_survey_(query.contents == wanted::survey),
           resources_{query.uses_cache ? space.cache() : nullptr},
           driver_(schedule, *this, !schedule.decisions.empty() || !decisions.empty()),
-          meter_(query.contents >= wanted::tally
-                     ? std::make_unique<behaviour_meter>(config.listener)
-                     : nullptr),
+          requests_(schedule.names_requests
+                        ? std::make_unique<request_sites>(*schedule.application, config.listener)
+                        : nullptr),
+          listener_(requests_ ? requests_.get() : config.listener),
+          meter_(query.contents >= wanted::tally ? std::make_unique<behaviour_meter>(listener_)
+                                                 : nullptr),
           races_(races_for(query)),
           repetition_(meter_   ? static_cast<observer*>(meter_.get())
                       : races_ ? races_
-                               : config.listener),
+                               : listener_),
           player_(config.recorded == nullptr
                       ? nullptr
                       : std::make_unique<recording_player>(*config.recorded, world_, nemesis_)),
@@ -120,13 +126,14 @@ class trial_run final : private venue, private trial_control {
           chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
           gate_(chooser_, !schedule.application->prologue),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
-        if (schedule.application->runs_programs)
+        if (schedule.application->runs_programs) {
             threads_.emplace(schedule.stalls, survey_for(schedule, decisions, query), nemesis_,
                              gate_.is_open);
-        if (schedule.application->runs_programs && meter_) {
-            resources_.output = &timeline_.emplace(chooser_, world_);
-            gate_.inner = &*timeline_;
+            watch_programs();
         }
+        if (config.detail == trace_detail::full && schedule.application->has_slow_trials)
+            records_.emplace(world_).next = std::exchange(resources_.output, nullptr);
+        if (records_) resources_.output = &*records_;
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
@@ -136,7 +143,7 @@ class trial_run final : private venue, private trial_control {
                            .faults = &nemesis_,
                            .plan = query.plan,
                            .nodes = schedule.nodes,
-                           .next = config.listener,
+                           .next = listener_,
                            .copies = query.copies,
                            .is_opaque = schedule.overlay || !schedule.decisions.empty()});
         }
@@ -156,8 +163,8 @@ class trial_run final : private venue, private trial_control {
             sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
         }
         // Only a prologue or an epilogue closes the gate; other trials save a call per site.
-        const bool has_phases =
-            schedule.application->prologue || schedule.application->epilogue || timeline_;
+        const bool has_phases = schedule.application->prologue || schedule.application->epilogue ||
+                                timeline_ || requests_;
         nemesis_.ask(has_phases ? static_cast<chooser&>(gate_) : chooser_, sites);
     }
 
@@ -194,6 +201,8 @@ class trial_run final : private venue, private trial_control {
         if (races_ != nullptr) races_->report(report);
         report.unobservable = nemesis_.unobservable();
         report.named_holds = nemesis_.waits().named();
+        if (records_) records_->move_into(report);
+        if (schedule_.application->assertions_in) add_assertions(report);
         if (meter_) fill_tally(report);
         report.counters = {world_.trace().size(), world_.now().time_since_epoch()};
         report.virtual_time = report.counters.virtual_time;
@@ -258,6 +267,7 @@ class trial_run final : private venue, private trial_control {
         options.passes = [this](node_id from, node_id to) { return !nemesis_.is_cut(from, to); };
         options.disk = [this](node_id id, disk_operation& request) {
             if (!boundary_.is_outside(id)) nemesis_.at_disk(id, request);
+            if (request.unsynced && records_) records_->on_unsynced(id, request);
         };
         return options;
     }
@@ -292,15 +302,45 @@ class trial_run final : private venue, private trial_control {
         return hooks;
     }
 
-    void begin_timeline() {
-        if (timeline_) timeline_->begin_steps();
+    void watch_programs() {
+        if (meter_) {
+            resources_.output = &timeline_.emplace(chooser_, world_);
+            gate_.inner = &*timeline_;
+        }
+        if (requests_) requests_->inner = std::exchange(gate_.inner, requests_.get());
+        resources_.suspend_faults = [this](duration time) { suspend_faults(time); };
+    }
+
+    void suspend_faults(duration time) {
+        suspension_.extend_to(later(world_.now(), time));
+        gate_.is_suspended = true;
+        if (requests_) requests_->end_omissions();
+        // The program that has asked is still running.
+        world_.after(duration{0}, [this] {
+            nemesis_.waits().end_all();
+            if (driver_.is_disturbed()) (void)nemesis_.inject(fault_step{"resolve_all", {}});
+        });
+        world_.after(time, [this] { gate_.is_suspended = suspension_.covers(world_.now()); });
+    }
+
+    void begin_timeline() { steps_start_ = world_.now(); }
+
+    void add_assertions(outcome& report) const {
+        report.assertions = schedule_.application->assertions_in(world_.trace());
+        for (assertion_status& each : report.assertions)
+            each.time = std::max(each.time - steps_start_.time_since_epoch(), duration{0});
     }
 
     void fill_tally(outcome& report) {
         report.tally = meter_->take_tally(nemesis_.programs().counts());
-        if (timeline_) report.tally.timeline = timeline_->take();
+        if (timeline_) report.tally.timeline = timeline_->take(steps_start_);
         for (const output_mark& each : report.tally.timeline.lines)
             report.tally.behaviours.push_back(each.wording);
+        for (const assertion_status& each : report.assertions) {
+            if (each.is_evaluated)
+                report.tally.behaviours.push_back(
+                    static_cast<std::uint32_t>(name_hash(each.name) + (each.was_true ? 1 : 0)));
+        }
         if (threads_ && is_survey_) report.tally.places = threads_->survey();
         report.tally.time = world_.now().time_since_epoch();
         if (schedule_.application->has_slow_trials)
@@ -380,6 +420,7 @@ class trial_run final : private venue, private trial_control {
         if (allowed && !std::exchange(has_begun_steps_, true)) begin_timeline();
         gate_.is_open = allowed;
         if (!allowed) nemesis_.waits().end_all();
+        if (!allowed && requests_) requests_->end_omissions();
     }
 
     // ---- venue ----
@@ -425,6 +466,7 @@ class trial_run final : private venue, private trial_control {
     result<void> inject(const read_fault& fault) override {
         begin_step();
         world_.deliver_released();
+        if (threads_ && !suspension_.admits(fault, world_.now())) return {};
         return nemesis_.inject(fault);
     }
 
@@ -543,6 +585,8 @@ class trial_run final : private venue, private trial_control {
     trial_resources resources_;
     driver driver_;                                 // fibers of world_ refer to its steps
     std::vector<std::unique_ptr<client>> clients_;  // fibers of world_ refer to these
+    std::unique_ptr<request_sites> requests_;       // null: the schedule names none
+    observer* listener_;                            // may be null
     std::unique_ptr<behaviour_meter> meter_;        // null: no tally was requested
     race_log* races_;                               // null: no orders are searched
     repetition repetition_;
@@ -553,6 +597,9 @@ class trial_run final : private venue, private trial_control {
     gated_chooser gate_;
     partita::nemesis nemesis_;
     std::optional<timeline_recorder> timeline_;  // only for the tally of programs
+    std::optional<program_records> records_;     // only for a full trace of programs
+    suspension_of_faults suspension_;
+    time_point steps_start_{};
     bool has_begun_steps_ = !schedule_.application->prologue;
     std::optional<thread_visits> threads_;  // only with programs
     std::optional<std::string> bad_argument_;

@@ -173,6 +173,10 @@ class nemesis final {
     void resolve(bool crash);
     /// Records a fault event in the trace.
     void note(std::string_view text);
+    /// The same with trace_event::reason and trace_event::subject.
+    void note(std::string_view text, std::string_view reason, node_id subject);
+    /// Records `VERB NODE`.
+    void note_at(std::string_view verb, node_id);
 
    private:
     friend class fault_sites;

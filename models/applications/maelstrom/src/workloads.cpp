@@ -25,7 +25,8 @@ result<check_outcome> check_as(std::string_view model, std::string_view consiste
 
 property checked_as(const std::string& model, const std::string& consistency, const char* summary) {
     return {consistency, summary, [=](const evidence& facts) {
-                return finding_of(check_as(model, consistency, operations_of(facts.history)));
+                const client_history operations = operations_of(facts.history);
+                return finding_of(check_as(model, consistency, operations), operations);
             }};
 }
 
@@ -104,9 +105,13 @@ workload unique_ids() {
 
 // ---- eventually consistent objects ----
 
+struct replica_check {
+    std::optional<finding> failure;
+};
+
 /// Checks the reads of one node against all updates. Returns nullopt if its last read failed.
-std::optional<result<check_outcome>> check_replica(const std::string& model,
-                                                   const history& commands, node_id replica) {
+std::optional<replica_check> check_replica(const std::string& model, const history& commands,
+                                           node_id replica) {
     history relevant;
     std::ranges::copy_if(commands, std::back_inserter(relevant), [&](const operation& it) {
         return it.command.name != "read" || node_id(it.command.node) == replica;
@@ -118,7 +123,8 @@ std::optional<result<check_outcome>> check_replica(const std::string& model,
         each.process = 0;
         each.argument = std::exchange(each.key, {});
     }
-    return has_read ? std::optional(check_as(model, "eventual", operations)) : std::nullopt;
+    if (!has_read) return std::nullopt;
+    return replica_check{finding_of(check_as(model, "eventual", operations), operations)};
 }
 
 /// A load has as many reads as updates. `argument` returns that of the update with this number.
@@ -135,7 +141,7 @@ workload replicated(const std::string& name, const char* summary, const command_
         bool is_complete = true;
         for (const node_id each : facts.nodes) {
             if (const auto outcome = check_replica(model, facts.history, each)) {
-                if (auto failure = finding_of(*outcome)) return failure;
+                if (outcome->failure) return outcome->failure;
             } else if (std::ranges::count(facts.down, each) == 0) {
                 is_complete = false;
             }
@@ -158,7 +164,7 @@ workload replicated(const std::string& name, const char* summary, const command_
             .is_behind =
                 [model](const history& commands, node_id replica) {
                     const auto outcome = check_replica(model, commands, replica);
-                    return !outcome || finding_of(*outcome);
+                    return !outcome || outcome->failure;
                 }};
 }
 

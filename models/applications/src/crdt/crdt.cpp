@@ -194,7 +194,8 @@ std::optional<finding> counts(const evidence& trial) {
     if (type == object_type::or_set || type == object_type::lww_register) return std::nullopt;
     const client_history all = with_last_reads(trial, type);
     return finding_of(type == object_type::g_set ? check_set(all, freshness::eventual)
-                                                 : check_counter(all, counter_rules{}));
+                                                 : check_counter(all, counter_rules{}),
+                      all);
 }
 
 }  // namespace

@@ -272,7 +272,7 @@ property history_property(const std::string& name, std::string summary) {
         client_history all = common::register_history(trial.history);
         const bool any_order = name == "linearizable" || name == "sequential";
         if (!any_order) all = without_deleted(std::move(all));
-        return finding_of(checker(name).check(all, {}));
+        return finding_of(checker(name).check(all, {}), all);
     });
 }
 

@@ -175,7 +175,7 @@ std::optional<finding> operations_are_linearizable(const evidence& trial) {
         common::number_to_text(each.argument);
         common::number_to_text(each.result);
     }
-    return finding_of(check_stock_model("kv", kept_order::real_time, all));
+    return finding_of(check_stock_model("kv", kept_order::real_time, all), all);
 }
 
 // ---- convergence -------------------------------------------------------------------------------

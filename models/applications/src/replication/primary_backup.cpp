@@ -46,8 +46,8 @@ const std::pair<const node_id, replica_is>& newest_of(const std::map<node_id, re
 }
 
 std::optional<finding> linearizable(const evidence& trial) {
-    return finding_of(check_stock_model("register", kept_order::real_time,
-                                        common::register_history(trial.history)));
+    const client_history all = common::register_history(trial.history);
+    return finding_of(check_stock_model("register", kept_order::real_time, all), all);
 }
 
 /// Returns the number of writes with the same key and value as `write`.

@@ -216,6 +216,7 @@ transaction_anomaly cycle_anomaly(const transaction_view& view, std::string kind
         text += names.at(edge.earlier) + " is " + quote(edge.earlier) + ". ";
     }
     for (const graph_edge& edge : cycle) {
+        anomaly.edges.emplace_back(edge.earlier, edge.later);
         const std::string& earlier = names.at(edge.earlier);
         const std::string& later = names.at(edge.later);
         const std::string sentence =
@@ -320,11 +321,11 @@ std::string name_of_cycle(const graph_edges& cycle) {
 }
 
 transaction_anomaly anomaly_of(const transaction_view& view, const version_conflict& conflict) {
-    auto [kind, text, evidence] =
+    auto [kind, text, evidence, edges] =
         cycle_anomaly(view, name_of_cycle(conflict.cycle), conflict.cycle);
     evidence.insert(evidence.end(), conflict.transactions.begin(), conflict.transactions.end());
     return {kind, "Every order of the writes has a cycle. In one of them: " + text,
-            without_repeats(evidence)};
+            without_repeats(evidence), edges};
 }
 
 void find_cycles(const transaction_view& view, const graph_edges& edges, const level_rules& rules,
@@ -405,7 +406,9 @@ result<check_outcome> check_transactions(const client_history& operations, store
     for (std::size_t other = 1; other < anomalies->found.size(); ++other) {
         text += (other == 1 ? ". Also found: " : ", ") + anomalies->found[other].kind;
     }
-    return violated(worst.kind, text, worst.evidence, meter);
+    check_outcome outcome = violated(worst.kind, text, worst.evidence, meter);
+    outcome.edges = worst.edges;
+    return outcome;
 }
 
 }  // namespace

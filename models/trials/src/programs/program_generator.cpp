@@ -17,6 +17,8 @@ using namespace std::chrono_literals;
 constexpr std::uint64_t draws_per_world = 96;
 /// Few users rank a failure in the very first start among their bugs, and it would hide the others.
 constexpr std::uint64_t draws_before_first_start = 1'024;
+/// If the steps start the clients, each of these turns tries other steps.
+constexpr std::uint64_t turns_per_workload = 4;
 constexpr std::size_t origins_max = 16;
 constexpr std::size_t faults_max = 5;
 
@@ -89,10 +91,22 @@ void program_generator::learn_kinds(const measured_trial& world) {
     }
 }
 
+bool program_generator::is_progress(const assertion_status& status) {
+    const bool is_first = status.was_true && true_assertions_.insert(status.name).second;
+    if (!status.score) return is_first;
+    const auto [best, is_new] = best_scores_.emplace(status.name, *status.score);
+    const bool is_closer = is_new || *status.score > best->second;
+    best->second = std::max(best->second, *status.score);
+    return is_first || is_closer;
+}
+
 void program_generator::learn(const schedule& input, const trial_report& report) {
     std::vector<duration> news;
     for (const output_mark& each : report.tally.timeline.lines) {
         if (wordings_.insert(each.wording).second) news.push_back(each.time);
+    }
+    for (const assertion_status& each : report.assertions) {
+        if (is_progress(each)) news.push_back(each.time);
     }
     const bool is_first = worlds_.empty();
     if (!is_first && (report.verdict != verdict::holds || stall_count(input) != 0 ||
@@ -102,6 +116,9 @@ void program_generator::learn(const schedule& input, const trial_report& report)
         if (worlds_.size() == 2) worlds_.pop_back();
         worlds_.emplace_back(input, report, nodes_);
         if (is_first) learn_kinds(worlds_.front());
+        // Another workload has come closer to an assertion.
+        if (!is_first && application_.draw_workload && !news.empty() && can_place_any())
+            keep(new_output_, {worlds_.back(), std::move(news)});
         return;
     }
     const bool has_restart = report.tally.effects[trial_tally::restarted] != 0;
@@ -116,7 +133,8 @@ void program_generator::learn(const schedule& input, const trial_report& report)
 
 // ---- when the shapes apply ----
 
-bool program_generator::needs_world() const {
+bool program_generator::needs_world() {
+    if (application_.draw_workload && ++turns_ % turns_per_workload == 0) return true;
     return can_place_any() && draws_ - draws_at_last_world_ >= draws_per_world &&
            !base_.application.parameters.contains("seed");
 }
@@ -257,8 +275,13 @@ schedule program_generator::with_one_fault(const rule_list& rules, const measure
 
 schedule program_generator::draw_world() {
     constexpr std::uint64_t seeds = 1'000'000;
-    draws_at_last_world_ = draws_;
     schedule draft = base_;
+    if (application_.draw_workload) {
+        application_.draw_workload(draft, random_);
+        // With the same seed, the trial shares the set-up.
+        if (draws_ - draws_at_last_world_ < draws_per_world && can_place_any()) return draft;
+    }
+    draws_at_last_world_ = draws_;
     draft.application.parameters.try_emplace("seed", std::to_string(1 + random_.below(seeds)));
     if (random_.chance(1, 2))
         draft.application.parameters.try_emplace("latency", jittering_latency);

@@ -23,7 +23,9 @@ class program_generator {
     void learn(const schedule&, const trial_report&);
 
     // When the shapes apply; see shapes.cpp.
-    [[nodiscard]] bool needs_world() const;
+    /// Call once before each draw.
+    [[nodiscard]] bool needs_world();
+    [[nodiscard]] bool draws_workloads() const { return application_.draw_workload != nullptr; }
     [[nodiscard]] bool can_place(std::initializer_list<fault_kind>) const;
     [[nodiscard]] bool can_place_any() const { return !usable_rules_.empty(); }
     [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
@@ -48,7 +50,8 @@ class program_generator {
     [[nodiscard]] schedule draw_series();
     /// An earlier trial, and a fault while a node recovers: of that node or of a peer.
     [[nodiscard]] schedule draw_in_recovery();
-    /// An earlier trial, and a fault just after a line that no program had printed before.
+    /// An earlier trial, and a fault just after a line that no program had printed before, or
+    /// after progress towards an assertion.
     [[nodiscard]] schedule draw_after_new_output();
     /// A fault before the first request of a client.
     [[nodiscard]] schedule draw_in_first_start();
@@ -71,6 +74,8 @@ class program_generator {
     };
 
     void learn_kinds(const measured_trial&);
+    /// Whether the assertion is true for the first time, or closer to its goal than ever.
+    [[nodiscard]] bool is_progress(const assertion_status&);
     [[nodiscard]] rule_list rules_for(std::initializer_list<fault_kind>) const;
     [[nodiscard]] const measured_trial& draw_origin();
     [[nodiscard]] const moment* draw_moment(const placement_rule&, const measured_trial&,
@@ -92,12 +97,15 @@ class program_generator {
     std::deque<measured_trial> recoveries_;
     std::deque<trial_with_news> new_output_;
     std::set<std::uint32_t> wordings_;
+    std::set<std::string> true_assertions_;
+    std::map<std::string, std::int64_t> best_scores_;
     rule_list usable_rules_;
     std::vector<fault_kind> other_kinds_;
     bool skips_packets_ = false;
     bool has_syncs_ = false;
     /// How often each kind was placed in each series of moments, and at each site.
     std::map<std::pair<fault_kind, std::uint64_t>, std::uint32_t> uses_;
+    std::uint64_t turns_ = 0;  // of any shape
     std::uint64_t draws_ = 0;
     std::uint64_t draws_at_last_world_ = 0;
 };

@@ -30,6 +30,8 @@ timed_faults::timed_faults(const application& app, const measured_trial& trial)
         if (const auto* const wait = std::get_if<wait_step>(&each)) now += wait->duration;
         if (const auto* const fault = std::get_if<fault_step>(&each))
             steps.emplace_back(now, *fault);
+        const auto* const request = std::get_if<command>(&each);
+        if (request != nullptr && request->name == "start") steps_.emplace(now, each);
     }
     for (auto first = steps.begin(); first != steps.end(); ++first) {
         const auto fault = parse_fault(app, first->second);
@@ -98,9 +100,9 @@ schedule timed_faults::to_schedule() const {
             now += part;
         }
     };
-    for (const auto& [time, fault] : steps_) {
+    for (const auto& [time, each] : steps_) {
         wait_until(time);
-        output.steps.emplace_back(fault);
+        output.steps.push_back(each);
     }
     wait_until(last_end_ + 100ms);
     return canonical(std::move(output));

@@ -15,7 +15,7 @@ namespace partita::detail {
 /// begin before an earlier one, whose site it could move.
 class timed_faults {
    public:
-    /// The faults of a trial whose steps are waits and faults, apart from its undisturbed ones.
+    /// The faults of a trial whose steps are waits, faults and starts of clients, apart from its undisturbed ones.
     timed_faults(const application&, const measured_trial&);
 
     /// `length`: nullopt if the fault outlasts the workload; it ends with the steps.
@@ -47,7 +47,7 @@ class timed_faults {
     const application* application_;
     application_reference reference_;
     duration work_end_;
-    std::multimap<duration, fault_step> steps_;
+    std::multimap<duration, step> steps_;
     std::vector<deviation> deviations_;
     std::vector<timed_fault> faults_;
     std::map<node_id, duration> restarts_;

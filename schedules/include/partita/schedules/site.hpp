@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -77,5 +78,20 @@ class site_label {
     std::string text_;
     site_id id_;
 };
+
+/// A label that ends in a message, such as `n2 after n1 -> n2 "POST /charges" #1`, in parts.
+struct message_label_parts {
+    std::string_view place;        ///< `n2 after `; empty for the message itself
+    std::string_view source;       ///< `n1`
+    std::string_view destination;  ///< `n2`
+    std::string_view name;         ///< `POST /charges`, or all words of a channel and a type
+    std::uint64_t ordinal = 0;
+    bool is_quoted = false;  ///< the name of a request with blanks has quotes in its label
+};
+/// The result refers to `label`. Nothing if it names no message.
+[[nodiscard]] std::optional<message_label_parts> message_in_label(std::string_view label);
+/// The label with another message between the same nodes. Quotes a name with blanks.
+[[nodiscard]] std::string with_message(const message_label_parts&, std::string_view name,
+                                       std::uint64_t ordinal);
 
 }  // namespace partita

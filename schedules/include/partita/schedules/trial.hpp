@@ -126,6 +126,20 @@ struct trial_tally {
     std::string initiator{};
 };
 
+/// What one trial has shown about an assertion in a program.
+struct assertion_status {
+    std::string name;
+    std::string location{};
+    bool is_always = false;  ///< otherwise it should be true in some trial
+    bool must_be_reached = false;
+    bool is_evaluated = false;
+    bool was_true = false;
+    /// The closest that the trial has come to what it looks for. Higher is closer.
+    std::optional<std::int64_t> score{};
+    /// When it was first true or had that score, from the first step.
+    std::chrono::nanoseconds time{0};
+};
+
 /// A wait of a message that only some searches need to try.
 struct possible_wait {
     partita::decision decision;
@@ -172,6 +186,7 @@ struct trial_report {
     /// What the trial costs from its beginning, in units of about one event or system call. Unlike
     /// real time, it is equal in every run.
     std::uint64_t work = 0;
+    std::vector<assertion_status> assertions{};  ///< sorted by name
 };
 
 /// The schedule of that trial, with `hold MESSAGE until EVENT` in place of `hold MESSAGE past N`,

@@ -37,6 +37,8 @@ struct traced_event {
     std::uint32_t text_size = 0;
     std::uint32_t payload_at = 0;
     std::uint32_t payload_size = 0;
+    std::uint32_t reason_size = 0;  ///< the reason follows the text
+    node_id subject{};              ///< see trace_event
 };
 
 /// Returns the message's label in schedules, `n1 -> n2 commit #1`. A local message has no ordinal.
@@ -59,6 +61,8 @@ class trace {
     [[nodiscard]] trace_detail detail() const { return detail_; }
     [[nodiscard]] std::span<const traced_event> events() const { return events_; }
     [[nodiscard]] std::string_view text(const traced_event&) const;
+    /// The name of a fault (see trace_event), or why a message was lost. Empty for other events.
+    [[nodiscard]] std::string_view reason(const traced_event&) const;
     [[nodiscard]] std::span<const std::byte> payload(const traced_event&) const;
     /// The message with its field names, or its type when the content was not kept.
     [[nodiscard]] std::string message_text(const traced_event&) const;

@@ -2,7 +2,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +29,8 @@ struct table_options {
     std::string explanation{};
     /// What to print in place of the names of nodes: `n1` to `db`.
     std::map<std::string, std::string, std::less<>> host_names{};
+    /// May return other words for the content of an event. Empty ones hide the event.
+    std::function<std::optional<std::string>(const traced_event&)> describe{};
 };
 
 /// Formats the trace with one row per event and one column per node. Each row starts with the event

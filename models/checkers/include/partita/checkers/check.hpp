@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <partita/checkers/client_history.hpp>
@@ -34,6 +35,9 @@ struct check_outcome {
     /// Holds: an order of operations that the model allows, if the check computes one.
     std::vector<std::size_t> witness;
     std::uint64_t steps = 0;
+    /// Violated: pairs of indices in `evidence` of which the first must precede the second, such as
+    /// the edges of a cycle in their order.
+    std::vector<std::pair<std::size_t, std::size_t>> edges{};
 };
 
 /// A named check, selected by `partita check --model MODEL --consistency CONSISTENCY`.

@@ -18,6 +18,9 @@ namespace partita {
                                                const history_checker&, client_history& history,
                                                const check_bounds& = {});
 
+/// Reads the argument `initial`: nullopt for `unknown`. A word in double quotes is a string.
+[[nodiscard]] std::optional<history_value> initial_value(const std::string& word);
+
 /// Whether check_from inserted the operation.
 [[nodiscard]] inline bool is_initial(const client_operation& operation) {
     return operation.line == 0 && !operation.client.empty() &&

@@ -35,6 +35,7 @@ struct transaction_anomaly {
     std::string kind;                   ///< `G-single`, `lost update`, `G2-item-realtime`, ...
     std::string explanation;            ///< names the transactions and their dependencies
     std::vector<std::size_t> evidence;  ///< history indices, the illegal transaction first
+    std::vector<std::pair<std::size_t, std::size_t>> edges{};  ///< see check_outcome
 };
 struct transaction_anomalies {
     std::vector<transaction_anomaly> found;  ///< at most one per kind, worst first

@@ -25,7 +25,10 @@ class fiber_context;
 class live_trial;
 class node;
 class payload;
+class random_source;
+class request_reader;
 class trace;
+struct assertion_status;
 struct channel_options;
 struct message_rewrite;
 struct overlay_row;
@@ -83,6 +86,18 @@ struct evidence {
     bool is_disturbed = false;            ///< the schedule has a fault
 };
 
+/// What a failure refers to, as data for explanations.
+struct citation {
+    /// Operations of the history, the illegal one first: their indices, or if `by_line` their
+    /// client_operation::line.
+    std::vector<std::uint64_t> operations{};
+    /// Pairs of those, of which the first must precede the second.
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> edges{};
+    bool by_line = false;
+    std::uint64_t event = 0;  ///< of the trace, which shows the failure; 0: no single one does
+    std::string words{};      ///< what the user's own code has said about it
+};
+
 /// A property failure: a short fixed phrase that equal failures share, and the details.
 struct finding {
     std::string kind;
@@ -90,6 +105,9 @@ struct finding {
     /// The operation::responded_position at which the failure became certain, or UINT64_MAX if only
     /// the end of the trial decided it.
     std::uint64_t decided = UINT64_MAX;
+    partita::citation citation{};
+    /// The name of the property, if one check stands for many; see application::named_property.
+    std::string property{};
 };
 
 /// A condition that must hold in every trial.
@@ -375,6 +393,21 @@ struct application {
 
     /// Converts each command for `why --format edn`. Null: as clients_of() does.
     std::function<std::vector<jepsen_operation>(const history&)> for_jepsen;
+
+    /// For properties that only its programs know. Returns the one with this name, or nothing if
+    /// none can have it.
+    std::function<std::optional<property>(const std::string& name)> named_property;
+    /// What a trial has shown about those properties, sorted by name, with times from its start.
+    std::function<std::vector<assertion_status>(const trace&)> assertions_in;
+    /// If the user has selected such a property, its name. A trial must mention it.
+    std::optional<std::string> selected_assertion;
+    /// Names what the packets of one trial carry; see partita/trials/requests.hpp.
+    std::function<std::unique_ptr<request_reader>()> read_requests;
+    /// For clients that the steps start: gives a schedule without faults other steps.
+    std::function<void(schedule&, random_source&)> draw_workload;
+    /// What trials take from this machine apart from files, by name. A counterexample stores it. A
+    /// name may be that of a parameter, which a replay then sets to the stored value.
+    std::function<std::map<std::string, std::string>(const settings&)> surroundings;
 
     application();
     application(const application&);

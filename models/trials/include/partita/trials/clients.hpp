@@ -20,5 +20,9 @@ namespace partita {
 /// rejects is also a finding. If the check is inconclusive, throws bound_reached, which makes the
 /// trial inconclusive.
 [[nodiscard]] std::optional<finding> finding_of(const result<check_outcome>&);
+/// The same for a history that is not exactly that of clients_of(), so that explanations still
+/// point at the right operations.
+[[nodiscard]] std::optional<finding> finding_of(const result<check_outcome>&,
+                                                const client_history&);
 
 }  // namespace partita

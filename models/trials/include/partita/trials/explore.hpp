@@ -10,6 +10,7 @@
 #include <partita/faults/plan.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/assertion_counts.hpp>
 #include <partita/trials/shrinking.hpp>
 #include <partita/trials/stalls.hpp>
 
@@ -78,6 +79,7 @@ struct explore_outcome {
     std::vector<shape_counts> shapes{};   ///< those that were drawn
     std::string found_by{};               ///< the shape of the first failure that was not ignored
     std::vector<std::string> left_out{};  ///< faults that the plan allows, and why none was drawn
+    assertion_counts assertions{};
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that

@@ -22,7 +22,7 @@ struct history_line {
 };
 PARTITA_MESSAGE(history_line, line)
 
-/// A note: the history_checker that judges the lines.
+/// A note: the history_checker that judges the lines. Empty unless one alone judges all of them.
 struct history_check {
     std::string model;
     std::string consistency;
@@ -39,6 +39,12 @@ PARTITA_MESSAGE(history_withdrawal, first_line)
 [[nodiscard]] result<client_history> printed_history(const trace&);
 /// The same with application::host_names.
 [[nodiscard]] result<client_history> printed_history(const trace&, const name_map& hosts);
+
+/// The same for the lines of some nodes. The others count as empty.
+[[nodiscard]] result<client_history> printed_history(const trace&, const name_map& hosts,
+                                                     const std::vector<node_id>& clients);
+/// The lines of these nodes, or of all if there are none.
+[[nodiscard]] std::string printed_history_text(const trace&, const std::vector<node_id>& clients);
 
 /// Sorted by function. Empty if no history was printed, or if it cannot be read.
 [[nodiscard]] std::vector<function_outcomes> printed_operations(const trace&);

@@ -27,6 +27,24 @@ struct counters {
     bool operator==(const counters&) const = default;
 };
 
+/// A line that a program has printed.
+struct printed_line {
+    node_id node;
+    time_point at{};
+    std::uint64_t events_before = 0;
+    std::string text{};
+};
+
+/// The changes to one file that were not durable when its node lost power.
+struct unsynced_file {
+    node_id node;
+    time_point at{};
+    std::string file{};           ///< as in labels
+    std::uint64_t bytes = 0;      ///< of the writes that are lost
+    std::uint64_t changes = 0;    ///< other operations that are lost, such as a rename
+    bool is_partly_kept = false;  ///< a fault has let something survive
+};
+
 /// The progress of a trial through its schedule.
 struct trial_course {
     partita::history history;
@@ -37,6 +55,11 @@ struct trial_course {
     std::uint64_t decided = UINT64_MAX;
     /// With a full trace: the number of events before each step that was taken.
     std::vector<std::uint64_t> step_starts{};
+    partita::citation citation{};  ///< of the finding that decided the verdict
+    // With a full trace. These are not part of its hash.
+    std::vector<printed_line> printed{};  ///< at most 64 MiB
+    bool is_output_cut = false;           ///< the programs have printed more than that
+    std::vector<unsynced_file> unsynced{};
 };
 
 /// The full result of a trial, as plain data. Searching and shrinking use only the report.

@@ -1,0 +1,49 @@
+#include "request_sites.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace partita::detail {
+namespace {
+
+class request_site final : public site {
+   public:
+    explicit request_site(const std::string& label)
+        : site(site_id_of(label), message_in_label(label)->ordinal), label_(label) {}
+    void spell(std::string& out) const override { out += label_; }
+
+   private:
+    const std::string& label_;
+};
+
+}  // namespace
+
+event_id request_sites::record(const trace_event& event) {
+    if (event.kind == event_kind::send) requests_.add(*event.message);
+    return listener_ == nullptr ? event_id{} : listener_->record(event);
+}
+
+action_id request_sites::choose(const site& point, std::span<const action_id> alternatives) {
+    static const action_id omit = action_id_of("omit", {});
+    if (point.id != packet_site_) {
+        if (const action_id answer = inner->choose(point, alternatives)) return answer;
+        const std::string label = point.label();
+        packet_site_ = point.id;
+        labels_ = requests_.request_labels(label);
+        std::ranges::reverse(labels_);
+        // The later packets of a lost request are lost too, and so are their repetitions.
+        const auto packet = omitted_.empty() ? std::nullopt : message_in_label(label);
+        const auto is_omitted = [&](const request_part& it) {
+            return omitted_.contains(with_message(*packet, it.name, it.ordinal));
+        };
+        if (packet && std::ranges::any_of(requests_.in(*packet), is_omitted)) return omit;
+    }
+    for (; !labels_.empty(); labels_.pop_back()) {
+        const action_id answer = inner->choose(request_site(labels_.back()), {});
+        if (answer == omit) omitted_.insert(labels_.back());
+        if (answer) return answer;
+    }
+    return {};
+}
+
+}  // namespace partita::detail
