@@ -1,3 +1,3 @@
-# Separate, so that only the `partita` program links the guest kernel.
+# Separate, so that only programs that test other programs link the guest kernel.
 partita_add_library(
-    process_cluster INTERNAL COLD PRECOMPILED trials PUBLIC partita::trials partita::processes)
+    process_cluster COLD PRECOMPILED trials PUBLIC partita::trials partita::processes)

@@ -8,7 +8,8 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
-#include <partita/trials/printed_history.hpp>
+
+#include "command_group.hpp"
 
 namespace partita::detail {
 namespace {
@@ -57,12 +58,21 @@ void note_waits(context& self, program_status status) {
 class cluster_actor final : public process_actor {
    public:
     explicit cluster_actor(cluster_actor_options options)
-        : process_actor(options.host.program), options_(std::move(options)) {}
+        : process_actor(options.host.program), options_(std::move(options)) {
+        if (!host().is_group) return;
+        group_.emplace(host(),
+                       command_group::machine{
+                           [this] { return next_job(); },
+                           [this](context& self, const word_list& command, const job_options& how) {
+                               boot_once(self);
+                               start_job(self, command, how);
+                           },
+                           [this](context& self, job_id job) { kill_job(self, job); }});
+    }
 
     void on_start(context& self) override {
-        if (const history_checker* const checker = options_.checker)
-            self.note(history_check{checker->model, checker->consistency});
-        if (host().role == host_role::setup) return;
+        if (options_.check) self.note(*options_.check);
+        if (host().role == host_role::setup || host().role == host_role::checker) return;
         if (host().is_faulty && !options_.is_first_start) {
             // A second run would repeat its operations and values, which no history allows.
             boot_once(self);
@@ -86,9 +96,17 @@ class cluster_actor final : public process_actor {
         } else if (type == message_type_of<repeat_client>) {
             if (const std::uint64_t line = content_of<repeat_client>(message).withdrawn_line)
                 self.note(history_withdrawal{line});
-            start(self);
+            start_finals(self);
+        } else if (type == message_type_of<start_final_clients>) {
+            if (!std::exchange(has_run_finals_, true)) start_finals(self);
+        } else if (type == message_type_of<start_command>) {
+            group_->start(self, content_of<start_command>(message));
+        } else if (type == message_type_of<finish_commands>) {
+            group_->finish(self);
+        } else if (type == message_type_of<run_checker>) {
+            begin_checker(self, content_of<run_checker>(message));
         } else if (type == message_type_of<inspect_waits>) {
-            note_waits(self, inspect_program(self));
+            note_waits(self, group_ ? inspect_job(self, group_->oldest()) : inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
             sync_disk(self);
         } else if (type == message_type_of<probe_timeout>) {
@@ -112,7 +130,12 @@ class cluster_actor final : public process_actor {
         if (!std::exchange(is_booted_, true)) boot(self);
     }
 
+    void start_finals(context& self) {
+        return group_ ? group_->start_final_clients(self) : start(self);
+    }
+
     void start(context& self) {
+        if (group_) return group_->start_clients(self);
         if (host().role == host_role::server) self.note(program_start{host().address.name});
         boot_once(self);
         start_program(self);
@@ -153,7 +176,29 @@ class cluster_actor final : public process_actor {
         if (number == jobs_started_) job_ = job;
     }
 
-    void on_job_exit(context& self, job_id, const program_end& end) override {
+    void begin_checker(context& self, const run_checker& request) {
+        boot_once(self);
+        last_output_.clear();
+        checker_ = checker_verdict{.check = request.check,
+                                   .description = "`" + shell_line(request.command) + "`"};
+        start_job(self, request.command, {.input = request.history});
+    }
+
+    /// The description has standard output only if standard error is empty.
+    [[nodiscard]] std::string with_output(std::string description) const {
+        const std::string label = "; standard output ends with: ";
+        if (last_output_.empty() || description.find(label) != std::string::npos)
+            return description;
+        return description + label + joined(last_output_, " | ");
+    }
+
+    void on_job_exit(context& self, job_id job, const program_end& end) override {
+        if (group_ && group_->owns(job)) return group_->on_exit(self, job, end);
+        if (checker_) {
+            checker_->status = end.status;
+            checker_->description += " " + with_output(end.description);
+            return self.note(*checker_);
+        }
         if (!has_timed_out_) self.cancel(job_timer_);
         if (end.status != 0 || has_timed_out_) return handle_failure(self, end);
         if (++command_ < commands().size())
@@ -180,15 +225,12 @@ class cluster_actor final : public process_actor {
         } else if (has_timed_out_) {
             text += " did not end within " + bound + " and";
         }
-        text += " " + end.description;
-        // The description has standard output only if standard error is empty.
-        const std::string label = "; standard output ends with: ";
-        if (!last_output_.empty() && end.description.find(label) == std::string::npos)
-            text += label + joined(last_output_, " | ");
-        self.note(job_failure{text});
+        self.note(job_failure{text + " " + with_output(end.description)});
     }
 
-    void on_job_line(context& self, job_id, output_stream stream, std::string_view line) override {
+    void on_job_line(context& self, job_id job, output_stream stream,
+                     std::string_view line) override {
+        if (group_ && group_->owns(job)) return on_line(self, stream, line);
         constexpr std::size_t lines_max = 3;
         constexpr std::size_t line_bytes_max = 200;
         if (options_.logs) self.note(program_output{std::string(line)});
@@ -201,6 +243,12 @@ class cluster_actor final : public process_actor {
     // ---- the program ----
 
     void on_line(context& self, output_stream stream, std::string_view line) override {
+        constexpr std::size_t quoted_bytes_max = 400;
+        const auto matches = [&](const line_pattern& it) { return it.matches(line); };
+        if (!has_forbidden_line_ && std::ranges::any_of(host().forbidden_lines, matches)) {
+            has_forbidden_line_ = true;
+            self.note(forbidden_line{without_controls(line, quoted_bytes_max)});
+        }
         if (host().role != host_role::server && options_.prints_history &&
             stream == output_stream::standard_output) {
             self.note(history_line{std::string(line)});
@@ -224,6 +272,10 @@ class cluster_actor final : public process_actor {
     void on_restart(context& self) override { self.note(program_start{host().address.name}); }
 
     cluster_actor_options options_;
+    std::optional<command_group> group_;
+    std::optional<checker_verdict> checker_;  // of the last one that has started
+    bool has_run_finals_ = false;
+    bool has_forbidden_line_ = false;
     bool is_booted_ = false;
     bool is_requested_ = false;  // start_client has arrived
     bool is_probing_ = false;

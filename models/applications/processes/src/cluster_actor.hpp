@@ -4,6 +4,7 @@
 #include <string>
 
 #include <partita/runtime/describe.hpp>
+#include <partita/trials/printed_history.hpp>
 
 #include "cluster_file.hpp"
 
@@ -33,6 +34,25 @@ PARTITA_MESSAGE(repeat_client, withdrawn_line)
 /// program_waits follows.
 struct inspect_waits {};
 PARTITA_MESSAGE(inspect_waits)
+/// Starts the final clients of a machine that has other clients too.
+struct start_final_clients {};
+PARTITA_MESSAGE(start_final_clients)
+/// Starts a command of the template as soon as its rules allow.
+struct start_command {
+    std::string name;
+    std::uint64_t seed = 0;
+};
+PARTITA_MESSAGE(start_command, name, seed)
+/// No start_command follows. program_exit follows when the commands have ended.
+struct finish_commands {};
+PARTITA_MESSAGE(finish_commands)
+/// Runs one of the user's checkers; checker_verdict follows.
+struct run_checker {
+    std::uint64_t check = 0;
+    std::vector<std::string> command;
+    std::string history;
+};
+PARTITA_MESSAGE(run_checker, check, command, history)
 struct sync_files {};
 PARTITA_MESSAGE(sync_files)
 
@@ -63,6 +83,21 @@ struct program_waits {
     bool has_timeout = true;  ///< some thread will continue even if nothing else happens
 };
 PARTITA_MESSAGE(program_waits, text, has_timeout)
+/// A program has printed a line that the cluster file forbids. Noted once per incarnation.
+struct forbidden_line {
+    std::string line;
+};
+PARTITA_MESSAGE(forbidden_line, line)
+/// A command of a template, or one of several clients on a machine.
+struct command_start {
+    std::string name;
+};
+PARTITA_MESSAGE(command_start, name)
+struct command_end {
+    std::string name;
+    std::string description;
+};
+PARTITA_MESSAGE(command_end, name, description)
 struct setup_start {
     std::string command;
 };
@@ -80,7 +115,7 @@ PARTITA_MESSAGE(job_failure, description)
 
 struct cluster_actor_options {
     cluster_host host;
-    const history_checker* checker = nullptr;  ///< to note; null except on the first client
+    std::optional<history_check> check{};  ///< to note; only on the first client
     bool is_first_start = true;
     bool waits_for_setup = false;  ///< a client starts only at start_client
     bool logs = false;

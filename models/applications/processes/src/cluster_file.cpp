@@ -6,12 +6,15 @@
 #include <filesystem>
 
 #include <partita/applications/program_nodes.hpp>
+#include <partita/sim/link_model.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/kind_list.hpp>
+
+#include "program_assertions.hpp"
 
 namespace partita::detail {
 namespace {
@@ -119,19 +122,20 @@ class layout_builder {
     }
 
     result<void> add_host(const labelled_line& line) {
-        if (line.key == "node") return add(host_role::server, line);
-        if (line.key == "client") return add(host_role::client, line);
-        if (line.key == "final") return add(host_role::final_client, line);
-        constexpr std::array other_keys{"setup",    "ready",  "env",       "user",
-                                        "check",    "faults", "param",     "children",
-                                        "recovers", "faulty", "processors"};
+        if (line.key == "node") return add_program(host_role::server, line);
+        if (line.key == "client") return add_client(host_role::client, line);
+        if (line.key == "final") return add_client(host_role::final_client, line);
+        if (line.key == "template") return add_template(line);
+        constexpr std::array other_keys{"setup",      "ready",  "env",      "user",     "check",
+                                        "faults",     "param",  "children", "recovers", "faulty",
+                                        "processors", "forbid", "memory"};
         if (std::ranges::count(other_keys, line.key) != 0) return {};
         // Without `cluster=`, a schedule has the first line of a cluster file.
         const bool may_be_schedule = line.key.empty() && layout_.hosts.empty();
         return bad_input(
             "found " + shown(line.key.empty() ? shell_line(line.words) : line.key) +
             ", expected `node NAME: COMMAND`, `client: COMMAND`, `final: COMMAND`, " +
-            "or a line with one of " + joined(other_keys) +
+            "or a line with one of " + joined(other_keys) + ", template" +
             (may_be_schedule ? "; a schedule begins with `app processes cluster=FILE`" : ""));
     }
 
@@ -142,10 +146,28 @@ class layout_builder {
         return add(host_role::setup, {line.number, line.key, find("setup") ? "" : "setup", {}});
     }
 
+    result<void> add_check(const labelled_line& line) {
+        if (line.key != "check") return {};
+        auto check = parse_check(line.words, [this](const std::string& name) -> result<node_id> {
+            const cluster_host* const host = find(lower_case(name));
+            if (host == nullptr || host->role == host_role::server)
+                return bad_input("found " + shown(name) + ", expected the name of a client");
+            return host->address.node;
+        });
+        if (!check) return tl::unexpected(check.error());
+        if (!line.host.empty()) check->property = line.host;
+        if (check->property != "history" && property_of_assertion(line.host) != line.host)
+            return bad_input("found " + shown(line.host) +
+                             ", expected a name that no property has");
+        layout_.checks.push_back(*check);
+        if (check->checker != nullptr || find(host_role::checker) != nullptr) return {};
+        return add(host_role::checker,
+                   {line.number, line.key, find("checker") ? "" : "checker", {}});
+    }
+
     result<void> add_common_setting(const labelled_line& line) {
         if (!line.host.empty()) return {};
         if (line.key == "faulty") return check_faulty(line.words);
-        if (line.key == "check") return set_checker(line.words);
         if (line.key == "faults") return set_faults(line.words);
         for (cluster_host& each : layout_.hosts) {
             if (auto status = configure(each, line); !status) return status;
@@ -154,8 +176,10 @@ class layout_builder {
     }
 
     result<void> add_host_setting(const labelled_line& line) {
-        if (line.host.empty() || is_declaration(line)) return {};
-        if (line.key == "check" || line.key == "faults")
+        if (line.host.empty() || is_declaration(line) || line.key == "check" ||
+            line.key == "template")
+            return {};
+        if (line.key == "faults")
             return bad_input("found " + shown(line.host) + ", expected `" + line.key + ":`");
         if (cluster_host* const host = find(line.host)) return configure(*host, line);
         word_list names;
@@ -165,23 +189,36 @@ class layout_builder {
 
     /// Requires: all settings are added.
     result<void> add_command(const labelled_line& line) {
+        if (line.key == "check" || line.key == "template") return add_requirements(line);
+        if (line.key == "ready" && line.host.empty() &&
+            lower_case(shell_line(line.words)) == "announced") {
+            layout_.has_setup = layout_.awaits_announcement = true;
+            return {};
+        }
         const bool is_job = line.key == "setup" || line.key == "ready";
         if (!is_job && !is_declaration(line)) return {};
         if (line.words.empty()) return bad_input("expected a command after the colon");
-        cluster_host* const host = !is_job             ? &layout_.hosts.at(programs_++)
+        cluster_host* const host = !is_job ? &layout_.hosts.at(program_hosts_.at(programs_++))
                                    : line.host.empty() ? find(host_role::setup)
                                                        : find(line.host);
         if (line.key == "ready" && (host == nullptr || host->role != host_role::server))
-            return bad_input("expected `ready NODE: COMMAND` with the name of a server");
+            return bad_input(
+                "expected `ready NODE: COMMAND` with the name of a server, or `ready: announced`");
         assert(host != nullptr);  // add_host_setting() has refused unknown hosts
         if (is_job) (line.key == "setup" ? host->setup : host->probes).push_back(line.words);
+        if (!is_job && host->is_group)
+            (line.key == "client" ? host->clients : host->final_clients).push_back(line.words);
         layout_.has_setup = layout_.has_setup || is_job;
         layout_.requirements.emplace_back(line.number, host->program).second.command = line.words;
         return {};
     }
 
     cluster_layout take() {
+        std::vector<word_list> commands;
+        for (const auto& [line, target] : layout_.requirements) commands.push_back(target.command);
+        layout_.search_path = directories_for(commands, directory_);
         for (cluster_host& host : layout_.hosts) {
+            host.program.search_path = layout_.search_path;
             for (const cluster_host& each : layout_.hosts)
                 host.program.hosts.push_back(each.address);
         }
@@ -201,6 +238,52 @@ class layout_builder {
     cluster_host* find(host_role role) {
         const auto host = std::ranges::find(layout_.hosts, role, &cluster_host::role);
         return host == layout_.hosts.end() ? nullptr : &*host;
+    }
+
+    result<void> add_program(host_role role, const labelled_line& line) {
+        program_hosts_.push_back(layout_.hosts.size());
+        return add(role, line);
+    }
+
+    /// Clients with one name share a machine.
+    result<void> add_client(host_role role, const labelled_line& line) {
+        cluster_host* const host = find(line.host);
+        if (host == nullptr || host->role == host_role::server || faulty_.contains(line.host) ||
+            !host->tests.commands.empty())
+            return add_program(role, line);
+        host->is_group = true;
+        if (role == host_role::client) host->role = role;
+        program_hosts_.push_back(static_cast<std::size_t>(host - layout_.hosts.data()));
+        return {};
+    }
+
+    result<void> add_template(const labelled_line& line) {
+        if (layout_.template_host() != nullptr) return bad_input("a second template: expected one");
+        if (line.words.size() != 1 || faulty_.contains(line.host))
+            return bad_input("expected `template [NAME]: DIRECTORY`, which cannot be faulty");
+        auto tests = test_template::read(line.words[0], directory_);
+        if (!tests) return tl::unexpected(tests.error());
+        const std::string name = line.host.empty() && !find("tests") ? "tests" : line.host;
+        if (auto status = add(host_role::client, {line.number, line.key, name, {}}); !status)
+            return status;
+        layout_.hosts.back().is_group = layout_.has_setup = true;
+        layout_.hosts.back().tests = std::move(*tests);
+        return {};
+    }
+
+    /// The programs of a `check` or `template` line.
+    result<void> add_requirements(const labelled_line& line) {
+        const auto require = [&](const cluster_host& host, word_list command) {
+            layout_.requirements.emplace_back(line.number, host.program).second.command =
+                std::move(command);
+        };
+        if (line.key == "template") {
+            const cluster_host& host = *layout_.template_host();
+            for (const template_command& each : host.tests.commands) require(host, {each.path});
+        } else if (const cluster_check& check = layout_.checks.at(checks_++); !check.checker) {
+            require(*find(host_role::checker), check.command);
+        }
+        return {};
     }
 
     result<void> add(host_role role, const labelled_line& line) {
@@ -234,8 +317,19 @@ class layout_builder {
         return {};
     }
 
-    /// Applies an `env` or `user` line, and ignores others.
+    /// Applies an `env`, `user`, `forbid` or `memory` line, and ignores others.
     result<void> configure(cluster_host& host, const labelled_line& line) {
+        if (line.key == "forbid") {
+            return line_pattern::parse(joined(line.words, " ")).map([&](const line_pattern& it) {
+                host.forbidden_lines.push_back(it);
+            });
+        }
+        if (line.key == "memory") {
+            layout_.limits_memory = true;
+            return parse_byte_count("memory", joined(line.words, "")).map([&](std::uint64_t it) {
+                host.program.memory_bytes_max = std::min<std::uint64_t>(it, INT64_MAX);
+            });
+        }
         if (line.key == "user") {
             if (line.words.size() != 1 || line.words[0].empty())
                 return bad_input("expected `user [NODE]: NAME`");
@@ -256,18 +350,6 @@ class layout_builder {
         return {};
     }
 
-    result<void> set_checker(const word_list& words) {
-        if (layout_.checker != nullptr) return bad_input("a second check: expected one");
-        const std::string name = lower_case(shell_line(words));
-        for (const history_checker& each : history_checkers()) {
-            if (name != each.model && name != each.model + " " + each.consistency) continue;
-            layout_.checker = &each;
-            return {};
-        }
-        return bad_input("unknown check " + shown(shell_line(words)) +
-                         ": expected MODEL [CONSISTENCY] from `check --list`");
-    }
-
     result<void> set_faults(const word_list& words) {
         if (std::exchange(has_faults_, true)) return bad_input("a second `faults:`: expected one");
         return faults_in(words).map([this](const declared_faults& it) { layout_.faults = it; });
@@ -275,7 +357,9 @@ class layout_builder {
 
     std::string directory_;
     cluster_layout layout_;
-    std::size_t programs_ = 0;  // that add_command() has seen
+    std::vector<std::size_t> program_hosts_;  // the index of the host of each program
+    std::size_t programs_ = 0;                // that add_command() has seen
+    std::size_t checks_ = 0;                  // the same
     bool has_faults_ = false;
     std::set<std::string> faulty_;
     std::size_t last_node_ = 0;
@@ -289,6 +373,20 @@ std::vector<node_id> cluster_layout::nodes_with(host_role role) const {
         if (each.role == role) nodes.push_back(each.address.node);
     }
     return nodes;
+}
+
+std::vector<node_id> cluster_layout::final_nodes() const {
+    std::vector<node_id> nodes;
+    for (const cluster_host& each : hosts) {
+        if (each.has_final_clients()) nodes.push_back(each.address.node);
+    }
+    return nodes;
+}
+
+const cluster_host* cluster_layout::template_host() const {
+    const auto has_tests = [](const cluster_host& it) { return !it.tests.commands.empty(); };
+    const auto host = std::ranges::find_if(hosts, has_tests);
+    return host == hosts.end() ? nullptr : &*host;
 }
 
 std::size_t cluster_layout::node_count() const {
@@ -389,9 +487,10 @@ result<cluster_layout> cluster_file::build(const word_list& values) const {
                  {3, "faults", "", {"stall"}}};
     }
     layout_builder builder(std::filesystem::path(path_).parent_path() / ".");
-    for (const auto pass : {&layout_builder::count_nodes, &layout_builder::add_host,
-                            &layout_builder::add_setup_host, &layout_builder::add_common_setting,
-                            &layout_builder::add_host_setting, &layout_builder::add_command}) {
+    for (const auto pass :
+         {&layout_builder::count_nodes, &layout_builder::add_host, &layout_builder::add_setup_host,
+          &layout_builder::add_check, &layout_builder::add_common_setting,
+          &layout_builder::add_host_setting, &layout_builder::add_command}) {
         for (const labelled_line& each : lines) {
             if (const auto status = (builder.*pass)(each); !status)
                 return error_at(each.number, status.error());
@@ -406,16 +505,26 @@ result<cluster_layout> cluster_file::build(const word_list& values) const {
 const result<cluster_layout>& cluster_file::layout(const settings& parameters) const {
     word_list values;
     for (const parameter& each : parameters_) values.push_back(parameters.value(each.name));
+    word_list key = values;
+    const std::string& search_path = key.emplace_back(parameters.value(search_path_parameter));
     const std::scoped_lock lock(mutex_);
-    if (const auto entry = layouts_.find(values); entry != layouts_.end()) return entry->second;
-    auto layout = build(values).and_then(
-        [this](cluster_layout it) { return with_checked_programs(std::move(it)); });
-    return layouts_.emplace(std::move(values), std::move(layout)).first->second;
+    if (const auto entry = layouts_.find(key); entry != layouts_.end()) return entry->second;
+    auto layout = build(values).and_then([&](cluster_layout it) -> result<cluster_layout> {
+        const cluster_host* const host = it.template_host();
+        if (host != nullptr && host->tests.commands != usual_.template_host()->tests.commands)
+            return bad_input(path_ + ": the commands of a template cannot depend on a parameter");
+        it.search_path = search_path_in(search_path).value_or(it.search_path);
+        for (cluster_host& each : it.hosts) each.program.search_path = it.search_path;
+        for (auto& [line, target] : it.requirements) target.search_path = it.search_path;
+        return with_checked_programs(std::move(it));
+    });
+    return layouts_.emplace(std::move(key), std::move(layout)).first->second;
 }
 
 result<cluster_layout> cluster_file::with_checked_programs(cluster_layout layout) const {
     for (const auto& [line, target] : layout.requirements) {
-        std::vector<word_list> key{target.command, target.environment, {target.user}};
+        std::vector<word_list> key{
+            target.command, target.environment, {target.user, layout.search_path}};
         if (checked_programs_.contains(key)) continue;
         if (const auto status = check_program(target); !status)
             return error_at(line, status.error());

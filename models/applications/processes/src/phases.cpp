@@ -5,6 +5,7 @@
 
 #include <partita/applications/processes.hpp>
 #include <partita/partita.hpp>
+#include <partita/processes/assertions.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
 
@@ -13,32 +14,51 @@
 namespace partita::detail {
 namespace {
 
-/// Waits until each node has made a Note. Throws bound_reached at a failed job or a failed program.
+bool is_failed_exit(const trace& log, const traced_event& event) {
+    const auto end = note_in<program_exit>(log, event);
+    return end && end->is_failure;
+}
+
+/// Waits until each node has made a Note; an empty node_id stands for any node. Throws bound_reached at a failed job or a failed program.
 template <described Note>
-void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<node_id> nodes) {
+void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<node_id> nodes,
+                 std::string_view failure = setup_failed) {
     note_cursor notes(trial);
     bool has_failed = false;
     const auto is_over = [&] {
         notes.advance([&](const trace& log, const traced_event& event) {
-            if (note_in<Note>(log, event)) std::erase(nodes, event.node);
+            if (note_in<Note>(log, event))
+                std::erase_if(nodes,
+                              [&](node_id it) { return it == event.node || it == node_id{}; });
             has_failed = has_failed || note_in<job_failure>(log, event).has_value() ||
-                         note_in<program_exit>(log, event).has_value();
+                         is_failed_exit(log, event);
         });
         return nodes.empty() || has_failed;
     };
     if (!trial.control()->run_until(is_over, time_for_jobs(cluster)) || has_failed)
-        throw bound_reached{setup_failed};
+        throw bound_reached{has_failed ? setup_failed : failure};
 }
 
 }  // namespace
 
-void set_up_cluster(live_trial& trial, const cluster_layout& cluster) {
+void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
     await_setup<setup_done>(trial, cluster, nodes_where(cluster, [](const cluster_host& it) {
                                 return it.role != host_role::setup && !it.setup.empty();
                             }));
     await_setup<server_ready>(trial, cluster, nodes_where(cluster, has_probes));
     request<start_client>(trial, cluster.nodes_with(host_role::setup));
     await_setup<setup_done>(trial, cluster, cluster.nodes_with(host_role::setup));
+    if (cluster.awaits_announcement) {
+        // A client may be the one that announces it.
+        request<start_client>(trial, cluster.nodes_with(host_role::client));
+        await_setup<setup_announcement>(trial, cluster, {node_id{}},
+                                        "no program has announced the end of the set-up");
+    }
+    if (parameters.has(first_command_parameter)) {
+        const node_id tests = cluster.template_host()->address.node;
+        request(trial, {tests}, start_command{parameters.value(first_command_parameter)});
+        await_setup<command_end>(trial, cluster, {tests}, "the first_ command did not end");
+    }
     const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
     request<sync_files>(trial, servers);
     trial.take("wait 1ms");  // lets the actors handle the request
@@ -52,7 +72,7 @@ std::optional<std::string> setup_problem(const name_map& hosts, const trace& log
     std::map<node_id, std::string> running;
     for (const traced_event& each : log.events()) {
         if (const auto job = note_in<job_failure>(log, each)) return job->description;
-        if (const auto end = note_in<program_exit>(log, each))
+        if (const auto end = note_in<program_exit>(log, each); end && end->is_failure)
             return end->description + " (before the set-up had ended)";
         if (const auto job = note_in<setup_start>(log, each)) running[each.node] = job->command;
         if (note_in<setup_done>(log, each)) running.erase(each.node);

@@ -14,9 +14,9 @@ namespace partita::detail {
 struct setup_end {};
 PARTITA_MESSAGE(setup_end)
 
-/// Waits for the set-up of all machines and for the servers, runs the `setup:` commands, syncs the
-/// disks and starts the clients. Throws bound_reached if any of that fails.
-void set_up_cluster(live_trial&, const cluster_layout&);
+/// Waits for the set-up of all machines and for the servers, runs the `setup:` commands and a
+/// template's `first_` command, syncs the disks and starts the clients. Throws bound_reached if any of that fails.
+void set_up_cluster(live_trial&, const cluster_layout&, const settings&);
 
 /// If the set-up of this trial has not ended, describes why. `failure` is how the trial ended.
 [[nodiscard]] std::optional<std::string> setup_problem(const name_map& hosts, const trace&,

@@ -3,9 +3,15 @@
 #include <partita/applications/processes.hpp>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
 
 #include <partita/applications/program_nodes.hpp>
 #include <partita/partita.hpp>
+#include <partita/processes/assertions.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
@@ -15,6 +21,7 @@
 #include "cluster_actor.hpp"
 #include "cluster_file.hpp"
 #include "phases.hpp"
+#include "program_assertions.hpp"
 #include "recovery.hpp"
 #include "verdicts.hpp"
 
@@ -42,6 +49,14 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
                                            parameters.value("nodes"));
 }
 
+std::optional<history_check> check_to_note(const cluster_layout& cluster) {
+    if (cluster.checks.empty()) return std::nullopt;
+    const cluster_check& check = cluster.checks.front();
+    if (cluster.checks.size() > 1 || check.checker == nullptr || check.has_options())
+        return history_check{};
+    return history_check{check.checker->model, check.checker->consistency};
+}
+
 void start_host(const cluster_layout& cluster, node& here, const settings& parameters) {
     const auto first_client = std::ranges::find_if(
         cluster.hosts, [](const cluster_host& it) { return it.role != host_role::server; });
@@ -51,11 +66,12 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
                                    here.incarnation() == 1;
         cluster_actor_options options{
             .host = each,
-            .checker = notes_checker ? cluster.checker : nullptr,
+            .check = notes_checker ? check_to_note(cluster) : std::nullopt,
             .is_first_start = here.incarnation() == 1,
             .waits_for_setup = cluster.has_setup,
             .logs = parameters.is("logs", "on"),
-            .prints_history = !cluster.nodes_with(host_role::server).empty()};
+            .prints_history = !cluster.nodes_with(host_role::server).empty() &&
+                              (each.tests.commands.empty() || !cluster.checks.empty())};
         apply_settings(parameters, options.host.program);
         here.spawn_behaviour(cluster_actor_name, make_cluster_actor(std::move(options)));
     }
@@ -66,7 +82,11 @@ std::vector<node_id> client_nodes(const cluster_layout& cluster) {
     for (const cluster_host& each : cluster.hosts) {
         if (each.role != host_role::server && !each.is_faulty) nodes.push_back(each.address.node);
     }
-    if (nodes.empty()) nodes.emplace_back("c1");  // runs the commands
+    // The first one runs the commands, so that a step starts a test command without delay.
+    if (const cluster_host* const tests = cluster.template_host())
+        std::stable_partition(nodes.begin(), nodes.end(),
+                              [&](node_id it) { return it == tests->address.node; });
+    if (nodes.empty()) nodes.emplace_back("c1");
     return nodes;
 }
 
@@ -76,16 +96,57 @@ response pass_time(fiber_context& self, const command& request) {
     return response::ok();
 }
 
-command_definition final_command(const std::vector<node_id>& finals) {
+command_definition final_command(const shared_file& file) {
+    const auto start_finals = [file](fiber_context& self, const command&) {
+        for (const cluster_host& each : file->usual_layout().hosts) {
+            const auto actor = actor_id::named(each.address.node, cluster_actor_name);
+            if (each.has_final_clients() && each.is_group) self.send(actor, start_final_clients{});
+            if (each.has_final_clients() && !each.is_group) self.send(actor, start_client{});
+        }
+        return response::ok();
+    };
     return {.usage = "final",
             .about = "ends the faults and runs the final clients; every trial ends with it",
-            .run =
-                [finals](fiber_context& self, const command&) {
-                    for (const node_id each : finals)
-                        self.send(actor_id::named(each, cluster_actor_name), start_client{});
-                    return response::ok();
-                },
+            .run = start_finals,
             .on_node = false};
+}
+
+command_definition start_command_of(const test_template& tests) {
+    const auto start = [tests](fiber_context& self, const command& request) {
+        const std::string& name = request.arguments.front();
+        const template_command* const rules = tests.find(name);
+        if (rules == nullptr || rules->role == command_role::first) {
+            bad_argument error(rules != nullptr
+                                   ? shown(name) + " runs in the set-up; select it with " +
+                                         first_command_parameter + "=NAME"
+                                   : "unknown test command " + shown(name) + ": expected one of " +
+                                         joined_names(tests.commands, &template_command::name));
+            error.word = name;
+            throw std::move(error);
+        }
+        const std::int64_t seed =
+            request.arguments.size() > 1 ? request.number(1, 0, INT64_MAX) : 0;
+        self.send(self.local(cluster_actor_name),
+                  start_command{name, static_cast<std::uint64_t>(seed)});
+        return response::ok();
+    };
+    return {.usage = "start COMMAND [SEED]",
+            .about = "starts a command of the template; SEED selects its random numbers",
+            .run = start,
+            .on_node = false};
+}
+
+void add_template(application& app, const test_template& tests) {
+    const application with_start = define_application(app.name).command(start_command_of(tests));
+    app.commands.push_back(with_start.commands.front());
+    app.workload = tests.usual_steps();
+    app.draw_workload = [tests](schedule& draft, random_source& random) {
+        tests.draw_steps(draft, random);
+    };
+    if (const auto firsts = tests.names_with(command_role::first); !firsts.empty()) {
+        app.parameters.push_back({first_command_parameter, firsts.front(),
+                                  "the command of the template that runs in the set-up", firsts});
+    }
 }
 
 // ---- the application ---------------------------------------------------------------------------
@@ -117,7 +178,7 @@ application cluster_application(const shared_file& file) {
                       .run = pass_time,
                       .arguments = one_integer(1, 8),
                       .on_node = false})
-            .command(final_command(cluster.nodes_with(host_role::final_client)))
+            .command(final_command(file))
             .workload({"sleep 5"})
             .commands_most(3)
             .clients_most(1)
@@ -128,12 +189,27 @@ application cluster_application(const shared_file& file) {
             .tells<program_start>([](const program_start&) { return "starts"; })
             .tells<program_killed>([](const program_killed& it) { return it.description; })
             .tells<setup_start>([](const setup_start& it) { return "runs " + it.command; })
+            .tells<command_start>([](const command_start& it) { return "runs " + it.name; })
+            .tells<program_assertion>([](const program_assertion& it) {
+                return it.is_violated() ? "fails \"" + it.name + "\"" +
+                                              (it.details.empty() ? "" : ": " + it.details)
+                                        : "";
+            })
+            .tells<fault_suspension>([](const fault_suspension& it) {
+                return "asks for " + to_text(it.time) + " without faults";
+            })
             .tells<server_ready>([](const server_ready&) { return "is ready"; })
             .tells<program_output>([](const program_output& it) {
                 return "prints " + without_controls(it.line, logged_bytes_max);
             }));
     app.outside_nodes = [nodes = client_nodes(cluster)](const settings&) { return nodes; };
     app.runs_programs = true;
+    app.named_property = [hosts = host_names_of(cluster)](const std::string& name) {
+        return one_assertion(name, hosts);
+    };
+    app.assertions_in = assertions_in;
+    app.read_requests = make_request_reader;
+    app.minor_messages.insert(app.minor_messages.end(), {"start_client", "start_final_clients"});
     app.log_parameter = "logs";
     std::ranges::find(app.parameters, processors_parameter, &parameter::name)->usual =
         file->processors();
@@ -147,13 +223,17 @@ application runnable_cluster(const shared_file& file) {
     app.parameters.insert(app.parameters.end(), file->parameters().begin(),
                           file->parameters().end());
     app.host_names = host_names_of(usual);
+    if (const cluster_host* const host = usual.template_host()) add_template(app, host->tests);
     // All other functions get only settings that have passed this one, so their layout is valid.
     app.check_settings = [file](const settings& it) { return check_cluster(*file, it); };
     app.usual_faults = [file](const settings& it) { return file->layout(it)->faults; };
+    app.surroundings = [file](const settings& it) {
+        return surroundings_of(file->layout(it)->search_path);
+    };
     app.start = [file](node& here, const settings& it) { start_host(*file->layout(it), here, it); };
     if (usual.has_setup) {
         app.prologue = [file](live_trial& trial, const settings& it) {
-            set_up_cluster(trial, *file->layout(it));
+            set_up_cluster(trial, *file->layout(it), it);
         };
     }
     app.epilogue = [file](live_trial& trial, const settings& it) {
@@ -166,7 +246,7 @@ application runnable_cluster(const shared_file& file) {
     return app;
 }
 
-result<application> load_cluster(const application_file& source) {
+result<application> load_file(const application_file& source) {
     const application blank = process_cluster();
     std::vector<parameter> reserved = common_parameters(blank);
     reserved.insert(reserved.end(), blank.parameters.begin(), blank.parameters.end());
@@ -198,8 +278,36 @@ application process_cluster() {
     application app = detail::cluster_application(std::make_shared<detail::cluster_file>());
     app.start = [](node&, const settings&) { throw bound_reached{"no cluster file"}; };
     app.usual_faults = [](const settings&) { return declared_faults{}; };
-    app.load = detail::load_cluster;
+    app.load = detail::load_file;
     return app;
+}
+
+application process_cluster(std::vector<property> additions) {
+    application app = process_cluster();
+    app.properties.insert(app.properties.end(), additions.begin(), additions.end());
+    app.load = [additions = std::move(additions)](const application_file& source) {
+        return detail::load_file(source).map([&](application loaded) {
+            loaded.properties.insert(loaded.properties.end(), additions.begin(), additions.end());
+            return loaded;
+        });
+    };
+    return app;
+}
+
+result<application> load_cluster(const std::string& path) {
+    constexpr std::uintmax_t bytes_max = 1 << 20;
+    const auto refuse = [&](const std::string& reason) {
+        return fail(error_code::bad_input, path + ": " + reason);
+    };
+    std::error_code status;
+    const std::uintmax_t size = std::filesystem::file_size(original_path(path), status);
+    if (status) return refuse(status.message());
+    if (size > bytes_max) return refuse("expected a file of at most 1 MiB");
+    std::ifstream file(original_path(path), std::ios::binary);
+    if (!file) return refuse("cannot be read");
+    const auto content = decode_text({std::istreambuf_iterator<char>(file), {}});
+    if (!content) return refuse(content.error().message);
+    return detail::load_file({path, content->text});
 }
 
 }  // namespace partita

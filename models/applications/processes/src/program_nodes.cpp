@@ -76,7 +76,9 @@ application with_programs(application app) {
           "fresh: random bytes during a program's start depend on the whole seed",
           {"auto", "shared", "fresh"}},
          {"loop-sites", "none",
-          "the sites of loops without system calls; a trial adds them itself"}});
+          "the sites of loops without system calls; a trial adds them itself"},
+         {std::string(search_path_parameter), "auto",
+          "directories before the usual ones in PATH; auto takes those of yours that are needed"}});
     const application formats =
         define_application(app.name)
             .tells<program_limit>([](const program_limit& it) { return it.text; })
@@ -85,6 +87,9 @@ application with_programs(application app) {
             })
             .tells<thread_stall>([](const thread_stall& it) {
                 return "thread " + std::to_string(it.thread) + " " + to_text(it);
+            })
+            .tells<crash_backtrace>([](const crash_backtrace& it) {
+                return "crashes: " + it.program + " receives " + it.signal + stack_text(it.stack);
             })
             .tells<program_deadlock>([](const program_deadlock&) { return "is deadlocked"; })
             .tells<child_crash>([](const child_crash& it) {
@@ -106,7 +111,19 @@ application with_programs(application app) {
     return app;
 }
 
+std::optional<std::string> search_path_in(const std::string& value) {
+    if (value == automatic_value) return std::nullopt;
+    return value == "none" ? "" : value;
+}
+
+std::map<std::string, std::string> surroundings_of(const std::string& search_path) {
+    return {{std::string(search_path_parameter), search_path.empty() ? "none" : search_path},
+            {"processor", processor_features()}};
+}
+
 void apply_settings(const settings& parameters, program& target) {
+    if (auto directories = search_path_in(parameters.value(search_path_parameter)))
+        target.search_path = std::move(directories);
     target.traces_calls = parameters.is("calls", "on");
     target.disk = parameters.is("disk", "posix") ? disk_model::posix : disk_model::ext4;
     target.notes_limits = parameters.is("limits", "on");

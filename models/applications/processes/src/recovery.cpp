@@ -4,6 +4,7 @@
 #include <array>
 
 #include <partita/checkers/operation_counts.hpp>
+#include <partita/processes/assertions.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/text/duration.hpp>
@@ -12,6 +13,7 @@
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_control.hpp"
+#include "program_assertions.hpp"
 
 namespace partita::detail {
 namespace {
@@ -85,12 +87,22 @@ class recovery {
         : trial_(trial), control_(*trial.control()), cluster_(cluster), bound_(bound) {}
 
     void run() {
+        run_clients();
+        if (!is_decided_ && !has_given_up_) run_checkers();
+    }
+
+   private:
+    void run_clients() {
         if (trial_.is_disturbed()) {
             end_faults();
             control_.allow_deviations(true);
         }
+        if (const cluster_host* const tests = cluster_.template_host()) {
+            trial_.take("wait 1ms");  // lets the last step reach the machine
+            request<finish_commands>(trial_, {tests->address.node});
+        }
         if (!wait_for_clients(cluster_.nodes_with(host_role::client), control_.now())) return;
-        const std::vector<node_id> finals = cluster_.nodes_with(host_role::final_client);
+        const std::vector<node_id> finals = cluster_.final_nodes();
         if (finals.empty() && std::ranges::none_of(cluster_.hosts, has_probes)) return;
         control_.allow_deviations(false);
         if (trial_.is_disturbed()) {
@@ -102,7 +114,34 @@ class recovery {
         if (!finals.empty()) run_final_clients(finals);
     }
 
-   private:
+    /// They run on a simulated machine, so that they too depend on nothing but the trial.
+    void run_checkers() {
+        for (std::size_t index = 0; index < cluster_.checks.size(); ++index) {
+            const cluster_check& check = cluster_.checks[index];
+            if (check.checker != nullptr || !control_.has_property(check.property)) continue;
+            control_.allow_deviations(false);
+            request(trial_, cluster_.nodes_with(host_role::checker),
+                    run_checker{index, check.command,
+                                printed_history_text(trial_.trace(), check.clients)});
+            note_cursor notes(trial_);
+            bool has_ended = false;
+            const auto is_over = [&] {
+                notes.advance([&](const trace& log, const traced_event& event) {
+                    const auto end = note_in<checker_verdict>(log, event);
+                    has_ended = has_ended || (end && end->check == index);
+                });
+                return has_ended;
+            };
+            if (!control_.run_until(is_over, setup_time_max))
+                throw bound_reached{"a checker did not end"};
+        }
+    }
+
+    [[nodiscard]] bool is_checked(const program_assertion& assertion) const {
+        return control_.has_property(assertions_property) ||
+               control_.has_property(property_of_assertion(assertion.name));
+    }
+
     /// Ends all faults, including held messages.
     void end_faults() {
         control_.allow_deviations(false);
@@ -129,6 +168,7 @@ class recovery {
 
     /// Notes the failure on a node, which must be up. Returns false.
     bool give_up(node_id id, const recovery_failure& failure) {
+        has_given_up_ = true;
         act_on(trial_, id, [failure](fiber_context& self) { self.note(failure); });
         trial_.take("wait 1ms");  // lets the fiber run
         return false;
@@ -148,12 +188,16 @@ class recovery {
                 if (note_in<program_deadlock>(log, event) &&
                     std::ranges::count(running, event.node) != 0)
                     deadlocked = event.node;
+                const auto assertion = note_in<program_assertion>(log, event);
+                if (assertion && assertion->is_violated() && is_checked(*assertion))
+                    is_decided_ = true;
                 const auto end = note_in<program_exit>(log, event);
                 if (end) std::erase(running, event.node);
                 if (end && end->is_failure && failed_exit_.empty()) failed_exit_ = end->description;
             });
             // Nothing that follows can change the verdict.
-            if (!failed_exit_.empty() && control_.has_property("exits")) return false;
+            is_decided_ = is_decided_ || (!failed_exit_.empty() && control_.has_property("exits"));
+            if (is_decided_) return false;
             if (running.empty()) return true;
             if (std::ranges::count(running, deadlocked) != 0 &&
                 control_.find(deadlocked) != nullptr)
@@ -328,7 +372,9 @@ class recovery {
     const cluster_layout& cluster_;
     duration bound_;
     note_cursor exits_{trial_};
-    std::string failed_exit_;      // describes the first one
+    std::string failed_exit_;  // describes the first one
+    bool is_decided_ = false;
+    bool has_given_up_ = false;
     std::vector<node_id> exited_;  // servers
 };
 

@@ -4,7 +4,9 @@
 
 #include <partita/applications/program_nodes.hpp>
 #include <partita/checkers/operation_counts.hpp>
+#include <partita/processes/assertions.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/sim/link_model.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
@@ -13,36 +15,70 @@
 
 #include "cluster_actor.hpp"
 #include "phases.hpp"
+#include "program_assertions.hpp"
 #include "recovery.hpp"
 
 namespace partita::detail {
 namespace {
 
-std::optional<finding> check_exits(const cluster_layout& cluster, const evidence& facts) {
-    const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
-    for (const auto& each : facts.trace.notes<program_exit>()) {
-        if (!each.value.is_failure) continue;
-        if (servers.empty()) return finding{"program failed", each.value.description};
-        const bool is_server = std::ranges::count(servers, each.node) != 0;
-        return finding{is_server ? "server exited" : "client failed", each.value.description};
+/// Returns what `judge(event, note)` finds first among the notes of that type, with its event.
+template <described Note>
+std::optional<finding> first_finding(const trace& log, const auto& judge) {
+    for (const traced_event& each : log.events()) {
+        const auto note = note_in<Note>(log, each);
+        std::optional<finding> failure = note ? judge(each, *note) : std::optional<finding>{};
+        if (!failure) continue;
+        failure->citation.event = each.id.value;
+        return failure;
     }
     return std::nullopt;
 }
 
+std::optional<finding> check_exits(const cluster_layout& cluster, const evidence& facts) {
+    const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
+    return first_finding<program_exit>(
+        facts.trace, [&](const auto& event, const program_exit& end) -> std::optional<finding> {
+            if (!end.is_failure) return std::nullopt;
+            const bool is_server = std::ranges::count(servers, event.node) != 0;
+            return finding{servers.empty() ? "program failed"
+                           : is_server     ? "server exited"
+                                           : "client failed",
+                           end.description};
+        });
+}
+
 std::optional<finding> check_children(const name_map& hosts, const evidence& facts) {
-    const auto crashes = facts.trace.notes<child_crash>();
-    if (crashes.empty()) return std::nullopt;
-    const auto& [id, time, child] = crashes.front();
-    return finding{"child crashed", child.program + " (process " + std::to_string(child.process) +
-                                        ") on " + host_name(hosts, id) + " was killed by " +
-                                        child.signal};
+    return first_finding<child_crash>(
+        facts.trace, [&](const auto& event, const child_crash& child) {
+            return finding{"child crashed",
+                           child.program + " (process " + std::to_string(child.process) + ") on " +
+                               host_name(hosts, event.node) + " was killed by " + child.signal};
+        });
 }
 
 std::optional<finding> check_deadlocks(const name_map& hosts, const evidence& facts) {
-    const auto notes = facts.trace.notes<program_deadlock>();
-    if (notes.empty()) return std::nullopt;
-    return finding{"deadlock", host_name(hosts, notes.front().node) +
-                                   " is deadlocked: " + notes.front().value.description};
+    return first_finding<program_deadlock>(facts.trace, [&](const auto& event, const auto& note) {
+        return finding{"deadlock",
+                       host_name(hosts, event.node) + " is deadlocked: " + note.description};
+    });
+}
+
+std::optional<finding> check_logs(const name_map& hosts, const evidence& facts) {
+    return first_finding<forbidden_line>(facts.trace, [&](const auto& event, const auto& note) {
+        return finding{.kind = "forbidden line",
+                       .explanation = host_name(hosts, event.node) + " printed: " + note.line,
+                       .citation = {.words = note.line}};
+    });
+}
+
+std::optional<finding> check_memory(const cluster_layout& cluster, const evidence& facts) {
+    return first_finding<memory_excess>(facts.trace, [&](const auto& event, const auto& note) {
+        const cluster_host& host = *std::ranges::find_if(
+            cluster.hosts, [&](const cluster_host& it) { return it.address.node == event.node; });
+        return finding{"too much memory", host.address.name + " used more than " +
+                                              byte_count_text(host.program.memory_bytes_max) +
+                                              " while " + note.program + " was running"};
+    });
 }
 
 std::optional<recovery_failure> recovery_failure_in(const trace& log) {
@@ -51,54 +87,32 @@ std::optional<recovery_failure> recovery_failure_in(const trace& log) {
 }
 
 std::optional<finding> check_recovery(const evidence& facts) {
-    const auto failure = recovery_failure_in(facts.trace);
-    if (!failure || !failure->is_violation) return std::nullopt;
-    return finding{failure->kind, failure->explanation};
+    return first_finding<recovery_failure>(
+        facts.trace, [](const auto&, const recovery_failure& failure) -> std::optional<finding> {
+            if (!failure.is_violation) return std::nullopt;
+            return finding{failure.kind, failure.explanation};
+        });
 }
 
-[[noreturn]] void refuse_output(const std::string& problem) {
-    throw unusable_output(problem + "; a client prints only its history to standard output");
-}
-
-/// Whether the checker refuses the history only because of what its operations returned.
-bool has_unexpected_result(const history_checker& checker, client_history operations) {
-    for (client_operation& each : operations) {
-        each.outcome = response_kind::fail;
-        each.result = {};
-    }
-    return checker.check(operations, {}).has_value();
-}
-
-std::optional<finding> check_history(const history_checker* checker, const name_map& hosts,
-                                     const evidence& facts) {
-    const auto operations = printed_history(facts.trace, hosts);
-    if (checker == nullptr && operations && !operations->empty())
-        throw bound_reached{"the clients print a history, but the cluster file has no check"};
-    if (checker == nullptr) return std::nullopt;
-    // incomplete_trial() has the better reason why little was printed.
-    const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
-    if (facts.trace.notes<history_line>().empty()) {
-        if (is_cut_short) return std::nullopt;
-        throw bound_reached{"no client printed an operation"};
-    }
-    if (!operations) refuse_output(operations.error().message);
-    const auto outcome = checker->check(*operations, {});
-    // A server that has lost its data may answer with null where a number belongs.
-    if (!outcome && facts.is_disturbed && has_unexpected_result(*checker, *operations))
-        return finding{"unexpected result", outcome.error().message};
-    if (!outcome) throw unusable_output("output of the clients: " + outcome.error().message);
-    if (outcome->verdict == verdict::violated) return finding_of(outcome);
-    if (is_cut_short) return std::nullopt;
-    if (std::ranges::count(*operations, response_kind::ok, &client_operation::outcome) == 0)
-        throw bound_reached{no_success_kind};
-    return finding_of(outcome);
+property history_property(const std::shared_ptr<const cluster_file>& file, const name_map& hosts,
+                          const std::string& name) {
+    return {name, "what the clients print passes the file's check", [=](const evidence& facts) {
+                // incomplete_trial() has the better reason why little was printed.
+                const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
+                return check_histories(file->layout(facts.settings)->checks, name, hosts, facts,
+                                       is_cut_short);
+            }};
 }
 
 /// Returns the event that violates the property, or UINT64_MAX if no single event does.
 std::uint64_t failing_event(const trace& log, const std::string& property) {
     for (const traced_event& each : log.events()) {
         const auto end = note_in<program_exit>(log, each);
+        const auto assertion = note_in<program_assertion>(log, each);
         if ((property == "exits" && end && end->is_failure) ||
+            (assertion && assertion->is_violated() &&
+             property == property_of_assertion(assertion->name)) ||
+            (property == "logs" && note_in<forbidden_line>(log, each)) ||
             (property == "deadlocks" && note_in<program_deadlock>(log, each)) ||
             (property == "children" && note_in<child_crash>(log, each)))
             return each.id.value;
@@ -113,19 +127,34 @@ std::vector<property> cluster_properties(const std::shared_ptr<const cluster_fil
     const auto unless_off = [](const char* name) {
         return [name](const settings& parameters) { return !parameters.is(name, "off"); };
     };
-    return {{"deadlocks", "no threads wait for each other indefinitely",
-             [hosts](const evidence& facts) { return check_deadlocks(hosts, facts); }},
-            {"exits", "no server exits, and clients exit with code 0",
-             [file](const evidence& facts) { return check_exits(file->usual_layout(), facts); }},
-            {"children", "no child process dies of SIGSEGV, SIGABRT or a similar signal",
-             [hosts](const evidence& facts) { return check_children(hosts, facts); },
-             unless_off("children")},
-            {"recovers", "after the faults, clients end and final clients succeed", check_recovery,
-             unless_off("recovers")},
-            {"history", "what the clients print passes the file's check",
-             [file, hosts](const evidence& facts) {
-                 return check_history(file->layout(facts.settings)->checker, hosts, facts);
-             }}};
+    std::vector<property> all{
+        all_assertions(hosts),
+        {"deadlocks", "no threads wait for each other indefinitely",
+         [hosts](const evidence& facts) { return check_deadlocks(hosts, facts); }},
+        {"exits", "no server exits, and clients exit with code 0",
+         [file](const evidence& facts) { return check_exits(file->usual_layout(), facts); }},
+        {"children", "no child process dies of SIGSEGV, SIGABRT or a similar signal",
+         [hosts](const evidence& facts) { return check_children(hosts, facts); },
+         unless_off("children")}};
+    const cluster_layout& cluster = file->usual_layout();
+    if (std::ranges::any_of(cluster.hosts, [](auto& it) { return !it.forbidden_lines.empty(); })) {
+        all.push_back({"logs", "no program prints a line that the file forbids",
+                       [hosts](const evidence& facts) { return check_logs(hosts, facts); }});
+    }
+    if (cluster.limits_memory) {
+        all.push_back({"memory", "no program uses more memory than the file allows",
+                       [file](const evidence& facts) {
+                           return check_memory(*file->layout(facts.settings), facts);
+                       }});
+    }
+    all.push_back({"recovers", "after the faults, clients end and final clients succeed",
+                   check_recovery, unless_off("recovers")});
+    if (cluster.checks.empty()) all.push_back(history_property(file, hosts, "history"));
+    for (const cluster_check& each : cluster.checks) {
+        if (std::ranges::count(all, each.property, &property::name) == 0)
+            all.push_back(history_property(file, hosts, each.property));
+    }
+    return all;
 }
 
 std::optional<violation> excuse_failure(const cluster_layout& cluster, const name_map& hosts,

@@ -14,6 +14,12 @@ namespace partita {
 /// notes, and the rule that a failure after a program_gap is inconclusive.
 [[nodiscard]] application with_programs(application);
 
+inline constexpr std::string_view search_path_parameter = "search-path";
+/// The program::search_path for a value of that parameter.
+[[nodiscard]] std::optional<std::string> search_path_in(const std::string& value);
+/// For application::surroundings. `search_path` is that of the programs.
+[[nodiscard]] std::map<std::string, std::string> surroundings_of(const std::string& search_path);
+
 /// For application::check_settings.
 [[nodiscard]] result<void> check_program_settings(const settings&);
 [[nodiscard]] result<void> check_processors(const std::string& value);

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "cluster_actor.hpp"
+
+namespace partita::detail {
+
+/// The clients of one machine that run as jobs: several `client` and `final` lines, or the commands
+/// of a template, whose rules it enforces. For the rest of a trial they are one client, which exits
+/// when all of them have.
+class command_group {
+   public:
+    /// What the group needs of its process_actor.
+    struct machine {
+        std::function<job_id()> next_job;
+        std::function<void(context&, const word_list& command, const job_options&)> start;
+        std::function<void(context&, job_id)> kill;
+    };
+
+    /// The host must outlive this.
+    command_group(const cluster_host& host, machine jobs) : host_(host), jobs_(std::move(jobs)) {}
+
+    void start_clients(context&);
+    void start_final_clients(context&);
+    /// Requires: the template has that command.
+    void start(context&, const start_command&);
+    /// No start() follows.
+    void finish(context&);
+
+    [[nodiscard]] bool owns(job_id job) const { return running_.contains(job); }
+    /// The oldest job that is running, or 0.
+    [[nodiscard]] job_id oldest() const { return running_.empty() ? 0 : running_.begin()->first; }
+    /// Requires: owns().
+    void on_exit(context&, job_id, const program_end&);
+
+   private:
+    struct launch {
+        word_list command;
+        std::string name;
+        const template_command* rules = nullptr;  ///< null outside a template
+        std::uint64_t seed = 0;
+        bool is_killed = false;
+    };
+
+    void start_all(context&, const std::vector<word_list>& commands);
+    [[nodiscard]] bool may_start(const launch&) const;
+    /// Starts what may start, and notes the exit once nothing is left.
+    void advance(context&);
+
+    const cluster_host& host_;
+    machine jobs_;
+    std::deque<launch> waiting_;
+    std::map<job_id, launch> running_;
+    std::optional<launch> last_;  // the `eventually_` or `finally_` command that a step selected
+    bool has_had_driver_ = false;
+    bool has_had_singleton_ = false;
+    bool notes_exit_ = false;  // when nothing waits or runs
+    bool is_advancing_ = false;
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <partita/schedules/trial.hpp>
+#include <partita/sim/trace.hpp>
+#include <partita/trials/application.hpp>
+
+/// The assertions in programs as properties. Each has its own name, which only a trial shows.
+namespace partita::detail {
+
+inline constexpr std::string_view assertions_property = "assertions";
+inline constexpr std::string_view assertion_kind_text = "assertion failed";
+
+/// The property that stands for all of them.
+[[nodiscard]] property all_assertions(const name_map& hosts);
+/// For application::named_property.
+[[nodiscard]] std::optional<property> one_assertion(const std::string& name, const name_map& hosts);
+/// For application::assertions_in.
+[[nodiscard]] std::vector<assertion_status> assertions_in(const trace&);
+/// The name of an assertion's property. It has a prefix if Partita uses the name itself.
+[[nodiscard]] std::string property_of_assertion(const std::string& name);
+
+}  // namespace partita::detail

@@ -1,0 +1,143 @@
+#include "test_template.hpp"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+
+#include <partita/processes/process_actor.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::array<std::string_view, 7> role_prefixes{
+    "first_",   "parallel_driver_", "serial_driver_", "singleton_driver_",
+    "anytime_", "eventually_",      "finally_"};
+
+step start_step(const std::string& name, std::uint64_t seed = 0) {
+    command start{{}, "start", {name}};
+    if (seed != 0) start.arguments.push_back(std::to_string(seed));
+    return start;
+}
+
+}  // namespace
+
+result<test_template> test_template::read(const std::string& directory,
+                                          const std::string& working_directory) {
+    constexpr std::size_t commands_max = 1'000;
+    const auto refuse = [&](const std::string& reason) {
+        return fail(error_code::bad_input, "the template " + shown(directory) + ": " + reason);
+    };
+    std::error_code status;
+    std::vector<std::string> names;
+    for (std::filesystem::directory_iterator it(
+             std::filesystem::path(original_path(working_directory)) / directory, status);
+         !status && it != std::filesystem::directory_iterator(); it.increment(status)) {
+        std::error_code ignored;
+        const std::string name = it->path().filename();
+        if (!name.starts_with("helper_") && !name.starts_with('.') && !it->is_directory(ignored))
+            names.push_back(name);
+        if (names.size() > commands_max) return refuse("expected at most 1,000 commands");
+    }
+    if (status) return refuse(status.message());
+    std::ranges::sort(names);
+    test_template tests;
+    for (const std::string& name : names) {
+        const auto* const prefix =
+            std::ranges::find_if(role_prefixes, [&](auto it) { return name.starts_with(it); });
+        if (prefix == role_prefixes.end()) {
+            return refuse("found " + shown(name) + ", expected a name that begins with helper_, " +
+                          joined(role_prefixes));
+        }
+        tests.commands.push_back({name, static_cast<command_role>(prefix - role_prefixes.begin()),
+                                  std::filesystem::path(".") / directory / name});
+    }
+    const auto does_work = [](const template_command& it) {
+        return it.is_driver() || it.role == command_role::anytime;
+    };
+    if (std::ranges::none_of(tests.commands, does_work))
+        return refuse("expected a driver or an anytime_ command");
+    return tests;
+}
+
+const template_command* test_template::find(std::string_view name) const {
+    const auto it = std::ranges::find(commands, name, &template_command::name);
+    return it == commands.end() ? nullptr : &*it;
+}
+
+std::vector<std::string> test_template::names_with(command_role role) const {
+    std::vector<std::string> names;
+    for (const template_command& each : commands) {
+        if (each.role == role) names.push_back(each.name);
+    }
+    return names;
+}
+
+const template_command* test_template::usual_last() const {
+    for (const command_role role : {command_role::finally, command_role::eventually}) {
+        const auto it = std::ranges::find(commands, role, &template_command::role);
+        if (it != commands.end()) return &*it;
+    }
+    return nullptr;
+}
+
+std::vector<step> test_template::usual_steps() const {
+    std::vector<std::string> names = names_with(command_role::parallel);
+    std::ranges::move(names_with(command_role::serial), std::back_inserter(names));
+    if (const auto singletons = names_with(command_role::singleton);
+        names.empty() && !singletons.empty())
+        names = {singletons.front()};
+    std::ranges::move(names_with(command_role::anytime), std::back_inserter(names));
+    std::vector<step> steps;
+    for (const std::string& each : names) {
+        steps.push_back(start_step(each));
+        steps.emplace_back(wait_step{100ms});
+    }
+    return steps;
+}
+
+void test_template::draw_steps(schedule& draft, random_source& random) const {
+    constexpr std::uint64_t seeds = 1'000;
+    constexpr std::array<std::int64_t, 4> gaps_ms_max{0, 10, 100, 1'000};
+    const auto one_of = [&](const std::vector<std::string>& names) {
+        return names.at(random.below(names.size()));
+    };
+    const auto add_start = [&](const std::string& name) {
+        draft.steps.push_back(start_step(name, 1 + random.below(seeds)));
+    };
+    draft.steps.clear();
+    if (const auto firsts = names_with(command_role::first); firsts.size() > 1)
+        draft.application.parameters.try_emplace(first_command_parameter, one_of(firsts));
+
+    std::vector<std::string> pool = names_with(command_role::parallel);
+    std::ranges::move(names_with(command_role::serial), std::back_inserter(pool));
+    const auto singletons = names_with(command_role::singleton);
+    if (!singletons.empty() && (pool.empty() || random.chance(1, 3))) {
+        add_start(one_of(singletons));
+        pool.clear();
+    }
+    std::ranges::move(names_with(command_role::anytime), std::back_inserter(pool));
+    // Leaving commands out lets the others repeat, and act on each other's results.
+    random.shuffle(pool);
+    if (!pool.empty() && random.chance(1, 2)) pool.resize(1 + random.below(pool.size()));
+    const std::int64_t gap_ms_max = gaps_ms_max.at(random.below(gaps_ms_max.size()));
+    const std::uint64_t starts_max = random.chance(1, 4) ? 16 : 6;
+    for (std::uint64_t left = pool.empty() ? 0 : 2 + random.below(starts_max - 1); left > 0;
+         --left) {
+        if (const duration gap = 1ms * random.between(0, gap_ms_max); gap > 0ms)
+            draft.steps.emplace_back(wait_step{gap});
+        add_start(one_of(pool));
+    }
+
+    std::vector<std::string> lasts = names_with(command_role::finally);
+    std::ranges::move(names_with(command_role::eventually), std::back_inserter(lasts));
+    if (lasts.empty()) return;
+    // An `eventually_` command ends the others, which should have had time to act.
+    draft.steps.emplace_back(wait_step{1ms * random.between(100, 10'000)});
+    add_start(one_of(lasts));
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <partita/runtime/random_source.hpp>
+#include <partita/schedules/schedule.hpp>
+#include <partita/text/result.hpp>
+
+/// A directory of test commands, whose names say when they may run; see docs/assertions.md.
+namespace partita::detail {
+
+/// In the order of the prefixes in test_template.cpp.
+enum class command_role : std::uint8_t {
+    first,
+    parallel,
+    serial,
+    singleton,
+    anytime,
+    eventually,
+    finally
+};
+
+struct template_command {
+    std::string name;
+    command_role role = command_role::parallel;
+    std::string path;  ///< as a command of the cluster file
+
+    bool operator==(const template_command&) const = default;
+    [[nodiscard]] bool is_last() const { return role >= command_role::eventually; }
+    [[nodiscard]] bool is_driver() const {
+        return role > command_role::first && role < command_role::anytime;
+    }
+};
+
+struct test_template {
+    std::vector<template_command> commands{};  ///< by name; empty if there is no template
+
+    /// `directory` is relative to `working_directory`.
+    [[nodiscard]] static result<test_template> read(const std::string& directory,
+                                                    const std::string& working_directory);
+
+    [[nodiscard]] const template_command* find(std::string_view name) const;
+    [[nodiscard]] std::vector<std::string> names_with(command_role) const;
+    [[nodiscard]] bool has_last() const { return usual_last() != nullptr; }
+    /// The command that ends a trial whose steps select none.
+    [[nodiscard]] const template_command* usual_last() const;
+
+    /// Starts each command once that the rules allow in one trial.
+    [[nodiscard]] std::vector<step> usual_steps() const;
+    /// Gives a schedule without faults other steps, and another `first_` command.
+    void draw_steps(schedule&, random_source&) const;
+};
+
+/// The parameter that selects the `first_` command.
+inline constexpr const char* first_command_parameter = "first-command";
+
+}  // namespace partita::detail
