@@ -7,8 +7,8 @@
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/options/files.hpp>
+#include <cli/options/input_files.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/searches/input_files.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>

@@ -12,10 +12,10 @@
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
 
+#include <cli/options/input_files.hpp>
 #include <cli/searches/divergence.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
-#include <cli/searches/input_files.hpp>
 
 namespace partita::cli {
 namespace {

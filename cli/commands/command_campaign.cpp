@@ -14,10 +14,10 @@
 #include <cli/campaign/processes.hpp>
 #include <cli/campaign/shard.hpp>
 #include <cli/options/files.hpp>
+#include <cli/options/input_files.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/searches/input_files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>

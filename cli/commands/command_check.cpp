@@ -120,18 +120,6 @@ history_form form_for(const check_arguments& args, std::string_view text) {
     throw failure("--format " + *args.format + ": expected json, edn or log");
 }
 
-/// Returns nullopt for `unknown`. A word in double quotes is a string.
-std::optional<history_value> initial_value(const std::string& word) {
-    if (word == "unknown") return std::nullopt;
-    if (word == "null" || word == "nil") return history_value{};
-    if (word == "true" || word == "false") return history_value{word == "true"};
-    if (word.size() >= 2 && word.front() == '"' && word.back() == '"')
-        return history_value{word.substr(1, word.size() - 2)};
-    const std::string text = canonical_decimal(word).value_or(word);
-    const auto number = parse_number<std::int64_t>(text);
-    return number ? history_value{*number} : history_value{text};
-}
-
 std::size_t memory_bytes(const std::string& text) {
     constexpr std::array<quantity_unit, 4> units{
         {{"MB", 1'000'000}, {"MiB", 1 << 20}, {"GB", 1'000'000'000}, {"GiB", 1 << 30}}};

@@ -98,13 +98,16 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
 }
 
 /// The verdict of the whole search.
-verdict verdict_of(const exploration& result, const explore_arguments& args) {
+verdict verdict_of(const application& app, const exploration& result,
+                   const explore_arguments& args) {
     for (const bug_group& each : result.groups) {
         if (each.shrunk.report.verdict == verdict::violated) return verdict::violated;
     }
     if (result.smallest) return result.smallest->report.verdict;
     if (result.outcome.report) return result.outcome.report->verdict;
-    const bool untested = args.all_occur && std::ranges::count(result.outcome.occurred, 0U) != 0;
+    const auto goals = occurrences_of(app, result.outcome.occurred, result.outcome.assertions);
+    const bool untested =
+        args.all_occur && std::ranges::count(goals, 0U, &occurrence_report::trials) != 0;
     const bool open = result.outcome.inconclusive != 0 || result.outcome.interrupted || untested;
     return open ? verdict::inconclusive : verdict::holds;
 }
@@ -170,13 +173,16 @@ struct explore_report {
         only_if(result.outcome.found.has_value(), result.outcome.found_by);
     bool out_of_time = result.is_out_of_time;
     double shrink_seconds = result.shrink_seconds;
-    partita::verdict verdict = verdict_of(result, args);
+    partita::verdict verdict = verdict_of(target.app, result, args);
     flattened<finding_report> finding{
         result.smallest ? std::optional(finding_report{*result.smallest, *result.outcome.found})
                         : std::nullopt};
     flattened<power_loss_report> power_loss = result.power_loss;
     coverage_report tested = coverage_of(target.app, bounds.plan, result.outcome);
-    std::vector<occurrence_report> sometimes = occurrences_of(target.app, result.outcome.occurred);
+    std::vector<occurrence_report> sometimes =
+        occurrences_of(target.app, result.outcome.occurred, result.outcome.assertions);
+    std::optional<std::vector<assertion_report>> assertions =
+        assertion_reports(result.outcome.assertions);
     double seconds = result.seconds;
     double trials_per_second = static_cast<double>(trials) / std::max(seconds, 1e-6);
     std::optional<std::string> not_controlled = uncontrolled_in(target.app);
@@ -185,7 +191,7 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         first_inconclusive, interrupted, failing, verdict, finding, power_loss,
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
-                        out_of_time, shrink_seconds)
+                        out_of_time, shrink_seconds, assertions)
 
 std::string workload_of(const subject& target, std::size_t commands_max) {
     if (target.has_schedule) return "the given schedule";
@@ -276,7 +282,8 @@ std::string format_search(const explore_report& report) {
            fields("limits", {format_limits(report.target.app.bounds)}) +
            fields("faults", draws_sizes ? drawn_bound_lines(report.bounds.plan)
                                         : bound_lines(report.bounds.plan, " at once")) +
-           format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials) +
+           format_coverage(report.tested) + format_assertions(report.assertions) +
+           format_occurrences(report.sometimes, report.trials) +
            format_uncontrolled(report.target.app, report.target.base);
 }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
+#include <span>
 
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
@@ -43,23 +44,41 @@ std::string prefix_option() {
     return " " + legible_command({"-DCMAKE_PREFIX_PATH=" + prefix.string()});
 }
 
-int create_project(const std::string& path) {
-    namespace fs = std::filesystem;
+struct new_arguments {
+    std::string path;
+    bool is_service = false;
+};
+
+/// Replaces the word `starter` in the files with the name of the directory.
+void write_project(const std::filesystem::path& directory, std::span<const project_file> files) {
     constexpr std::string_view placeholder = "starter";
-    const fs::path directory = (fs::current_path() / path / "").lexically_normal().parent_path();
     const std::string name = directory.filename();
-    check_project_name(name);
-    if (fs::exists(directory) && (!fs::is_directory(directory) || !fs::is_empty(directory)))
-        throw failure(path + ": already exists; expected a new or empty directory");
-    for (const auto& [file, contents] : starter_files) {
+    for (const auto& [file, contents] : files) {
         std::string text(contents);
         for (auto offset = text.find(placeholder); offset != text.npos;
              offset = text.find(placeholder, offset + name.size()))
             text.replace(offset, placeholder.size(), name);
         std::error_code ignored;  // write_file reports it
-        fs::create_directories((directory / file).parent_path(), ignored);
+        std::filesystem::create_directories((directory / file).parent_path(), ignored);
         write_file(directory / file, text);
     }
+}
+
+int create_project(const new_arguments& args) {
+    namespace fs = std::filesystem;
+    const std::string& path = args.path;
+    const fs::path directory = (fs::current_path() / path / "").lexically_normal().parent_path();
+    const std::string name = directory.filename();
+    if (!args.is_service) check_project_name(name);
+    if (fs::exists(directory) && (!fs::is_directory(directory) || !fs::is_empty(directory)))
+        throw failure(path + ": already exists; expected a new or empty directory");
+    if (args.is_service) {
+        write_project(directory, service_files);
+        print("Created " + legible(name) + ". Search its service for the planted bug:\n\n    " +
+              legible_command({"cd", path}) + "\n    partita explore test.cluster\n");
+        return exit_code::holds;
+    }
+    write_project(directory, starter_files);
     print("Created " + name + ". Build it, search it and run its tests:\n\n    " +
           legible_command({"cd", path}) + "\n    cmake -B build" + prefix_option() +
           "\n    cmake --build build\n    build/" + name + " explore " + name +
@@ -72,8 +91,11 @@ int create_project(const std::string& path) {
 void add_new(declaration& parser, session& invocation) {
     declaration command =
         parser.sub("new", "Create a project with an application, a property and a test", "my-app");
-    auto& path = command.runs<std::string>(invocation, create_project);
-    command.path({"DIR", "", "The directory to create; its name is the application's", true}, path);
+    auto& args = command.runs<new_arguments>(invocation, create_project);
+    command.path({"DIR", "", "The directory to create; its name is the application's", true},
+                 args.path);
+    command.toggle("--service", "Test an unchanged service with a cluster file, instead of actors",
+                   args.is_service);
 }
 
 }  // namespace partita::cli

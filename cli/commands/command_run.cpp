@@ -123,6 +123,9 @@ int run_command(const session& invocation, const run_arguments& args) {
     const bool compares = target.has_expectations();
     const outcome result = trial_of(target, args);
     refuse_bad_input(result);
+    assertion_counts assertions;
+    count_assertions(assertions, result);
+    if (result.verdict == verdict::holds) check_selected_assertion(target.app, assertions);
     if (args.html) write_page(*args.html, diagnose(why_subject_of(invocation, target, args)));
     std::optional<nondeterminism> leak;
     if ((compares && !args.debug.runs_here()) || args.twice || args.rewrite)

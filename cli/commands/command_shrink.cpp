@@ -1,6 +1,7 @@
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/explore.hpp>
 #include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/requests.hpp>
 
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
@@ -78,11 +79,15 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
         options.work_max = UINT64_MAX;
     }
     process_runner trials(*baseline.app, {}, isolation);
-    const shrink_outcome result = centred_in_windows(
-        *baseline.app, shrink(baseline.outcome.replayed, trials, options), trials);
-    shrink_report report{
-        result, before, baseline.outcome.edits,
-        power_loss_of(*baseline.app, result.smallest, result.report.verdict, trials)};
+    const application& app = *baseline.app;
+    // Shrinking moves faults among packets.
+    schedule start = baseline.outcome.replayed;
+    if (names_request(app, start))
+        start = with_packet_sites(app, start, run_isolated(app, start, isolation).trace);
+    shrink_outcome result = centred_in_windows(app, shrink(start, trials, options), trials);
+    const auto power_loss = power_loss_of(app, result.smallest, result.report.verdict, trials);
+    name_requests(app, result.smallest, result.report, isolation);
+    shrink_report report{result, before, baseline.outcome.edits, power_loss};
     std::string name;
     findings store(*baseline.app, isolation, {args.corpus, args.save, 1, "shrink", {}});
     if (args.save) {

@@ -19,6 +19,7 @@ void add_explore(declaration&, session&);
 void add_exhaust(declaration&, session&);
 void add_replay(declaration&, session&);
 void add_why(declaration&, session&);
+void add_logs(declaration&, session&);
 void add_shrink(declaration&, session&);
 void add_corpus(declaration&, session&);
 void add_campaign(declaration&, session&);

@@ -5,9 +5,10 @@
 
 #include <cli/campaign/engines.hpp>
 #include <cli/campaign/shard.hpp>
+#include <cli/options/input_files.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/progress_bar.hpp>
-#include <cli/searches/input_files.hpp>
+#include <cli/searches/assertion_counter.hpp>
 #include <cli/searches/resumable_runner.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/worklist.hpp>
@@ -98,7 +99,7 @@ std::filesystem::path project_of(const application& app) {
 
 /// Adds the minimal schedules and what else the report says about a finished search.
 void describe_findings(const subject& target, const fault_plan& plan, process_runner& trials,
-                       search_result& result) {
+                       const assertion_counts& assertions, search_result& result) {
     certificate& found = result.found;
     if (plan.allows(fault_kind::crash)) {
         (void)trials.describe({&target.base});  // adds the plan's actions to the vocabulary
@@ -110,8 +111,10 @@ void describe_findings(const subject& target, const fault_plan& plan, process_ru
                        counted(found.lost, "trial") + " that ended their process";
     }
     const auto declared = static_cast<std::ptrdiff_t>(target.app.occurrences.size());
-    result.sometimes =
-        occurrences_of(target.app, {found.occurred.begin(), found.occurred.begin() + declared});
+    result.sometimes = occurrences_of(
+        target.app, {found.occurred.begin(), found.occurred.begin() + declared}, assertions);
+    if (found.trials != 0 && found.minimal_failing.empty() && !found.stopped)
+        check_selected_assertion(target.app, assertions);
     for (const failing_trial& each : found.minimal_failing) {
         result.violations.push_back({each.report.violation});
         schedule& one =
@@ -150,6 +153,8 @@ search_result search_exhaustively(const exhaust_arguments& args, const subject& 
     if (args.resume)
         resumable.emplace(trials, *args.resume, identity_of(args, target, plan),
                           project_of(target.app));
+    runner& source = resumable ? static_cast<runner&>(*resumable) : trials;
+    assertion_counter counter(source);
     search_result result;
     progress_bar bar(args.progress);
     const auto describe = [&](const decision_set& set) {
@@ -179,9 +184,8 @@ search_result search_exhaustively(const exhaust_arguments& args, const subject& 
     };
     try {
         // Which findings of a part are minimal is known only when it ends.
-        result =
-            run_search(args, target, options, resumable ? static_cast<runner&>(*resumable) : trials,
-                       show, args.part ? failing_function{} : failing);
+        result = run_search(args, target, options, target.app.assertions_in ? counter : source,
+                            show, args.part ? failing_function{} : failing);
         if (args.part) std::ranges::for_each(result.found.minimal_failing, failing);
     } catch (const trial_diverged& error) {
         cause = cause_of(setup, trials, error);
@@ -197,7 +201,7 @@ search_result search_exhaustively(const exhaust_arguments& args, const subject& 
     if (!found.asymmetry.empty()) throw failure("--symmetry: " + found.asymmetry);
     result.trials_per_second =
         static_cast<double>(found.trials - std::min(trials_read, found.trials)) / result.seconds;
-    describe_findings(target, plan, trials, result);
+    describe_findings(target, plan, trials, counter.counts(), result);
     return result;
 }
 

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include <cli/options/reproduction.hpp>
 #include <cli/options/site_check.hpp>
+#include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/requests.hpp>
 #include <partita/trials/stalls.hpp>
 
 namespace partita::cli {
@@ -107,7 +110,7 @@ class finding_replay {
             return;
         if (stall_count(outcome.replayed) != 0 && !search_near_stalls(outcome)) return;
         neighbourhood_outcome found = search_neighbourhood(
-            app_, outcome.replayed, finding_.violation,
+            app_, by_packets(outcome.replayed), finding_.violation,
             [&](const schedule& it) { return run_isolated(app_, it, isolation_); }, nearby_);
         outcome.trials += found.trials;
         outcome.neighbours = found.failing ? 0 : outcome.neighbours + found.neighbours;
@@ -123,6 +126,20 @@ class finding_replay {
         outcome.replayed = std::move(edited.schedule);
         outcome.edits = std::move(edited.edits);
         outcome.report = std::move(edited.report);
+        if (found.failing) name_requests(app_, outcome.replayed, outcome.report, isolation_);
+    }
+
+    /// The search moves faults among packets. The landmarks place one whose request has disappeared.
+    [[nodiscard]] schedule by_packets(schedule input) const {
+        if (!names_request(app_, input)) return input;
+        const outcome trial = run_isolated(app_, input, isolation_);
+        input = with_packet_sites(app_, std::move(input), trial.trace);
+        for (deviation& each : input.deviations) {
+            if (!names_request(each.site) || each.action == "omit") continue;
+            const message_label_parts request = message_in_label(each.site.text()).value();
+            each.site = site_label(with_message(request, "tcp_data", request.ordinal));
+        }
+        return input;
     }
 
     /// Returns whether other faults remain to be moved.
@@ -184,8 +201,10 @@ replayed replay_stored(const session& invocation, stored_schedule input,
         check_file(application_of(invocation, input), input);
     } else if (const auto found = resolve(invocation, input); !found) {
         return stale(input, found.error().message);
-    } else if (auto checked = check(*input.app, input.schedule); !checked) {
-        return stale(input, checked.error().message);
+    } else {
+        restore_surroundings(*input.app, *input.finding, input.schedule);
+        if (auto checked = check(*input.app, input.schedule); !checked)
+            return stale(input, checked.error().message);
     }
     replayed result = prepare_replay(*input.app, input);
     process_runner trials(*result.app, {}, isolation);
@@ -198,6 +217,10 @@ replayed replay_stored(const session& invocation, stored_schedule input,
     result.fails_differently =
         input.finding && now && !same_failure(input.finding->violation, *now);
     result.note = note_on_steps(*result.app, input);
+    if (input.finding && result.outcome.trace_changed) {
+        std::ranges::move(changed_inputs(*result.app, *input.finding, whole),
+                          std::back_inserter(result.notices));
+    }
     if (!may_be_stale && result.is_stale()) {
         value_or_throw(
             check_message_types(*result.app, input.schedule, result.outcome.report, trials));

@@ -13,9 +13,6 @@
 
 namespace partita::cli {
 
-/// The key of counterexample::inputs that holds the result of landmarks_of().
-inline constexpr const char* landmarks_input = "landmarks";
-
 /// A stored schedule, run again.
 struct replayed {
     std::optional<application> app;         ///< empty if the program lacks the application

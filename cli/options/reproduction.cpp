@@ -7,12 +7,13 @@
 #include <cli/options/application_files.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/schedule_source.hpp>
+#include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
-#include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/requests.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -25,16 +26,6 @@ std::string now_in_utc() {
     char text[32];
     const std::size_t size = std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts);
     return std::string(text, size);
-}
-
-/// Runs the trial again for its trace. After an interruption the finding is stored without them.
-void add_landmarks(const application& app, counterexample& finding) try {
-    if (interruptions::came() != 0) return;
-    const outcome trial = run_isolated(app, finding.schedule, {});
-    if (trial.trace_hash == finding.trace_hash)
-        finding.inputs[landmarks_input] = landmarks_of(app, finding.schedule, trial);
-} catch (const interrupted&) {
-    return;
 }
 
 }  // namespace
@@ -57,12 +48,42 @@ counterexample counterexample_of(const application& app, schedule input, const t
         make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
                             {std::move(strategy), std::move(seed), build_in_words(), now_in_utc()});
     if (app.file) finding.inputs[app.file_parameter] = app.file->text;
-    if (app.has_slow_trials && !may_kill_worker(report)) add_landmarks(app, finding);
+    if (app.has_slow_trials && !may_kill_worker(report)) add_program_inputs(app, finding);
     if (app.former_defaults.empty()) return finding;
     const settings parameters = value_or_throw(settings_of(app, finding.schedule.application));
     for (const auto& [name, former] : app.former_defaults)
         finding.inputs[name] = parameters.value(name);
     return finding;
+}
+
+void name_requests(const application& app, schedule& failing, trial_report& report,
+                   const isolation_options& isolation) try {
+    if (!app.read_requests || failing.deviations.empty() || !report.violation ||
+        may_kill_worker(report) || interruptions::came() != 0)
+        return;
+    const schedule named =
+        with_request_sites(app, failing, run_isolated(app, failing, isolation).trace);
+    const auto adopt = [&](const schedule& candidate) {
+        if (candidate == failing) return true;
+        const outcome result = run_isolated(app, candidate, isolation);
+        if (!result.violation || !same_failure(*result.violation, *report.violation) ||
+            std::count(result.met.begin(), result.met.end(), true) !=
+                std::count(report.met.begin(), report.met.end(), true))
+            return false;
+        failing = candidate;
+        report = static_cast<const trial_report&>(result);
+        return true;
+    };
+    if (adopt(named) || named.deviations.size() == 1) return;
+    // A fault may need a packet in the middle of its request.
+    constexpr std::size_t attempts_max = 8;
+    for (std::size_t index = 0; index < std::min(named.deviations.size(), attempts_max); ++index) {
+        schedule candidate = failing;
+        candidate.deviations[index] = named.deviations[index];
+        (void)adopt(candidate);
+    }
+} catch (const interrupted&) {
+    return;
 }
 
 counterexample for_corpus(const application& app, const counterexample& finding,

@@ -10,6 +10,7 @@
 #include <cli/options/application_files.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/site_check.hpp>
+#include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 

@@ -25,6 +25,8 @@ constexpr std::size_t probes_max = 256;
 
 /// Returns the message type of a label: the word before the ordinal.
 std::string type_in(std::string_view label) {
+    if (const auto message = message_in_label(label); message && message->is_quoted)
+        return std::string(message->name);
     const auto words = words_in(label);
     return words.size() < 2 ? std::string{} : words[words.size() - 2];
 }
@@ -130,7 +132,10 @@ result<void> check_message_types(const application& application, const schedule&
         const std::string type = type_in(label);
         if (types->contains(type)) continue;
         const deviation line = with_host_names(application.host_names, input.deviations[index]);
-        const std::string sent = joined({types->begin(), types->end()});
+        constexpr std::size_t listed_bytes_max = 600;
+        std::string sent = joined({types->begin(), types->end()});
+        if (application.runs_programs && sent.size() > listed_bytes_max)
+            sent = sent.substr(0, sent.rfind(", ", listed_bytes_max)) + ", ...";
         const bool exists = !application.runs_programs && find_message_type(name_hash(type));
         const std::string problem =
             exists ? "this workload sends no '" + type + "' between nodes" +

@@ -1,6 +1,6 @@
 # The program with the stock applications. A user's own program links partita::cli in the same way.
-add_executable(partita_program main.cpp command_doctor.cpp command_maelstrom.cpp
-                               maelstrom_extension.cpp)
+add_executable(partita_program main.cpp command_debug.cpp command_doctor.cpp
+                               command_maelstrom.cpp maelstrom_extension.cpp)
 add_executable(partita::program ALIAS partita_program)
 set_target_properties(
     partita_program PROPERTIES OUTPUT_NAME partita EXPORT_NAME program
@@ -10,7 +10,7 @@ if(TARGET partita::libraft)
     target_link_libraries(partita_program PRIVATE partita::libraft)
 endif()
 target_link_libraries(partita_program PRIVATE partita::commands partita::maelstrom
-                                              partita::searches)
+                                              partita::searches partita::debug partita::why)
 partita_set_build_options(partita_program STRICT)
 add_dependencies(partita_product partita_program)
 if(PARTITA_INSTALL AND NOT CMAKE_CROSSCOMPILING)

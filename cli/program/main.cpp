@@ -20,5 +20,6 @@ int main(int argc, char** argv) {
     auto parts = partita::cli::full_parts();
     parts.commands.push_back(partita::cli::add_maelstrom);
     parts.commands.push_back(partita::cli::add_doctor);
+    parts.commands.push_back(partita::cli::add_debug);
     return partita::cli::run_command_line(argc, argv, std::move(applications), parts);
 }

@@ -164,11 +164,47 @@ std::string format_certificate(const certificate& result, const certificate_fram
 }
 
 std::vector<occurrence_report> occurrences_of(const application& app,
-                                              const std::vector<std::uint64_t>& counts) {
+                                              const std::vector<std::uint64_t>& counts,
+                                              const assertion_counts& assertions) {
     std::vector<occurrence_report> all;
     for (std::size_t index = 0; index < counts.size(); ++index)
         all.push_back({app.occurrences[index], counts[index]});
+    for (const auto& [name, count] : assertions) {
+        const assertion_status& kind = count.declaration;
+        if (!kind.must_be_reached || (kind.is_always && count.evaluated != 0)) continue;
+        const std::string place = kind.location.empty() ? "" : " at " + kind.location;
+        const std::string about = kind.is_always ? "an `always` assertion that was not reached"
+                                  : count.evaluated == 0 ? "an assertion that was not reached"
+                                                         : "an assertion";
+        all.push_back({{name, about + place}, count.satisfied});
+    }
     return all;
+}
+
+std::optional<std::vector<assertion_report>> assertion_reports(const assertion_counts& counts) {
+    std::vector<assertion_report> all;
+    for (const auto& [name, count] : counts) {
+        const assertion_status& first = count.declaration;
+        // Guidance by itself asserts nothing.
+        if (first.is_always || first.must_be_reached)
+            all.push_back(
+                {name, first.is_always ? "always" : "sometimes", first.location, count.evaluated});
+    }
+    return only_if(!all.empty(), all);
+}
+
+std::string format_assertions(const std::optional<std::vector<assertion_report>>& all) {
+    constexpr std::size_t listed_max = 12;
+    std::vector<std::string> lines;
+    for (const assertion_report& each : all.value_or(std::vector<assertion_report>{})) {
+        if (each.kind == "always" && each.trials != 0)
+            lines.push_back("\"" + each.name + "\" in " + counted(each.trials, "trial"));
+    }
+    if (lines.size() > listed_max) {
+        lines[listed_max - 1] = "and " + grouped(lines.size() - listed_max + 1) + " more (--json)";
+        lines.resize(listed_max);
+    }
+    return fields("asserted", lines);
 }
 
 std::string format_occurrences(const std::vector<occurrence_report>& all, std::uint64_t trials) {

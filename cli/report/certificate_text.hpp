@@ -6,6 +6,7 @@
 #include <cli/report/json_report.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/assertion_counts.hpp>
 
 namespace partita::cli {
 
@@ -74,10 +75,25 @@ struct occurrence_report : occurrence {
 };
 PARTITA_PARTIAL_MESSAGE(occurrence_report, name, about, trials)
 
+/// The conditions of the application; the `sometimes` assertions of its programs; and their other
+/// assertions that no trial has evaluated.
 [[nodiscard]] std::vector<occurrence_report> occurrences_of(
-    const application&, const std::vector<std::uint64_t>& counts);
+    const application&, const std::vector<std::uint64_t>& counts, const assertion_counts&);
 /// One line per condition: `sometimes read-repaired: in 1,204 of 10,000 trials`.
 [[nodiscard]] std::string format_occurrences(const std::vector<occurrence_report>&,
                                              std::uint64_t trials);
+
+/// In how many trials an assertion in a program was evaluated.
+struct assertion_report {
+    std::string name;
+    std::string_view kind;  ///< `always` or `sometimes`
+    std::string location;
+    std::uint64_t trials = 0;
+};
+PARTITA_MESSAGE(assertion_report, name, kind, location, trials)
+/// Nothing if the programs have no assertion.
+[[nodiscard]] std::optional<std::vector<assertion_report>> assertion_reports(
+    const assertion_counts&);
+[[nodiscard]] std::string format_assertions(const std::optional<std::vector<assertion_report>>&);
 
 }  // namespace partita::cli

@@ -37,8 +37,9 @@ struct event_report {
     flattened<message_report> message{
         report_on<message_report>(event.type != nullptr ? &event : nullptr, log)};
     std::optional<std::string_view> text = only_if(event.text_size != 0, log.text(event));
+    std::optional<std::string_view> reason = only_if(!log.reason(event).empty(), log.reason(event));
 };
-PARTITA_PARTIAL_MESSAGE(event_report, id, at_ns, node, kind, cause, message, text)
+PARTITA_PARTIAL_MESSAGE(event_report, id, at_ns, node, kind, cause, message, text, reason)
 
 }  // namespace
 

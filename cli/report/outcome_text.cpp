@@ -15,6 +15,7 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/requests.hpp>
 
 namespace partita::cli {
 namespace {
@@ -271,7 +272,39 @@ std::string table_of(const application& application, const schedule& input, cons
         }
     }
     options.host_names = application.host_names;
+    // With --all, the table has the packets as they are.
+    const packet_requests requests =
+        options.all ? packet_requests(application) : packet_requests(application, result.trace);
+    if (application.read_requests && !options.all) {
+        options.describe = [&](const traced_event& event) -> std::optional<std::string> {
+            const std::span<const request_part> parts = requests.in(event);
+            if (!parts.empty()) return packet_text(event, parts);
+            if (event.type == nullptr || event.kind == event_kind::note) return std::nullopt;
+            return event.type->name == "tcp_reset" ? packet_text(event, {}) : "";
+        };
+    }
     return to_table(result.trace, nodes, options);
+}
+
+std::string packet_text(const traced_event& packet, std::span<const request_part> parts) {
+    constexpr std::size_t parts_max = 4;
+    const std::string_view type = packet.type->name;
+    if (parts.empty()) {
+        return std::string(type == "tcp_connect"  ? "a request for a connection"
+                           : type == "tcp_accept" ? "the acceptance of a connection"
+                           : type == "tcp_ack"    ? "an acknowledgement"
+                           : type == "tcp_close"  ? "the end of a stream"
+                           : type == "tcp_reset"  ? "a refusal or reset of a connection"
+                                                  : type);
+    }
+    const auto text_of = [](const request_part& it) {
+        const std::string text =
+            it.begins || it.ends ? it.text : "more of " + it.name + ": " + it.text;
+        return text.empty() ? it.name : text;
+    };
+    return legible(
+        joined_names(parts.first(std::min(parts.size(), parts_max)), text_of, " | ") +
+        (parts.size() > parts_max ? " | and " + grouped(parts.size() - parts_max) + " more" : ""));
 }
 
 int exit_code_of(verdict value) {

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include <cli/report/json_report.hpp>
+#include <partita/runtime/request_reader.hpp>
 #include <partita/sim/trace_table.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/run.hpp>
@@ -81,5 +82,8 @@ struct outcome_fields {
 
 /// The exit code that a verdict gives.
 [[nodiscard]] int exit_code_of(verdict);
+
+/// Describes a packet of a program by what it carries. The result is legible().
+[[nodiscard]] std::string packet_text(const traced_event&, std::span<const request_part>);
 
 }  // namespace partita::cli

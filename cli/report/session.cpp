@@ -1,3 +1,4 @@
+#include <cli/report/failure.hpp>
 #include <cli/report/session.hpp>
 #include <partita/text/list.hpp>
 
@@ -19,7 +20,21 @@ result<application> focused(const application& app, const std::string& property)
     std::erase_if(copy.properties, [&](const auto& each) { return each.name != property; });
     for (auto& each : copy.properties) each.usual = nullptr;
     if (!copy.properties.empty()) return copy;
+    if (auto assertion = app.named_property ? app.named_property(property) : std::nullopt) {
+        copy.properties.push_back(std::move(*assertion));
+        copy.selected_assertion = property;
+        return copy;
+    }
     return fail_unknown("unknown property '" + property + "' of application " + app.name, names);
+}
+
+void check_selected_assertion(const application& app, const assertion_counts& counts) {
+    if (!app.selected_assertion || counts.contains(*app.selected_assertion)) return;
+    std::vector<std::string> names;
+    for (const auto& [name, count] : counts) names.push_back(name);
+    const std::string problem = "unknown property '" + *app.selected_assertion +
+                                "': no program has declared or evaluated such an assertion";
+    throw failure(names.empty() ? problem : fail_unknown(problem, names).value().message);
 }
 
 }  // namespace partita::cli

@@ -9,6 +9,7 @@
 
 #include <partita/text/result.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/assertion_counts.hpp>
 
 namespace CLI {
 class App;
@@ -46,5 +47,8 @@ struct session {
 /// Returns the application with only this property and the built-in ones (no failures, no
 /// deadlock), or an error that lists the valid names.
 [[nodiscard]] result<application> focused(const application&, const std::string& property);
+/// Only trials show which assertions exist. Throws failure if none has had the one that focused()
+/// has selected, so that a misspelt name does not hold.
+void check_selected_assertion(const application&, const assertion_counts&);
 
 }  // namespace partita::cli

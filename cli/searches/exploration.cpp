@@ -36,6 +36,9 @@ class isolated_search {
                                   [&](const progress& status) { bar.show(status); });
         trials_.set_deadline(real_clock::time_point::max());
         result_.seconds = bar.seconds() - result_.shrink_seconds;
+        if (!result_.outcome.interrupted && !result_.outcome.found &&
+            result_.outcome.inconclusive < result_.outcome.trials)
+            check_selected_assertion(request_.app, result_.outcome.assertions);
         if (request_.compares && !result_.outcome.interrupted) trials_.compare_with_twin();
         if (!result_.leak) result_.leak = trials_.leak();
         if (!result_.groups.empty()) {
@@ -76,6 +79,7 @@ class isolated_search {
         }
         group.power_loss =
             power_loss_of(app, group.shrunk.smallest, group.shrunk.report.verdict, trials_);
+        name_requests(app, group.shrunk.smallest, group.shrunk.report, isolation_);
         result_.shrink_seconds += std::chrono::duration<double>(real_clock::now() - start).count();
         return group;
     }

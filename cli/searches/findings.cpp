@@ -39,8 +39,11 @@ void findings::add(const failing_trial& failing, const describe_function& descri
     const schedule described = describe(failing.decisions);
     const outcome again = run_isolated(application_, described, isolation_);
     compare(failing, described, again);
-    if (!leak_ && again.verdict != verdict::holds)
-        (void)add(with_named_events(described, again), again);
+    if (leak_ || again.verdict == verdict::holds) return;
+    schedule named = with_named_events(described, again);
+    trial_report report = static_cast<const trial_report&>(again);
+    name_requests(application_, named, report, isolation_);
+    (void)add(std::move(named), report);
 }
 
 const counterexample& findings::add(schedule input, const trial_report& report) {

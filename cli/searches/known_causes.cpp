@@ -26,8 +26,9 @@ bool is_about(const application& app, const counterexample& entry, const fs::pat
 
 /// Searches vary some parameters, and others only change what is printed.
 bool has_parameters_of(const subject& target, const counterexample& entry) {
-    constexpr std::array<std::string_view, 6> incidental{
-        processors_parameter, start_parameter, "loop-sites", "logs", "limits", "calls"};
+    constexpr std::array<std::string_view, 8> incidental{
+        processors_parameter, start_parameter, "loop-sites", "logs", "limits", "calls",
+        "search-path",        "first-command"};
     const auto stored = settings_of(target.app, entry.schedule.application);
     const settings current = target.config();
     const auto is_equal = [&](const parameter& it) {

@@ -25,10 +25,6 @@ std::ptrdiff_t shared_terms(const term_set& terms, std::string_view text) {
     return std::ranges::count_if(terms_of(text), [&](const auto& it) { return terms.count(it); });
 }
 
-bool cites_positions(std::string_view text) {
-    return text.find("(step ") != text.npos || text.find("(line") != text.npos;
-}
-
 /// The operations, split by whether the explanation mentions their first argument.
 struct operation_subjects {
     std::size_t last_response = 0;      ///< of the mentioned operations
@@ -124,6 +120,10 @@ void mark_compared_notes(timeline& run) {
 void mark_ends(timeline& run, const outcome& result) {
     const std::string text = explanation_of(run, result);
     const auto failed = std::ranges::find(run.events, event_kind::failure, &timeline_event::kind);
+    if (result.citation.event != 0 && result.citation.event <= run.events.size()) {
+        run[result.citation.event].named = true;
+        return;
+    }
     if (failed != run.events.end() || result.violation->kind.starts_with("signal ") ||
         result.violation->kind == "hang") {
         (failed != run.events.end() ? *failed : run.events.back()).named = true;
@@ -132,11 +132,11 @@ void mark_ends(timeline& run, const outcome& result) {
     const auto mark = [&](std::size_t event) {
         if (event != 0) run[event].named = true;
     };
-    for (const std::size_t each : named_operations(text, run.operations))
+    for (const std::size_t each : named_operations(run, result))
         mark(run.operation_ends[each].response);
     const bool has_commands = run.operations.empty() || !run.operations.front().command.empty();
     if (has_commands && result.decided < run.positions.size()) mark(run.positions[result.decided]);
-    if (cites_positions(text)) return;  // the property examined only the history
+    if (!result.citation.operations.empty()) return;  // the property examined only the history
     const term_set terms = terms_of(text);
     const auto [response, other_subjects] = subjects_of(run, terms);
     if (terms.contains("caller") || terms.contains("client"))
@@ -237,19 +237,15 @@ std::string explanation_of(const timeline& run, const outcome& result) {
     return text;
 }
 
-std::vector<std::size_t> named_operations(std::string_view text, const client_history& operations) {
-    const bool by_position = cites_positions(text);
+std::vector<std::size_t> named_operations(const timeline& run, const outcome& result) {
+    if (const citation cited = cited_operations(run, result); !cited.operations.empty())
+        return {cited.operations.begin(), cited.operations.end()};
+    const std::string text = explanation_of(run, result);
     std::map<std::size_t, std::size_t> by_offset;
-    for (std::size_t index = 0; index < operations.size(); ++index) {
-        const client_operation& each = operations[index];
-        const std::string line = std::to_string(each.line);
-        const auto names = !by_position           ? std::vector{request_text(each)}
-                           : each.command.empty() ? std::vector{"(line " + line, "(lines " + line}
-                                                  : std::vector{"(step " + line};
-        for (const std::string& name : names) {
-            for (const char* const end : {")", "'", "`", ",", " "})
-                by_offset[text.find(name + end)] = index;
-        }
+    for (std::size_t index = 0; index < run.operations.size(); ++index) {
+        const std::string request = request_text(run.operations[index]);
+        for (const char* const end : {")", "'", "`", ",", " "})
+            by_offset[text.find(request + end)] = index;
     }
     std::vector<std::size_t> indices;
     for (const auto& [offset, index] : by_offset) {
@@ -324,6 +320,8 @@ run_difference difference_of(const timeline& original, const timeline& neighbour
     for (const timeline_event& each : neighbour.events) {
         if ((each.kind != note && each.kind != respond) || sentences.contains(each.sentence()))
             continue;
+        // The notes of programs without a clause are Partita's records, not the user's words.
+        if (each.kind == note && each.clause.empty() && neighbour.has_programs) continue;
         const auto score = shared_terms(terms, each.sentence());
         if (score > best) result = each.number;
         best = std::max(best, score);

@@ -7,17 +7,16 @@
 
 #include <cli/why/timeline.hpp>
 
-/// Selects the events that explain a violation. A property returns only text, so what it names is
-/// read from that text: steps, commands, nodes, and words that also occur in notes.
+/// Selects the events that explain a violation. A checker cites its operations as data. Another
+/// property may return only text, in which the commands, nodes and words of notes are looked up.
 namespace partita::cli {
 
 /// Returns the property's explanation without the values that could be taken for its own phrases.
 [[nodiscard]] std::string explanation_of(const timeline&, const outcome&);
 
-/// Returns the indices of the operations that the text names as `(step 3)` or `(line 3)`, in its
-/// order. If there are none, returns those whose command it quotes.
-[[nodiscard]] std::vector<std::size_t> named_operations(std::string_view text,
-                                                        const client_history&);
+/// Returns the indices of the operations that the violation cites, in its order. If there are none,
+/// returns those whose command its text quotes.
+[[nodiscard]] std::vector<std::size_t> named_operations(const timeline&, const outcome&);
 
 /// Sets `named`, `compared` and `past`. If the property holds, all events are `past`.
 void mark_causal_past(timeline&, const outcome&);

@@ -154,7 +154,15 @@ std::vector<std::size_t> chain_in(diagnosis& why) {
         first = event;
         passing = &each.run;
     }
-    return chain_of(why.run, *passing, first);
+    if (!why.subject.app.read_requests) return chain_of(why.run, *passing, first);
+    why.story = tell_story(why.run, why.result, *passing, why.subject.app.host_names);
+    for (const std::size_t number : why.story->events) {
+        timeline_event& event = why.run[number];
+        event.minor = false;
+        event.past = true;
+        if (event.origin != 0) why.run[event.origin].minor = false;
+    }
+    return why.story->events;
 }
 
 std::string headline_of(const std::string& name, const outcome& result) {
@@ -162,6 +170,8 @@ std::string headline_of(const std::string& name, const outcome& result) {
     const violation& problem = *result.violation;
     if (result.verdict == verdict::inconclusive)
         return name + " is inconclusive: " + problem.kind + ".";
+    if (problem.kind == "assertion failed")
+        return "The assertion \"" + problem.property + "\" fails.";
     return name + " violates \"" + problem.property + "\": " + problem.kind + ".";
 }
 
@@ -337,11 +347,12 @@ std::vector<std::string> paragraphs_of(const diagnosis& why) {
     }
     if (std::string steps = needed_steps_summary(why); fails && !steps.empty())
         paragraphs.push_back(std::move(steps));
+    if (why.story) std::ranges::copy(why.story->paragraphs, std::back_inserter(paragraphs));
     for (const std::size_t number : why.chain) {
         if (why.storage && why.run[number].kind == event_kind::restart)
             paragraphs.push_back(restart_summary(why, why.run[number]));
     }
-    if (const auto traffic = traffic_summary(why.result.trace); traffic && fails)
+    if (const auto traffic = traffic_summary(why.result.trace); traffic && fails && !why.story)
         paragraphs.push_back(*traffic);
     for (const std::string& each : why.subject.notices) paragraphs.push_back(legible(each));
     return paragraphs;

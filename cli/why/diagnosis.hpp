@@ -6,6 +6,7 @@
 
 #include <cli/options/replaying.hpp>
 #include <cli/why/causes.hpp>
+#include <cli/why/program_story.hpp>
 #include <cli/why/storage_log.hpp>
 #include <cli/why/thread_lanes.hpp>
 #include <cli/why/timeline.hpp>
@@ -59,6 +60,7 @@ struct diagnosis {
     std::optional<storage_log> storage{};     ///< nullopt: unknown
     bool is_deterministic = true;             ///< if not, there are no neighbours
     std::vector<thread_lanes> threads{};
+    std::optional<program_story> story{};  ///< for programs; its events are the chain
 };
 
 /// Runs the trial and at most 32 neighbours in workers, fewer for a large trial. Adds a notice to

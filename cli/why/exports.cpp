@@ -29,6 +29,10 @@ std::string why_text(const diagnosis& why) {
     for (const thread_lanes& each : why.threads)
         text += "\nThreads of " + each.node + " and their system calls (! stall):\n" +
                 format_lanes(each, 80);
+    if (why.story) {
+        return text + "\n" + std::string(story_heading) + ":\n" +
+               format_story(why.run, *why.story, 80) + "\nreplay: " + why.replay;
+    }
     if (!why.chain.empty())
         text += "\nEvents that lead to it (! fault, > matches the violation):\n";
     for (const std::size_t number : why.chain) {
@@ -58,15 +62,28 @@ struct chain_report {
 };
 PARTITA_PARTIAL_MESSAGE(chain_report, event, text)
 
+struct line_report {
+    std::size_t index;
+    const timeline& run;
+    std::size_t after_event = run.lines[index].events_before;
+    std::string node = run.columns[run.lines[index].column].name;
+    std::string text = run.lines[index].text;
+};
+PARTITA_PARTIAL_MESSAGE(line_report, after_event, node, text)
+
 struct why_report : outcome_fields {
     const diagnosis& why;
     std::vector<neighbour_report> neighbours = reports_on<neighbour_report>(why.neighbours);
     std::vector<chain_report> chain = reports_on<chain_report>(why.chain, why.run);
     std::vector<std::string> notices = why.subject.notices;
     std::optional<std::vector<thread_lanes>> threads = only_if(!why.threads.empty(), why.threads);
+    std::optional<std::vector<line_report>> printed =
+        why.story ? std::optional(reports_on<line_report>(why.story->lines, why.run))
+                  : std::nullopt;
+    std::vector<std::string> findings = paragraphs_of(why);
 };
 PARTITA_PARTIAL_MESSAGE(why_report, application, verdict, violation, schedule, neighbours, chain,
-                        notices, threads)
+                        notices, threads, printed, findings)
 
 std::string why_json(const diagnosis& why) {
     return as_json(why_report{{why.subject.schedule, why.result}, why}) + "\n";

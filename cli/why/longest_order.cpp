@@ -134,6 +134,7 @@ valid_order order_of_legal_prefix(const history_check& name, client_history oper
 valid_order longest_order(const diagnosis& why, std::size_t illegal) {
     const auto search = [&] {
         const auto checks = why.result.trace.notes<history_check>();
+        if (!checks.empty() && checks.front().value.model.empty()) return valid_order{};
         return checks.empty() ? search_order(why, illegal)
                               : order_of_legal_prefix(checks.front().value, why.run.operations);
     };

@@ -20,12 +20,19 @@
 namespace partita::cli {
 namespace {
 
-// Together with d3, these keep a page below 5 MB.
-constexpr std::size_t run_bytes_max = 2'600'000;
-constexpr std::size_t neighbours_bytes_max = 400'000;
-constexpr std::size_t export_bytes_max = 150'000;
+struct page_limits {
+    std::size_t run_bytes;
+    std::size_t neighbours_bytes;
+    std::size_t export_bytes;
+    std::size_t value_bytes;  ///< in the run itself
+};
+
+/// Together with d3, these keep a page below 5 MB, and one about programs below 1.5 MB.
+page_limits limits_of(const diagnosis& why) {
+    return why.subject.app.read_requests ? page_limits{500'000, 150'000, 40'000, 2'000}
+                                         : page_limits{2'600'000, 400'000, 150'000, 16'000};
+}
 constexpr std::size_t schedule_bytes_max = 100'000;
-constexpr std::size_t run_value_bytes_max = 16'000;
 constexpr std::size_t neighbour_value_bytes_max = 500;
 
 /// Keeps JSON from ending the script element that contains it.
@@ -52,14 +59,21 @@ std::string packed(timeline_event event, std::size_t value_bytes_max) {
 json_object run_data(const timeline& run, const std::vector<std::size_t>& centres,
                      std::size_t bytes_max, std::size_t value_bytes_max) {
     std::map<std::size_t, std::string> events;
-    std::queue<std::size_t> next({centres.begin(), centres.end()});
-    next.push(run.events.size());
-    for (std::size_t bytes = 0; !next.empty() && bytes < bytes_max; next.pop()) {
-        const std::size_t number = next.front();
-        if (number == 0 || number > run.events.size() || events.contains(number)) continue;
-        bytes += events.emplace(number, packed(run[number], value_bytes_max)).first->second.size();
-        next.push(number - 1);
-        next.push(number + 1);
+    std::size_t bytes = 0;
+    // Minor events get what the others leave.
+    for (const bool takes_minor : {false, true}) {
+        std::vector<bool> is_visited(run.events.size() + 1);
+        std::queue<std::size_t> next({centres.begin(), centres.end()});
+        for (next.push(run.events.size()); !next.empty() && bytes < bytes_max; next.pop()) {
+            const std::size_t number = next.front();
+            if (number == 0 || number > run.events.size() || is_visited[number]) continue;
+            is_visited[number] = true;
+            next.push(number - 1);
+            next.push(number + 1);
+            if (run[number].minor != takes_minor) continue;
+            bytes +=
+                events.emplace(number, packed(run[number], value_bytes_max)).first->second.size();
+        }
     }
     std::vector<timeline_span> spans = run.spans;
     std::erase_if(spans, [&](const timeline_span& span) {
@@ -83,7 +97,7 @@ std::string runs_data(const diagnosis& why) {
     for (const neighbour_run& each : why.neighbours) shares += share(each);
     for (const neighbour_run& each : why.neighbours) {
         const auto [original, difference, result] = each.difference;
-        const std::size_t bytes_max = neighbours_bytes_max * share(each) / shares;
+        const std::size_t bytes_max = limits_of(why).neighbours_bytes * share(each) / shares;
         json_object data =
             run_data(each.run, {difference, result}, bytes_max, neighbour_value_bytes_max);
         data.text("quote", quoted_line(each));
@@ -92,7 +106,8 @@ std::string runs_data(const diagnosis& why) {
         runs.push_back(data.flag("fault", each.fault).done());
         centres.push_back(original);
     }
-    runs.front() = run_data(why.run, centres, run_bytes_max, run_value_bytes_max).done();
+    runs.front() =
+        run_data(why.run, centres, limits_of(why).run_bytes, limits_of(why).value_bytes).done();
     return json_array(runs);
 }
 
@@ -105,7 +120,7 @@ std::string exports_data(const diagnosis& why) {
         data.text("name", each.name).text("file", each.file);
         if (why.run.events.size() < 20'000 || each.file.starts_with("history")) {
             const std::string text = for_script(json_quoted(each.write(why)));
-            if (text.size() <= export_bytes_max) data.raw("text", text);
+            if (text.size() <= limits_of(why).export_bytes) data.raw("text", text);
         }
         all.push_back(data.done());
     }
@@ -119,7 +134,13 @@ std::string debugger_command(const why_subject& subject) {
         words = {"run", "SCHEDULE_FILE"};
         if (subject.property) words.insert(words.end(), {"--property", *subject.property});
     }
-    return legible_command({"gdb", "--args", subject.program}) + " " + legible_command(words);
+    if (!subject.app.read_requests)
+        return legible_command({"gdb", "--args", subject.program}) + " " + legible_command(words) +
+               " --until";
+    if (words.front() != "replay") words = {"", "SCHEDULE_FILE"};
+    words.front() = "debug";
+    std::erase(words, "--log-stderr");
+    return legible_command({subject.program}) + " " + legible_command(words) + " --at";
 }
 
 std::string environment_value(const char* name) {
@@ -153,6 +174,8 @@ void write_page(const std::string& file, const diagnosis& why) {
               whole(to_text(with_host_names(why.subject.app.host_names, why.subject.schedule))))
         .text("replay", whole(why.replay));
     data.text("debugger", whole(debugger_command(why.subject)));
+    data.text("story", why.story ? format_story(why.run, *why.story, 130) : "");
+    data.text("storyHeading", story_heading);
     data.raw("threads", as_json(why.threads));
     data.raw("runs", runs_data(why)).raw("exports", exports_data(why));
     write_file(file,

@@ -57,8 +57,8 @@ struct history_marks {
 };
 
 history_marks marks_of(const diagnosis& why) {
-    const std::string text = explanation_of(why.run, why.result);
-    history_marks marks{named_operations(text, why.run.operations)};
+    const auto edges = cited_operations(why.run, why.result).edges;
+    history_marks marks{named_operations(why.run, why.result)};
     if (marks.named.empty()) return marks;
     marks.caption = "Orange: named by the checker.";
     if (why.result.violation->kind == "no linearization") {
@@ -69,14 +69,13 @@ history_marks marks_of(const diagnosis& why) {
                         (order.is_longest ? "the longest valid order"
                                           : "a valid order; longer ones may exist") +
                         (order.is_one_key ? " (only this key)" : "") + ". Orange: does not fit.";
-    } else if (text.find("T1 is `") != text.npos) {
-        marks.path = marks.named;
-        marks.path.push_back(marks.named.front());
+    } else if (edges.size() > 1 && edges.front().first == edges.back().second) {
+        for (const auto& [earlier, later] : edges) marks.path.push_back(earlier);
+        marks.path.push_back(edges.back().second);
         marks.is_cycle = true;
         marks.caption = "Arrows: the cycle. Each transaction must precede the next.";
-    } else if (const auto offset = text.find("it knew of"); offset != text.npos) {
-        const auto writes = named_operations(text.substr(offset), why.run.operations);
-        if (!writes.empty()) marks.path = {writes.front(), marks.named.front()};
+    } else if (!edges.empty()) {
+        marks.path = {edges.front().first, edges.front().second};
         marks.caption += " Arrow: the dependency that the read misses.";
         return marks;
     }

@@ -6,6 +6,7 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <cli/why/request_events.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/event_groups.hpp>
 #include <partita/text/legible.hpp>
@@ -25,7 +26,7 @@ bool is_for_runtime(const application& app, const traced_event& event) {
 }
 
 /// Describes a fault of a program, which has no other event that shows its effect.
-void describe_program_fault(timeline_event& event) {
+void describe_program_fault(const timeline& run, timeline_event& event) {
     struct wording {
         std::string_view verb;
         const char* before_node;
@@ -38,12 +39,10 @@ void describe_program_fault(timeline_event& event) {
                                     {"reset", "a connection of ", " is reset"},
                                     {"split", "", " receives the next packet in two parts"},
                                     {"join", "", " receives the next two packets as one"}};
-    const std::vector<std::string> words = words_in(event.text);
-    const std::size_t verb = event.text.starts_with("fault ") ? 1 : 0;
-    if (words.size() < verb + 2) return;
-    const wording* const match = std::ranges::find(wordings, words[verb], &wording::verb);
-    if (match == std::end(wordings)) return;
-    event.text = match->before_node + words[verb + 1] + match->after_node;
+    if (event.reason == "resolve_all") event.clause = "all faults end";
+    const wording* const match = std::ranges::find(wordings, event.reason, &wording::verb);
+    if (match == std::end(wordings) || !event.subject) return;
+    event.text = match->before_node + run.columns[*event.subject].name + match->after_node;
     event.affects_program = true;
 }
 
@@ -124,6 +123,8 @@ std::map<node_id, std::size_t> add_columns(timeline& run, const application& app
         if (each.kind == event_kind::invoke) called.insert(each.node);
         if (each.kind != event_kind::spawn) active.insert({each.node, each.destination.node});
     }
+    run.first_client = nodes.size();
+    run.has_programs = app.has_slow_trials;
     if (app.outside_nodes) std::ranges::copy(app.outside_nodes(config), std::back_inserter(nodes));
     std::stable_partition(nodes.begin(), nodes.end(),
                           [&](node_id it) { return active.contains(it); });
@@ -158,8 +159,7 @@ void mark_minor(timeline& run, const application& app, const trace& log) {
         if (event.number == 1 || run[event.number - 1].kind != fault) continue;
         timeline_event& announcement = run[event.number - 1];
         const auto announces = [&](event_kind kind) {
-            return announcement.text.ends_with(std::string(to_text(kind)) + " " +
-                                               host_name(app.host_names, each.node));
+            return announcement.reason == to_text(kind) && announcement.subject == event.column;
         };
         // A restart of a running node begins with a crash.
         if (announces(each.kind) || (each.kind == crash && announces(restart)))
@@ -261,7 +261,7 @@ void add_spans(timeline& run, std::size_t steps_end) {
         };
         if (event.kind != fault && !is_node_fault(event.kind)) continue;
         const std::string& key = event.kind == fault ? event.text : run.columns[event.column].name;
-        const bool heals = key == "fault heal" || key.starts_with("fault resolve_all");
+        const bool heals = event.reason == "heal" || event.reason.starts_with("resolve_all");
         // Of several equal partitions, only the latest ends.
         const auto latest = open.upper_bound(key);
         const std::size_t first =
@@ -276,7 +276,7 @@ void add_spans(timeline& run, std::size_t steps_end) {
         });
         if (event.kind == crash) begin(key, "down", event.column);
         if (event.kind == pause) begin(key, "paused", event.column);
-        if (!key.starts_with("fault partition ") && !key.starts_with("fault one_way ")) continue;
+        if (event.reason != "partition" && event.reason != "one_way") continue;
         for (const std::size_t column : borders_of(run, key))
             begin("fault end" + key.substr(key.find(' ')), "partition", column);
     }
@@ -316,6 +316,18 @@ void add_operations(timeline& run, const outcome& result) {
         if (response != 0) run[response].content = "for " + legible(to_text(each.command));
         if (!is_printed)
             run.operation_ends.push_back({run.positions.at(each.invoked_position), response});
+    }
+}
+
+void add_lines(timeline& run, const outcome& result, std::map<node_id, std::size_t>& columns) {
+    const std::span<const traced_event> events = result.trace.events();
+    for (const printed_line& each : result.printed) {
+        const auto note = each.events_before < events.size()
+                              ? note_in<history_line>(result.trace, events[each.events_before])
+                              : std::nullopt;
+        if (!note || note->line != each.text)
+            run.lines.push_back(
+                {each.events_before, each.at, columns[each.node], legible(each.text)});
     }
 }
 
@@ -359,19 +371,41 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
                               .content = legible(log.message_text(each)),
                               .fault = is_disturbance(each.kind)});
         timeline_event& event = run.events.back();
+        if (each.kind == fault) event.reason = log.reason(each);
+        // The text of a disk event is its label, which begins with the verb.
+        if (each.kind == disk) event.reason = log.text(each).substr(0, log.text(each).find(' '));
+        if (columns.contains(each.subject)) event.subject = columns[each.subject];
         event.clause = legible(
             each.kind == note ? note_text(app.told, log, each, app.host_names)
                               : clause_of(app, each, std::string(log.text(each)), event.content));
         if (each.kind == note && !event.clause.empty()) event.text = event.clause + ":";
-        if (each.kind == fault && app.runs_programs) describe_program_fault(event);
+        if (each.kind == fault && app.runs_programs) describe_program_fault(run, event);
         if (each.kind == invoke || each.kind == respond) run.positions.push_back(each.id.value);
     }
     mark_minor(run, app, log);
     add_operations(run, result);
     join_restarts(run);
     add_arrows(run);
+    if (app.read_requests) describe_requests(run, app, result);
+    add_lines(run, result, columns);
     if (!run.events.empty()) add_spans(run, end_of_steps(run, app, input, result));
     return run;
+}
+
+citation cited_operations(const timeline& run, const outcome& result) {
+    const citation& original = result.citation;
+    std::map<std::uint64_t, std::uint64_t> indices;
+    for (std::size_t index = 0; index < run.operations.size(); ++index)
+        indices.emplace(original.by_line ? run.operations[index].line : index, index);
+    citation cited;
+    for (const std::uint64_t each : original.operations) {
+        if (indices.contains(each)) cited.operations.push_back(indices[each]);
+    }
+    for (const auto& [first, second] : original.edges) {
+        if (indices.contains(first) && indices.contains(second))
+            cited.edges.emplace_back(indices[first], indices[second]);
+    }
+    return cited;
 }
 
 std::string request_text(client_operation request) {

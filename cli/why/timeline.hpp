@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,16 +34,21 @@ struct timeline_event {
     std::string clause{};
     /// The arrow that ends here, if any: `message`, `late`, `copy`, `altered`, `lost` or `call`.
     std::string_view arrow{};
-    std::size_t origin = 0;         ///< the event at which the arrow begins
-    std::size_t from = 0;           ///< column
-    std::size_t to = 0;             ///< column
-    bool fault = false;             ///< a fault, or its effect
-    bool minor = false;             ///< hidden by default
-    bool named = false;             ///< the checker refers to it
-    bool past = false;              ///< in the causal past of the violation
-    bool affects_program = false;   ///< a fault whose effect has no event of its own
-    bool restarts_at_once = false;  ///< a crash that the clause of its restart includes
-    bool compared = false;          ///< a note of another node, of the same type as a named one
+    std::size_t origin = 0;                ///< the event at which the arrow begins
+    std::size_t from = 0;                  ///< column
+    std::size_t to = 0;                    ///< column
+    bool fault = false;                    ///< a fault, or its effect
+    bool minor = false;                    ///< hidden by default
+    bool named = false;                    ///< the checker refers to it
+    bool past = false;                     ///< in the causal past of the violation
+    bool affects_program = false;          ///< a fault whose effect has no event of its own
+    bool restarts_at_once = false;         ///< a crash that the clause of its restart includes
+    std::string reason{};                  ///< see trace::reason()
+    std::optional<std::size_t> subject{};  ///< the column of the node that a fault affects
+    std::string request{};                 ///< the name of what a packet carries
+    bool is_reply = false;
+    bool is_heartbeat = false;  ///< one of many packets like it between two servers
+    bool compared = false;      ///< a note of another node, of the same type as a named one
 
     [[nodiscard]] std::string sentence() const {
         return content.empty() ? text : text + " " + content;
@@ -65,6 +71,14 @@ struct operation_events {
     std::size_t response = 0;
 };
 
+/// A line that a program has printed, apart from a history.
+struct timeline_line {
+    std::size_t events_before = 0;
+    time_point at{};
+    std::size_t column = 0;
+    std::string text{};
+};
+
 struct timeline {
     std::vector<timeline_column> columns;
     std::size_t active_columns = 0;  ///< the rest are outside nodes that only start their actors
@@ -75,6 +89,9 @@ struct timeline {
     /// The commands, or the history that client programs print.
     client_history operations;
     std::vector<operation_events> operation_ends;  ///< by operation
+    std::vector<timeline_line> lines;
+    std::size_t first_client = 0;  ///< the column; those before it can fail
+    bool has_programs = false;
 
     [[nodiscard]] timeline_event& operator[](std::size_t number) { return events.at(number - 1); }
     [[nodiscard]] const timeline_event& operator[](std::size_t number) const {
@@ -84,6 +101,9 @@ struct timeline {
 
 /// Requires: a full trace. All texts of the result are legible().
 [[nodiscard]] timeline timeline_of(const application&, const schedule&, const outcome&);
+
+/// The indices of the operations that the violation cites, in its order, and the edges between them.
+[[nodiscard]] citation cited_operations(const timeline&, const outcome&);
 
 /// The operation without its outcome: `n1 write x 1`.
 [[nodiscard]] std::string request_text(client_operation);

@@ -17,7 +17,8 @@
 const at = (id) => document.getElementById(id);
 /**
  * @type {{headline: string, because: string, paragraphs: string[], chain: number[],
- *   schedule: string, replay: string, debugger: string, runs: Run[], exports: Export[],
+ *   schedule: string, replay: string, debugger: string, story: string, storyHeading: string,
+ *   runs: Run[], exports: Export[],
  *   storage: StoredValue[] | null, threads: {node: string, turns: Turn[]}[]}}
  */
 const data = JSON.parse(at("data").textContent);
@@ -161,7 +162,7 @@ function describe(event) {
   at("disk").textContent = latest(earlier.filter((each) => each.kind.startsWith("disk"))) || "none";
   at("storage").textContent = storageAt(event);
   at("debugging").hidden = !data.debugger || run !== data.runs[0];
-  at("until").textContent = `${data.debugger} --until ${event.number}`;
+  at("until").textContent = `${data.debugger} ${event.number}`;
 }
 
 /** @param {number} wanted a row, which may be out of range */
@@ -288,6 +289,11 @@ at("because").textContent = data.because;
 at("schedule").textContent = data.schedule;
 at("replay").textContent = data.replay;
 for (const text of data.paragraphs) setProse(d3.select("#findings").append("p").node(), text);
+if (data.story) {
+  const card = d3.select("#threads").append("section").attr("class", "card");
+  card.append("h2").text(data.storyHeading);
+  card.append("pre").attr("id", "story").attr("tabindex", 0).text(data.story);
+}
 for (const { node, turns } of data.threads) {
   const threads = d3.sort(new Set(turns.map((each) => each.thread).filter((each) => each !== 0)));
   const card = d3.select("#threads").append("section").attr("class", "card");

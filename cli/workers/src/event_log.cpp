@@ -64,8 +64,10 @@ struct event_record {
     std::uint64_t cause = 0;
     std::optional<message_record> message{};
     std::string text{};
+    std::string reason{};
+    node_id subject{};
 };
-PARTITA_MESSAGE(event_record, number, kind, at, node, actor, cause, message, text)
+PARTITA_MESSAGE(event_record, number, kind, at, node, actor, cause, message, text, reason, subject)
 
 message_record record_of(const envelope& message) {
     const auto bytes = message.payload.bytes();
@@ -148,6 +150,8 @@ event_id event_sender::record(const trace_event& event) {
     event_record entry{++count_, event.kind, event.at, event.node, event.actor, event.cause.value};
     if (event.message != nullptr) entry.message = record_of(*event.message);
     entry.text = event.text;
+    entry.reason = event.reason;
+    entry.subject = event.subject;
     log_.append(frame_of(event_item, entry).bytes(), pipe_);
     return event_id{count_};
 }
@@ -170,7 +174,9 @@ void take_event(frame_reader& frame, trace& out) {
                 .actor = record.actor,
                 .message = record.message ? &message : nullptr,
                 .cause = event_id{record.cause},
-                .text = record.text});
+                .text = record.text,
+                .reason = record.reason,
+                .subject = record.subject});
 }
 
 }  // namespace partita::cli

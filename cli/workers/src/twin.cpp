@@ -78,7 +78,7 @@ twin_answer answer_to(const application& application, const twin_question& quest
         if (entry.starts_with("LD_") || entry.find("SAN_OPTIONS=") != std::string_view::npos)
             variables.emplace_back(entry);
         // Nodes that are processes must find the same programs.
-        if (entry.starts_with("PATH=") || entry.starts_with("HOME="))
+        if (entry.starts_with("PATH="))
             variables.push_back("PARTITA_ORIGINAL_" + std::string(entry));
     }
     std::vector<char*> environment;

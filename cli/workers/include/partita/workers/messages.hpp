@@ -85,13 +85,19 @@ PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)
 PARTITA_MESSAGE(possible_wait, decision, message, node, races, is_earlier)
+PARTITA_MESSAGE(assertion_status, name, location, is_always, must_be_reached, is_evaluated,
+                was_true, score, time)
 PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost, sites, occurred,
                 tally, virtual_time, overlapping, vain, waits, contested, commuting, unobservable,
-                named_holds, amendments, work)
+                named_holds, amendments, work, assertions)
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)
-PARTITA_MESSAGE(trial_course, history, steps_taken, failed_check, counters, decided, step_starts)
+PARTITA_MESSAGE(citation, operations, edges, by_line, event, words)
+PARTITA_MESSAGE(printed_line, node, at, events_before, text)
+PARTITA_MESSAGE(unsynced_file, node, at, file, bytes, changes, is_partly_kept)
+PARTITA_MESSAGE(trial_course, history, steps_taken, failed_check, counters, decided, step_starts,
+                citation, printed, is_output_cut, unsynced)
 PARTITA_MESSAGE(divergence, event, first, second)
 
 }  // namespace partita

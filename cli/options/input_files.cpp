@@ -1,4 +1,4 @@
-#include <cli/searches/input_files.hpp>
+#include <cli/options/input_files.hpp>
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -1,0 +1,1 @@
+partita_add_library(debug INTERNAL COLD PUBLIC partita::report partita::processes)

@@ -1,0 +1,124 @@
+#include <cli/options/stored_inputs.hpp>
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include <cli/options/input_files.hpp>
+#include <cli/report/failure.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/requests.hpp>
+#include <partita/workers/interruptions.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// Each line of this input is `PATH<tab>DIGEST`, both escaped.
+constexpr const char* files_input = "files";
+constexpr const char* search_path_input = "search-path";
+constexpr const char* processor_input = "processor";
+
+std::filesystem::path project_directory(const application& app) {
+    return app.file ? std::filesystem::absolute(app.file->path).parent_path() : ".";
+}
+
+std::map<std::string, std::string> surroundings_for(const application& app, const schedule& input) {
+    const result<settings> config = settings_of(app, input.application);
+    if (!app.surroundings || !config) return {};
+    return app.surroundings(*config);
+}
+
+std::string stored_input(const counterexample& finding, const char* name) {
+    const auto entry = finding.inputs.find(name);
+    return entry == finding.inputs.end() ? "" : entry->second;
+}
+
+/// The files of the project come first, because they change most often.
+std::string changed_file(const application& app, const counterexample& finding) {
+    std::vector<std::string> changed;
+    std::istringstream lines(stored_input(finding, files_input));
+    for (std::string line; std::getline(lines, line);) {
+        const std::size_t tab = line.find('\t');
+        const auto path = unescaped(line.substr(0, tab));
+        const auto digest = unescaped(line.substr(tab + 1));
+        if (path && digest && changed_input({{*path, *digest}}, project_directory(app)))
+            changed.push_back(*path);
+    }
+    if (changed.empty()) return "";
+    std::stable_partition(changed.begin(), changed.end(),
+                          [](const auto& it) { return !it.starts_with('/'); });
+    const bool exists = access((project_directory(app) / changed.front()).c_str(), R_OK) == 0;
+    return "the file " + escaped(changed.front()) +
+           (exists ? " is not as it was when the counterexample was stored"
+                   : " is missing or unreadable") +
+           (changed.size() == 1 ? "" : " (" + counted(changed.size(), "file") + " differ)");
+}
+
+std::string changed_feature(const std::string& stored, const std::string& present) {
+    const auto first_only_in = [](const std::string& one, const std::string& other) {
+        const std::vector<std::string> others = words_in(other);
+        for (const std::string& each : words_in(one)) {
+            if (std::ranges::count(others, each) == 0) return each;
+        }
+        return std::string();
+    };
+    if (stored.empty() || stored == present) return "";
+    const std::string lost = first_only_in(stored, present);
+    return "this processor differs from the one that found the counterexample: it " +
+           (lost.empty() ? "has " + first_only_in(present, stored) : "lacks " + escaped(lost));
+}
+
+}  // namespace
+
+void add_program_inputs(const application& app, counterexample& finding) try {
+    finding.inputs.merge(surroundings_for(app, finding.schedule));
+    if (interruptions::came() != 0) return;
+    input_recorder recorder(project_directory(app));
+    const outcome trial = run_isolated(app, finding.schedule, {});
+    if (trial.trace_hash != finding.trace_hash) return;
+    finding.inputs[landmarks_input] =
+        landmarks_of(app, with_packet_sites(app, finding.schedule, trial.trace), trial);
+    std::vector<std::string> lines;
+    for (const auto& [path, digest] : recorder.take_new()) {
+        // Directories differ in nothing that is recorded.
+        if (digest != "no regular file") lines.push_back(escaped(path) + "\t" + escaped(digest));
+    }
+    finding.inputs[files_input] = joined(lines, "\n");
+} catch (const interrupted&) {
+    return;
+}
+
+void restore_surroundings(const application& app, const counterexample& finding, schedule& input) {
+    const std::string stored = stored_input(finding, search_path_input);
+    if (stored.empty() || !app.surroundings ||
+        surroundings_for(app, input)[search_path_input] == stored)
+        return;
+    std::istringstream directories(stored == "none" ? "" : stored);
+    for (std::string each; std::getline(directories, each, ':');) {
+        if (access((project_directory(app) / each).c_str(), X_OK) != 0) return;
+    }
+    schedule restored = input;
+    restored.application.parameters.try_emplace(search_path_input, stored);
+    if (settings_of(app, restored.application)) input = std::move(restored);
+}
+
+std::vector<std::string> changed_inputs(const application& app, const counterexample& finding,
+                                        const schedule& input) {
+    std::map<std::string, std::string> present = surroundings_for(app, input);
+    std::vector<std::string> changes{changed_file(app, finding)};
+    if (present.empty()) present = finding.inputs;
+    changes.push_back(
+        changed_feature(stored_input(finding, processor_input), present[processor_input]));
+    if (const std::string path = stored_input(finding, search_path_input);
+        !path.empty() && path != present[search_path_input])
+        changes.push_back("the programs were found with search-path=" + escaped(path) + ", not " +
+                          escaped(present[search_path_input]));
+    std::erase(changes, "");
+    return changes;
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <partita/corpus/counterexample.hpp>
+#include <partita/workers/isolation.hpp>
+
+/// What a trial of programs takes from the machine that runs it. A counterexample stores that, so
+/// that it replays elsewhere, or else names the difference.
+namespace partita::cli {
+
+/// The key of counterexample::inputs that holds the result of landmarks_of().
+inline constexpr const char* landmarks_input = "landmarks";
+
+/// Runs the trial again, and adds the digests of its files, its surroundings and its landmarks.
+/// After an interruption it adds only the surroundings.
+void add_program_inputs(const application&, counterexample&);
+
+/// Gives the schedule the stored search path, unless this machine lacks one of its directories.
+void restore_surroundings(const application&, const counterexample&, schedule&);
+
+/// Names the first file and the first feature of the processor that are not as they were stored.
+[[nodiscard]] std::vector<std::string> changed_inputs(const application&, const counterexample&,
+                                                      const schedule&);
+
+}  // namespace partita::cli

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <cli/why/timeline.hpp>
+
+/// Explains a trial of programs. Nearly all their events are in the causal past of a violation, so
+/// it selects by other signs: the values that the violation names, the surroundings of each fault,
+/// and what a passing run lacks.
+namespace partita::cli {
+
+struct program_story {
+    std::vector<std::size_t> events{};  ///< ascending
+    std::vector<std::size_t> lines{};   ///< indices into timeline::lines, ascending
+    std::vector<std::string> paragraphs{};
+};
+
+/// Requires: mark_causal_past(). `passing` is empty if no run without a fault passes.
+[[nodiscard]] program_story tell_story(const timeline&, const outcome&, const timeline& passing,
+                                       const name_map& hosts);
+
+inline constexpr std::string_view story_heading =
+    "Events that lead to it (! fault, > matches the violation, | a telling log line)";
+
+/// The events and lines in the order in which they happened, each with its time and a mark.
+[[nodiscard]] std::string format_story(const timeline&, const program_story&, std::size_t columns);
+
+}  // namespace partita::cli

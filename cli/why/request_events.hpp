@@ -1,0 +1,11 @@
+#pragma once
+
+#include <cli/why/timeline.hpp>
+
+namespace partita::cli {
+
+/// Describes the packets of programs by their requests. Makes handshakes, acknowledgements,
+/// repetitions, heartbeats, timers and Partita's own notes minor.
+void describe_requests(timeline&, const application&, const outcome&);
+
+}  // namespace partita::cli

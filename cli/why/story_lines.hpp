@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include <cli/why/story_values.hpp>
+#include <cli/why/timeline.hpp>
+
+namespace partita::cli {
+
+/// Selects among the lines that the passing run lacks, from `first_event` on. Adds the last words
+/// of a program that has failed. Returns ascending indices into timeline::lines.
+[[nodiscard]] std::vector<std::size_t> select_lines(const timeline&, const outcome&,
+                                                    const timeline& passing, const story_values&,
+                                                    std::size_t first_event);
+
+/// Removes the date and time with which a line of a log begins.
+[[nodiscard]] std::string_view without_timestamp(std::string_view line);
+
+}  // namespace partita::cli
