@@ -33,7 +33,7 @@ function(partita_add_tests name)
         target_link_libraries(${target} PRIVATE partita::trials)
     elseif(name STREQUAL tcp)
         # These tests use private headers of the library for programs.
-        target_link_libraries(${target} PRIVATE partita::processes)
+        target_link_libraries(${target} PRIVATE partita::processes partita::process_cluster)
         target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/runtime/processes/src)
     elseif(name STREQUAL cli OR NOT TARGET partita::${name})
         target_link_libraries(
@@ -142,6 +142,11 @@ if(PARTITA_FUZZERS)
         add_executable(${target} EXCLUDE_FROM_ALL ${source})
         target_link_libraries(${target} PRIVATE partita::corpus partita::runtime partita::trials)
         target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/runtime/sockets/src)
+        if(target STREQUAL requests_fuzzer)
+            target_link_libraries(${target} PRIVATE partita::processes)
+            target_include_directories(
+                ${target} PRIVATE ${PROJECT_SOURCE_DIR}/runtime/processes/src)
+        endif()
         target_link_options(${target} PRIVATE -fsanitize=fuzzer)
         set_target_properties(
             ${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)

@@ -31,7 +31,8 @@ endfunction()
 
 partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
-foreach(name cluster disks faults inputs network recovery searches sockets threads tree)
+foreach(name assertions cluster debugger disks faults inputs network recovery searches services
+             sockets threads tree)
     partita_add_process_tests(${name})
 endforeach()
 

@@ -47,6 +47,7 @@ USES = {
     "cli/searches": TRIALS | {"corpus", "workers", "report", "options"},
     "cli/campaign": TRIALS | {"corpus", "workers", "report", "options", "searches"},
     "cli/why": TRIALS | {"corpus", "workers", "report", "options"},
+    "cli/debug": TRIALS | {"processes", "report"},
     "cli/cluster": TRIALS | {"corpus", "workers", "report", "options", "why"},
     "cli/nodes": TRIALS | {"workers", "report", "options"},
     "cli/testing": TRIALS | {"corpus", "workers", "report", "options", "why"},
@@ -58,7 +59,7 @@ USES = {
        "applications", "studies"},
     "cli/program": TRIALS
     | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"}
-    | {"searches"},
+    | {"searches", "debug", "why"},
 }
 LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 
@@ -75,7 +76,7 @@ def library_of(path):
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
            "runtime/processes/src/guest_process.cpp", "runtime/processes/src/launch.cpp",
-           "runtime/processes/src/cycle_counter.cpp",
+           "runtime/processes/src/cycle_counter.cpp", "runtime/processes/src/surroundings.cpp",
            "examples/threads/")
 
 # The folders of the guest kernel. Each may include only earlier ones.
@@ -90,6 +91,8 @@ THIRD_PARTIES = {
     "boost/": ("runtime/",),
     "openssl/": ("runtime/sockets/src/", "corpus/src/"),
     "ares": ("runtime/discovery/",),
+    "nghttp2/": ("runtime/processes/src/requests/",),
+    "http_parser.h": ("runtime/processes/src/requests/",),
     "zstd": ("runtime/sockets/src/",),
     "xxhash": ("runtime/sockets/src/",),
     "sqlite3.h": ("corpus/src/", "runtime/sqlite/src/", "models/applications/src/sqlite/"),

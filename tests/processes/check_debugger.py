@@ -1,0 +1,81 @@
+"""`partita debug`: `check_debugger.py PARTITA [TEST...]`."""
+import pathlib
+import shutil
+import subprocess
+import unittest
+
+from case import HERE
+from cluster_case import ClusterCase, write
+
+UNCHANGED = "as without the debugger"
+
+
+@unittest.skipUnless(shutil.which("gdb"), "needs gdb")
+class DebuggerCase(ClusterCase):
+    def prepare(self, *build):
+        subprocess.run(build, check=True)
+        write("a.schedule", "app processes cluster=" + self.cluster("node db: ./counter 6"),
+              "sleep 5")
+
+    def gdb(self, *commands, at=None):
+        return self.text("debug", "a.schedule", "--node=db", *([f"--at={at}"] if at else []),
+                         "--batch", *(f"--ex={it}" for it in commands))
+
+    def read_core(self, *commands):
+        self.partita("debug", "a.schedule", "--core=core")
+        return subprocess.run(["gdb", "-batch", *(f"--ex={it}" for it in commands), "counter",
+                               "core"], capture_output=True, text=True).stdout
+
+
+class Native(DebuggerCase):
+    def setUp(self):
+        super().setUp()
+        self.prepare("g++", "-g", str(HERE / "programs/counter.cpp"), "-o", "counter")
+
+    def test_breakpoints_and_steps_leave_the_trial_unchanged(self):
+        text = self.gdb("break add if amount == 2", "continue", "info threads", "next",
+                        "print total", "finish", "delete", "continue", at=3)
+        self.assertRegex(text, r"Breakpoint 1, .*add \(amount=2")
+        self.assertRegex(text, r"1 +Thread.* 2 +Thread")
+        self.assertIn("$1 = 3", text)
+        self.assertIn("SIGABRT", text)
+        self.assertIn(UNCHANGED, text)
+
+    def test_by_default_it_stops_at_the_crash(self):
+        self.assertIn("add (amount=3", self.gdb("backtrace"))
+        text = self.read_core("backtrace", "frame 4", "print total")
+        self.assertIn("add (amount=3", text)
+        self.assertIn("$1 = 6", text)
+
+    def test_why_has_the_backtrace(self):
+        self.assertRegex(self.text("why", "a.schedule", code=1), r"SIGABRT.*add.*counter\.cpp:14")
+
+    def test_files_and_a_shell_see_the_disk_of_that_moment(self):
+        self.partita("debug", "a.schedule", "--files=disk")
+        self.assertEqual([it.read_text() for it in pathlib.Path("disk").rglob("total")], ["xx"])
+        self.assertIn("db xx", self.text("debug", "a.schedule", "--shell=hostname; cat total"))
+        self.partita("debug", "a.schedule", "--shell=rm total; exit 7", code=7)
+        self.assertFalse(pathlib.Path("total").exists())
+
+    def test_bad_arguments_are_refused(self):
+        for option in ("--node=nobody", "--at=999999", "--files=."):
+            self.assertEqual(len(self.partita("debug", "a.schedule", option, code=2).splitlines()),
+                             1)
+
+
+@unittest.skipUnless(shutil.which("go"), "needs go")
+class Go(DebuggerCase):
+    def test_gdb_stops_in_a_goroutine(self):
+        self.prepare("go", "build", "-gcflags=-N -l", "-o", "counter",
+                     str(HERE / "programs/counter.go"))
+        text = self.gdb("break main.add", "continue", "continue", "next", "next",
+                        "print 'main.total'", "delete", "continue", at=3)
+        self.assertIn("main.add (amount=2)", text)
+        self.assertIn("$1 = 3", text)
+        self.assertIn(UNCHANGED, text)
+        self.assertIn("panic: the total is six", self.text("why", "a.schedule", code=1))
+        self.assertIn("$1 = 6", self.read_core("print 'main.total'"))
+
+
+if __name__ == "__main__":
+    unittest.main()
