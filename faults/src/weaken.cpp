@@ -129,6 +129,10 @@ void freeze_for_pause(std::vector<step>& steps, std::size_t index) {
 
 std::vector<schedule> milder_for_programs(const schedule& base, const label_list& sites) {
     std::vector<schedule> all;
+    // What a disk keeps matters only at a power loss, which may have become a kill.
+    const auto is_keep = [](const deviation& it) { return it.action == "keep"; };
+    if (!has_crash(base) && std::ranges::any_of(base.deviations, is_keep))
+        std::erase_if(all.emplace_back(base).deviations, is_keep);
     for (std::size_t index = 0; index < base.steps.size(); ++index) {
         if (const auto* const crash = fault_named(base.steps[index], "crash"))
             all.emplace_back(base).steps[index] = fault_step{"kill", crash->arguments};

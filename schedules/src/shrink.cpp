@@ -172,7 +172,7 @@ quantity one_less(const quantity& value) { return {value.negative, value.count -
 class shrinker {
    public:
     shrinker(const schedule& failing, runner& trials, const shrink_options& options)
-        : runner_(trials), options_(options), smallest_(failing) {}
+        : runner_(trials), options_(options), work_max_(options.work_max), smallest_(failing) {}
 
     shrink_outcome run() {
         report_ = run_trial(smallest_);
@@ -186,6 +186,9 @@ class shrinker {
             do {
                 reduce();
             } while (take_single_step());
+            // A replay would call such lines stale, so they go even if the work is used up.
+            work_max_ = UINT64_MAX;
+            drop_unmet();
         } catch (const interrupted&) {
             stopped_ = true;
         }
@@ -205,7 +208,7 @@ class shrinker {
     bool attempt(schedule candidate) {
         auto text = to_text(candidate);
         if (tried_.contains(text)) return false;
-        if (trials_ >= options_.trials_max || work_ >= options_.work_max) {
+        if (trials_ >= options_.trials_max || work_ >= work_max_) {
             stopped_ = true;
             return false;
         }
@@ -292,7 +295,7 @@ class shrinker {
     }
 
     bool weaken_once() {
-        if (work_ >= options_.work_max) {
+        if (work_ >= work_max_) {
             stopped_ = true;  // finding the candidates takes trials too
             return false;
         }
@@ -412,8 +415,7 @@ class shrinker {
         const std::vector<schedule> all = options_.last_resort(smallest_);
         for (std::size_t start = 0; start < all.size(); start += batch) {
             const auto subset = std::span(all).subspan(start, std::min(batch, all.size() - start));
-            if (trials_ + subset.size() > options_.trials_max || work_ >= options_.work_max)
-                return false;
+            if (trials_ + subset.size() > options_.trials_max || work_ >= work_max_) return false;
             trials_ += subset.size();
             std::vector<trial_request> requests;
             for (const schedule& each : subset) requests.push_back({&each, {}, wanted::sites});
@@ -475,6 +477,7 @@ class shrinker {
 
     runner& runner_;
     const shrink_options& options_;
+    std::uint64_t work_max_;
     schedule smallest_;
     trial_report report_;
     violation failure_;

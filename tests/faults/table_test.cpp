@@ -396,6 +396,14 @@ TEST(milder_for_programs, turns_crashes_into_kills_and_pauses_into_freezes) {
                   "fault pause n2\nfault resume n2\nkill n1 at write db #1 for 1ms\n"}));
 }
 
+TEST(milder_for_programs, drops_kept_writes_when_no_crash_is_left) {
+    schedule killed;
+    killed.deviations.push_back({"kill", site_label("n1 at sync db #2"), {}});
+    schedule base = killed;
+    base.deviations.push_back({"keep", site_label("n1 at write db #1"), {}});
+    EXPECT_EQ(milder_for_programs(base, {}), std::vector{killed});
+}
+
 RC_GTEST_PROP(milder_for_programs, terminates_together_with_weaker, ()) {
     schedule now = drawn_schedule();
     for (int steps = 0;; ++steps) {
