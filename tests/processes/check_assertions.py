@@ -59,7 +59,7 @@ class Assertions(AssertingCase):
         self.assertIn("sometimes near: in 4 of 4 trials", text)
         self.assertIn("declared: NEVER in 4 trials (an `always` assertion that was not", text)
 
-    def test_the_library_and_both_files_take_the_messages_of_the_sdks(self):
+    def test_the_library_and_the_files_take_the_messages_of_the_sdks(self):
         message = sdk_message("one leader", "always", True, True, False)
         senders = [
             LIBRARY + f"text = {message.encode()!r}\n"
@@ -69,7 +69,9 @@ class Assertions(AssertingCase):
                       f"print({message[:9]!r}, end='', file=file, flush=True)\n"
                       f"print({message[9:]!r}, file=file, flush=True)",
             IMPORTS + f"print({message!r}, flush=True, "
-                      "file=open(os.environ['ANTITHESIS_OUTPUT_DIR'] + '/sdk.jsonl', 'a'))"]
+                      "file=open(os.environ['ANTITHESIS_OUTPUT_DIR'] + '/sdk.jsonl', 'a'))",
+            IMPORTS + f"print({message!r}, flush=True, "
+                      "file=open(os.environ['ANTITHESIS_OUTPUT_DIR'] + '/sdk.json', 'w'))"]
         for sender in senders:
             self.assertIn('"one leader" is false on c at elect (vote.go:40): {"term": 7}',
                           self.text("run", self.client(sender), code=1))

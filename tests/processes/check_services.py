@@ -133,7 +133,7 @@ class Colleagues(ServiceCase):
     def test_a_replay_that_differs_names_the_changed_file(self):
         client = pathlib.Path("client.py")
         client.write_text(client.read_text().replace("sleep(0.5)", "sleep(0.6)"))
-        self.assertRegex(self.text("replay", self.id, code=1), r"client\.py.* changed")
+        self.assertIn("the file client.py is not as it was", self.text("replay", self.id, code=1))
 
 
 if __name__ == "__main__":

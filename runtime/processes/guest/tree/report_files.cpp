@@ -24,6 +24,11 @@ std::string_view content_of(std::string_view path) {
     return path == protocol::stop_faults_file ? stop_faults_script : "";
 }
 
+/// Older scripts for Antithesis write to `sdk.json`.
+bool takes_messages(std::string_view path) {
+    return path == protocol::message_file || path == "/run/partita/sdk.json";
+}
+
 /// Sends each line to the simulator. The file stays empty, so truncating it loses nothing.
 class open_message_file final : public open_file {
    public:
@@ -61,8 +66,7 @@ class report_file_system final : public file_system {
     result<inode_pointer> find(const std::string& path) override {
         if (path == protocol::report_directory)
             return make_image(path, image_attributes(S_IFDIR | ACCESSPERMS));
-        if (path == protocol::message_file)
-            return make_image(path, image_attributes(S_IFREG | DEFFILEMODE));
+        if (takes_messages(path)) return make_image(path, image_attributes(S_IFREG | DEFFILEMODE));
         if (content_of(path).empty()) return -ENOENT;
         inode_pointer image = make_image(path, image_attributes(S_IFREG | 0755));
         image->size = std::ssize(content_of(path));
@@ -78,7 +82,7 @@ class report_file_system final : public file_system {
     }
 
     result<std::shared_ptr<description>> open(const entry_pointer& entry, int flags) override {
-        if (path_of(*entry) != protocol::message_file) return file_system::open(entry, flags);
+        if (!takes_messages(path_of(*entry))) return file_system::open(entry, flags);
         return std::make_shared<open_message_file>(entry, flags);
     }
 
