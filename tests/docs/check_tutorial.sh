@@ -9,7 +9,7 @@ rm -rf "$work"
 mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
 pages=(tutorial/README tutorial/own-property properties model-state workloads searches campaigns)
-pages+=(any-program why)
+pages+=(any-program why tutorial/web-service)
 for page in "${pages[@]}"; do
     "$python" "$source/tests/docs/run_tutorial.py" "$source/docs/$page.md" "$work/$page" \
         "CMAKE_PREFIX_PATH=$work/prefix" "PATH=$work/prefix/bin:$PATH" "$@"

@@ -21,7 +21,7 @@ import subprocess
 import sys
 
 BLOCK = re.compile(r"^```(?P<info>[^\n`]*)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
-LANGUAGES = {"cpp", "cmake", "python", "text"}
+LANGUAGES = {"cpp", "cmake", "go", "python", "text"}
 
 
 class Disagreement(Exception):
