@@ -129,7 +129,7 @@ class finding_replay {
         if (found.failing) name_requests(app_, outcome.replayed, outcome.report, isolation_);
     }
 
-    /// The search moves faults among packets. The landmarks place one whose request has disappeared.
+    /// The search moves faults among packets. The landmarks place one that has no request.
     [[nodiscard]] schedule by_packets(schedule input) const {
         if (!names_request(app_, input)) return input;
         const outcome trial = run_isolated(app_, input, isolation_);
@@ -173,6 +173,19 @@ class finding_replay {
     neighbourhood_options nearby_;
 };
 
+/// An assertion that was renamed must not pass as fixed, so a trial without it checks the others.
+void check_others_if_missing(application& restricted, const application& whole) {
+    const auto others = std::ranges::find(whole.properties, "assertions", &property::name);
+    if (others == whole.properties.end()) return;
+    property& selected = restricted.properties.front();
+    selected.check = [own = selected, others = *others,
+                      statuses_in = whole.assertions_in](const evidence& facts) {
+        const bool is_missing =
+            std::ranges::count(statuses_in(facts.trace), own.name, &assertion_status::name) == 0;
+        return (is_missing ? others : own).check(facts);
+    };
+}
+
 /// `exact` would suggest the stored run, so it is kept for that.
 std::string fit_in_words(const replay_outcome& outcome) {
     const bool is_other_run = outcome.fit == replay_fit::exact && outcome.trace_changed;
@@ -187,6 +200,7 @@ replayed prepare_replay(const application& app, const stored_schedule& input) {
     result.notices = input.notices;
     if (!input.finding) return result;
     if (auto restricted = focused(app, input.finding->violation.property)) {
+        if (restricted->selected_assertion) check_others_if_missing(*restricted, app);
         result.app = std::move(*restricted);
         result.property = input.finding->violation.property;
     }

@@ -87,10 +87,33 @@ class Assertions(AssertingCase):
                 IMPORTS + f"print({line!r}, file=open(os.environ['PARTITA_REPORT'], 'a'))"),
                 code=code)
 
+    def test_a_report_needs_no_line_end_and_may_have_infinities(self):
+        file = self.client(REPORT + "file = open(os.environ['PARTITA_REPORT'], 'a')\n"
+                           "json.dump({'always': 'a \\\"}', 'ok': True}, file)\n"
+                           "json.dump({'always': 'b', 'ok': False, 'details': [1e999]}, file)\n"
+                           "file.flush()\nos._exit(0)")
+        self.assertIn('"b" is false on c: ["Infinity"]', self.text("run", file, code=1))
+
+    def test_a_declared_assertion_can_be_selected(self):
+        file = self.client(REPORT + "report(unreachable='never', hit=False)")
+        self.partita("run", file, "--property=never")
+
+    def test_a_regression_is_not_fixed_by_another_name(self):
+        file = self.client(REPORT + "report(always='price', ok=False)\n" + history(("write", 1)),
+                           "check price: register")
+        self.search(file, code=1)
+        self.partita("regress", code=1)
+        os.remove("partita.db")
+        self.search(self.client(REPORT + "report(always='old', ok=False)"), code=1)
+        self.client(REPORT + "report(always='new', ok=False)")
+        self.assertIn("0 fixed", self.text("regress", code=1))
+
     def test_a_line_that_is_no_report_is_bad_input(self):
         for message in ("allways='a', ok=False", "always='a', ok='no'", "stop_faults=-1"):
             self.assertIn("the report `",
                           self.text("run", self.client(REPORT + f"report({message})"), code=2))
+        both = REPORT + "report(sometimes='a', ok=False)\nreport(always='a', ok=False)"
+        self.assertIn("expected two names", self.text("run", self.client(both), code=2))
 
     def test_random_numbers_repeat_and_depend_on_the_seed(self):
         file = self.servers(LIBRARY + "print(library.fuzz_get_random(), library.fuzz_get_random())")
@@ -149,6 +172,10 @@ class Templates(ClusterCase):
         self.assertEqual(schedule.count("start parallel_driver_lock"), 2, schedule)
         self.assertNotIn("idle", schedule)
 
+    def test_exhaust_names_the_workloads_that_it_leaves_out(self):
+        self.assertIn("other commands of the template",
+                      self.text("exhaust", self.template(anytime_a=""), "--kinds=kill"))
+
     def test_a_bad_template_is_refused(self):
         self.assertIn("expected a driver", self.text("run", self.template(first_a=""), code=2))
         self.assertIn("expected a name that begins",
@@ -193,14 +220,31 @@ class Checks(AssertingCase):
         text = self.text("run", self.client(client, "forbid: ^(Traceback|panic:)"), code=1)
         self.assertIn("property: logs", text)
         self.partita("run", self.client(client, "forbid db: ^Traceback"))
-        self.partita("run", self.client(client, "forbid: ("), code=2)
+        self.partita("run", self.client("", "setup db: echo Oops", "forbid: ^Oops"), code=1)
+        for pattern in ("(", "a" + "+" * 30, r"\z"):
+            self.partita("run", self.client(client, f"forbid: {pattern}"), code=2)
+
+    def test_a_pattern_keeps_its_backslashes_quotes_and_blanks(self):
+        for pattern, line, code in [(r"^\[ERROR\]", "[ERROR] x", 1), (r"^\[ERROR\]", "Ready", 0),
+                                    ('"level":"error"', '{"level":"error"}', 1),
+                                    ("issue #4", "issue 7", 0), (r"can't  \d+", "can't  50", 1),
+                                    ("panic:", "a" * 9000 + "panic:", 1),
+                                    ("a$", "a" * 9000 + "b", 0)]:
+            self.partita("run", self.client(f"print({line!r})", f"forbid: {pattern}"), code=code)
+
+    def test_a_misspelt_function_is_inconclusive(self):
+        self.partita("run", self.client(history(("write", 7), ("read", 8)),
+                                        "check: register functions=write,raed"), code=4)
 
     def test_a_node_must_stay_within_its_memory(self):
-        write("grow.py", IMPORTS + "data = b'x' * (80 << 20)\ntime.sleep(1e6)")
-        for limit, code in (("50MB", 1), ("200MB", 0)):
-            file = self.cluster("node: python3 grow.py", f"memory: {limit}")
-            text = self.text("run", file, "--with=sleep 2", code=code)
-            self.assertEqual("property: memory" in text, code == 1)
+        for growth in ("data = b'x' * (80 << 20)",
+                       "data = mmap.mmap(-1, 80 << 20)\n"
+                       "for _ in range(80): data.write(bytes(1 << 20))"):
+            write("grow.py", "import mmap, time", growth, "time.sleep(1e6)")
+            for limit, code in (("50MB", 1), ("200MB", 0)):
+                file = self.cluster("node: python3 grow.py", f"memory: {limit}")
+                text = self.text("run", file, "--with=sleep 2", code=code)
+                self.assertEqual("property: memory" in text, code == 1)
 
 
 if __name__ == "__main__":

@@ -64,6 +64,21 @@ TEST(requests, http_replies_are_named_after_their_requests) {
     EXPECT_EQ(messages_in(turns, 3).front().text, "POST /orders/17?a=1 {}");
 }
 
+TEST(requests, some_http_replies_have_a_length_but_no_body) {
+    EXPECT_THAT(labels_in({{client, "GET /a HTTP/1.1\r\n\r\nGET /b HTTP/1.1\r\n\r\n"},
+                           {server,
+                            "HTTP/1.1 304 Not Modified\r\nContent-Length: 9\r\n\r\n"
+                            "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"}}),
+                ElementsAre("GET /a #1", "GET /b #1", "304 for GET /a #1", "404 for GET /b #1"));
+}
+
+TEST(requests, redis_replies_are_not_matched_once_they_can_be_switched_off) {
+    EXPECT_THAT(labels_in({{client, "*3\r\n$6\r\nCLIENT\r\n$5\r\nREPLY\r\n$3\r\nOFF\r\n"},
+                           {server, "-ERR\r\n"}})
+                    .back(),
+                "from port 80 #1");
+}
+
 TEST(requests, grpc_messages_are_named_after_their_method) {
     const auto frame = [](char type, char flags, const std::string& body) {
         return big_endian_bytes(body.size(), 3) + type + flags + big_endian_bytes(1, 4) + body;

@@ -25,15 +25,15 @@ void program_records::on_unsynced(node_id id, const disk_operation& operation) {
     });
     if (entry == files.end())
         entry = files.insert(entry, {id, world_.now(), std::string(operation.file)});
-    std::uint64_t kept = 0;
+    std::uint64_t kept_sectors = 0;
     for (std::uint64_t sector = 1; operation.kept && sector <= operation.sectors(); ++sector)
-        kept += operation.kept(sector) ? 1 : 0;
-    entry->is_partly_kept = entry->is_partly_kept || kept != 0;
-    if (kept == operation.sectors()) return;
+        kept_sectors += operation.kept(sector) ? 1 : 0;
+    entry->is_partly_kept = entry->is_partly_kept || kept_sectors != 0;
+    if (kept_sectors == operation.sectors()) return;
     if (operation.verb != disk_verb::write) {
         ++entry->changes;
     } else {
-        entry->bytes += operation.bytes - std::min(operation.bytes, kept * sector_bytes);
+        entry->bytes += operation.bytes - std::min(operation.bytes, kept_sectors * sector_bytes);
     }
 }
 

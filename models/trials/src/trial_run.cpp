@@ -21,6 +21,7 @@
 #include "request_sites.hpp"
 #include "stalls/thread_visits.hpp"
 #include "timeline_recorder.hpp"
+#include "trial_needs.hpp"
 
 namespace partita::detail {
 namespace {
@@ -35,56 +36,6 @@ result<void> apply_custom(const prepared_schedule& schedule, world& simulation,
             return status;
     }
     return {};
-}
-
-/// A hash that differs between almost all schedules.
-std::uint64_t salt_of(const prepared_schedule& schedule) {
-    std::uint64_t salt = schedule.seed;
-    for (const prepared_step& each : schedule.steps) {
-        const auto* const wait = std::get_if<wait_step>(&each);
-        const std::int64_t time = wait == nullptr ? 1 : wait->duration.count();
-        salt = mix_bits(salt + static_cast<std::uint64_t>(time));
-    }
-    return salt;
-}
-
-race_log* races_for(const trial_query& query) {
-    if (query.contents != wanted::offers) return nullptr;
-    for (const fault_kind each :
-         {fault_kind::order, fault_kind::local_order, fault_kind::delay, fault_kind::reordering})
-        if (query.plan->reverses(each)) return query.races;
-    return nullptr;
-}
-
-bool skips_unobservable(const trial_query& query) {
-    return query.contents == wanted::offers && query.plan->skips_unobservable;
-}
-
-/// A decision of a search has no label, so a trial with such a stall must ask at every site.
-survey_depth survey_for(const prepared_schedule& schedule, std::span<const decision> decisions,
-                        const trial_query& query) {
-    const auto is_stall = [&](const decision& it) {
-        const site_action* const action = schedule.actions.find(it.action);
-        return action != nullptr && action->kind == fault_kind::stall;
-    };
-    if (std::ranges::any_of(decisions, is_stall) ||
-        (query.contents == wanted::offers && query.plan->allows(fault_kind::stall)))
-        return survey_depth::offers;
-    if (query.contents == wanted::survey) return survey_depth::all;
-    return query.contents == wanted::sites ? survey_depth::neighbours : survey_depth::none;
-}
-
-bool needs_repetition(const prepared_schedule& schedule, const trial_query& query) {
-    return schedule.application->bounds.repeats_max > duration{0} ||
-           (skips_unobservable(query) && query.plan->allows(fault_kind::crash));
-}
-
-decision_set concatenated(const decision_set& first, std::span<const decision> second) {
-    decision_set decisions;
-    decisions.reserve(first.size() + second.size());
-    decisions.insert(decisions.end(), first.begin(), first.end());
-    decisions.insert(decisions.end(), second.begin(), second.end());
-    return decisions;
 }
 
 std::uint32_t overlapping_in(const history& commands) {
@@ -193,7 +144,7 @@ class trial_run final : private venue, private trial_control {
                 (void)world_.run_until([this] { return world_.is_connected(); },
                                        later(world_.now(), bound));
             }
-            if (has_begun_steps_) begin_timeline();
+            if (has_begun_steps_) steps_start_ = world_.now();
             driver_.run();
         });
         outcome report = std::move(driver_.output);
@@ -323,8 +274,6 @@ class trial_run final : private venue, private trial_control {
         world_.after(time, [this] { gate_.is_suspended = suspension_.covers(world_.now()); });
     }
 
-    void begin_timeline() { steps_start_ = world_.now(); }
-
     void add_assertions(outcome& report) const {
         report.assertions = schedule_.application->assertions_in(world_.trace());
         for (assertion_status& each : report.assertions)
@@ -417,7 +366,7 @@ class trial_run final : private venue, private trial_control {
     }
 
     void allow_deviations(bool allowed) override {
-        if (allowed && !std::exchange(has_begun_steps_, true)) begin_timeline();
+        if (allowed && !std::exchange(has_begun_steps_, true)) steps_start_ = world_.now();
         gate_.is_open = allowed;
         if (!allowed) nemesis_.waits().end_all();
         if (!allowed && requests_) requests_->end_omissions();

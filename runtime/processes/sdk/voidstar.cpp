@@ -1,5 +1,5 @@
-// The library that the SDKs of Antithesis load from /usr/lib/libvoidstar.so. It runs inside programs
-// with any C library, so it needs none, and makes its system calls itself.
+// The library that the SDKs of Antithesis load from /usr/lib/libvoidstar.so. It runs inside
+// programs with any C library, so it needs none, and makes its system calls itself.
 #include <fcntl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>

@@ -134,18 +134,19 @@ program_report sdk_guidance(const json_reader& body) {
 std::optional<program_report> short_report(const json_reader& message) {
     for (const std::string_view key : {"always", "sometimes", "reachable", "unreachable"}) {
         if (!message.has(key)) continue;
-        message.expect_keys({key}, {"ok", "details", "location"});
+        message.expect_keys({key}, {"ok", "hit", "details", "location"});
         const bool has_condition = key == "always" || key == "sometimes";
         if (!has_condition && message.has("ok"))
-            message.expect_keys({key}, {"details", "location"});
+            message.expect_keys({key}, {"hit", "details", "location"});
         const bool is_always = key == "always" || key == "unreachable";
-        const bool is_evaluated = !has_condition || message.has("ok");
+        const bool is_evaluated = (!has_condition || message.has("ok")) &&
+                                  (!message.has("hit") || flag_in(message["hit"]));
         return program_assertion{
             .name = name_in(message[key]),
             .kind = is_always ? assertion_kind::always : assertion_kind::sometimes,
             .must_be_reached = key != "unreachable",
             .is_evaluated = is_evaluated,
-            .condition = has_condition ? is_evaluated && flag_in(message["ok"]) : !is_always,
+            .condition = is_evaluated && (has_condition ? flag_in(message["ok"]) : !is_always),
             .location = location_in(message),
             .details = details_in(message)};
     }
@@ -169,6 +170,25 @@ program_report suspension_in(const json_reader& seconds) {
         std::chrono::duration_cast<duration>(std::chrono::duration<long double>(time))};
 }
 
+/// Python writes numbers that JSON does not have. They become strings.
+std::string with_quoted_infinities(std::string_view line) {
+    std::string text;
+    bool is_in_string = false;
+    while (!line.empty()) {
+        std::size_t size = is_in_string && line.front() == '\\' ? 2 : 1;
+        if (line.front() == '"') is_in_string = !is_in_string;
+        std::string_view quote;
+        for (const std::string_view each : {"NaN", "Infinity", "-Infinity"}) {
+            if (is_in_string || !line.starts_with(each)) continue;
+            size = each.size();
+            quote = "\"";
+        }
+        text.append(quote).append(line.substr(0, size)).append(quote);
+        line.remove_prefix(std::min(size, line.size()));
+    }
+    return text;
+}
+
 program_report report_in(const json_reader& message) {
     if (message.has("antithesis_assert")) return sdk_assertion(message["antithesis_assert"]);
     if (message.has("antithesis_guidance")) return sdk_guidance(message["antithesis_guidance"]);
@@ -185,7 +205,8 @@ result<program_report> parse_report(std::string_view line) {
     constexpr std::size_t depth_max = 256;
     constexpr std::size_t quoted_bytes_max = 200;
     if (line.find_first_not_of(" \t\r") == std::string_view::npos) return program_report{};
-    return read_json(line, "the report `" + without_controls(line, quoted_bytes_max) + "`",
+    return read_json(with_quoted_infinities(line),
+                     "the report `" + without_controls(line, quoted_bytes_max) + "`",
                      {.noun = "a report", .depth_max = depth_max}, report_in);
 }
 

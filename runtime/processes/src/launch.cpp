@@ -56,8 +56,7 @@ launch launch_of(const program& target, const std::vector<std::string>& command)
         "PATH=" + directories + (directories.empty() ? "" : ":") + std::string(usual_search_path),
         "HOME=" + std::string(protocol::working_directory), "LANG=C.UTF-8", "TZ=UTC",
         "PYTHONDONTWRITEBYTECODE=1",
-        // The instructions rdrand and rdseed cannot be trapped. These libraries can be told not to
-        // use them.
+        // rdrand and rdseed cannot be trapped, but these libraries can do without them.
         "OPENSSL_ia32cap=~0x4000000000000000:~0x40000", "SYSTEMD_RDRAND=0",
         "PARTITA_REPORT=" + messages, "ANTITHESIS_SDK_LOCAL_OUTPUT=" + messages,
         "ANTITHESIS_OUTPUT_DIR=" + std::string(protocol::report_directory),

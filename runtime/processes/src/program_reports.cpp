@@ -13,7 +13,9 @@ void program_reports::add(context& self, std::string_view line, const trial_reso
         if (!std::exchange(has_invalid_line_, true))
             self.note(invalid_report{report.error().message});
     } else if (const auto* const assertion = std::get_if<program_assertion>(&*report)) {
-        if (assertions_.emplace(assertion->name, assertion->is_evaluated, assertion->condition)
+        if (assertions_
+                .emplace(assertion->name, assertion->kind, assertion->is_evaluated,
+                         assertion->condition)
                 .second)
             self.note(*assertion);
     } else if (const auto* const guidance = std::get_if<program_guidance>(&*report)) {

@@ -21,7 +21,7 @@ class program_reports {
 
    private:
     /// The name, whether it was evaluated, and its condition.
-    std::set<std::tuple<std::string, bool, bool>> assertions_;
+    std::set<std::tuple<std::string, assertion_kind, bool, bool>> assertions_;
     std::map<std::string, std::int64_t> best_scores_;
     bool has_invalid_line_ = false;
 };

@@ -63,9 +63,9 @@ class cluster_actor final : public process_actor {
         group_.emplace(host(),
                        command_group::machine{
                            [this] { return next_job(); },
-                           [this](context& self, const word_list& command, const job_options& how) {
+                           [this](context& self, const word_list& command, const job_options& job) {
                                boot_once(self);
-                               start_job(self, command, how);
+                               start_job(self, command, job);
                            },
                            [this](context& self, job_id job) { kill_job(self, job); }});
     }
@@ -233,6 +233,7 @@ class cluster_actor final : public process_actor {
         if (group_ && group_->owns(job)) return on_line(self, stream, line);
         constexpr std::size_t lines_max = 3;
         constexpr std::size_t line_bytes_max = 200;
+        check_line(self, line);
         if (options_.logs) self.note(program_output{std::string(line)});
         // The description of the job's end has the last lines of standard error.
         if (stream != output_stream::standard_output || line.empty()) return;
@@ -240,15 +241,19 @@ class cluster_actor final : public process_actor {
         if (last_output_.size() > lines_max) last_output_.pop_front();
     }
 
-    // ---- the program ----
-
-    void on_line(context& self, output_stream stream, std::string_view line) override {
+    void check_line(context& self, std::string_view line) {
         constexpr std::size_t quoted_bytes_max = 400;
         const auto matches = [&](const line_pattern& it) { return it.matches(line); };
         if (!has_forbidden_line_ && std::ranges::any_of(host().forbidden_lines, matches)) {
             has_forbidden_line_ = true;
             self.note(forbidden_line{without_controls(line, quoted_bytes_max)});
         }
+    }
+
+    // ---- the program ----
+
+    void on_line(context& self, output_stream stream, std::string_view line) override {
+        check_line(self, line);
         if (host().role != host_role::server && options_.prints_history &&
             stream == output_stream::standard_output) {
             self.note(history_line{std::string(line)});

@@ -64,6 +64,10 @@ std::optional<finding> judge_by_model(const cluster_check& check, const name_map
         throw unusable_output(printed.error().message +
                               "; a client prints only its history to standard output");
     }
+    // A misspelt function would leave its operations unchecked.
+    const bool lacks_function = std::ranges::any_of(check.functions, [&](const std::string& it) {
+        return std::ranges::count(*printed, it, &client_operation::function) == 0;
+    });
     std::erase_if(*printed, [&](const client_operation& it) {
         return !check.functions.empty() && std::ranges::count(check.functions, it.function) == 0;
     });
@@ -75,6 +79,8 @@ std::optional<finding> judge_by_model(const cluster_check& check, const name_map
     if (!outcome) throw unusable_output("output of the clients: " + outcome.error().message);
     if (outcome->verdict == verdict::violated) return finding_of(outcome, operations);
     if (is_cut_short) return std::nullopt;
+    if (lacks_function && !facts.is_disturbed)
+        throw bound_reached{"no client printed one of the functions of the check"};
     if (std::ranges::count(*printed, response_kind::ok, &client_operation::outcome) == 0)
         throw bound_reached{no_success_kind};
     return finding_of(outcome);

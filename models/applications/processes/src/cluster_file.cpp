@@ -49,6 +49,35 @@ labelled_line labelled(const word_line& line) {
     return {line.number, key, label.size() == 2 ? lower_case(label[1]) : "", {rest, words.end()}};
 }
 
+/// Quotes the pattern of each `forbid` line, whose backslashes, quotes and blanks are its own.
+std::string with_quoted_patterns(std::string_view text) {
+    constexpr std::string_view blanks = " \t\r\n";
+    std::string quoted;
+    bool is_continued = false;
+    while (!text.empty()) {
+        const std::string_view line =
+            text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+        text.remove_prefix(line.size());
+        const std::size_t colon = line.find(':');
+        const word_list label = words_in(lower_case(std::string(line.substr(0, colon))));
+        const std::size_t start = line.find_first_not_of(blanks, colon + 1);
+        const std::size_t last = line.find_last_not_of(blanks);
+        if (is_continued || colon == line.npos || start == line.npos || label.empty() ||
+            label.front() != "forbid") {
+            quoted += line;
+            is_continued = last != line.npos && line[last] == '\\' &&
+                           !line.substr(line.find_first_not_of(blanks)).starts_with('#');
+            continue;
+        }
+        std::string_view pattern = line.substr(start, last + 1 - start);
+        if (pattern.size() > 2 && pattern.front() == '\'' && pattern.back() == '\'')
+            pattern = pattern.substr(1, pattern.size() - 2);
+        quoted +=
+            std::string(line.substr(0, colon)) + ": " + shell_line({std::string(pattern)}) + "\n";
+    }
+    return quoted;
+}
+
 /// Returns the name in `NAME=value`.
 result<std::string> assigned_name(const std::string& word) {
     constexpr std::string_view letters =
@@ -399,7 +428,7 @@ std::size_t cluster_layout::node_count() const {
 
 result<std::shared_ptr<const cluster_file>> cluster_file::parse(
     const application_file& source, const std::vector<parameter>& reserved) {
-    const auto lines = shell_words(source.text, source.path);
+    const auto lines = shell_words(with_quoted_patterns(source.text), source.path);
     if (!lines) return tl::unexpected(lines.error());
     if (lines->empty() || lower_case(shell_line(lines->front().words)) != "app processes")
         return bad_input(source.path + ": expected `app processes` as the first line");

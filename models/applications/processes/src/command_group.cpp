@@ -18,8 +18,10 @@ void command_group::start_clients(context& self) {
 }
 
 void command_group::start_final_clients(context& self) {
-    if (const template_command* const usual = host_.tests.usual_last())
-        waiting_.push_back(last_.value_or(launch{{usual->path}, usual->name, usual}));
+    if (const template_command* const usual = host_.tests.usual_last()) {
+        if (!last_) last_ = launch{{usual->path}, usual->name, usual};
+        waiting_.push_back(*last_);
+    }
     start_all(self, host_.final_clients);
 }
 

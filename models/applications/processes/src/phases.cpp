@@ -19,7 +19,8 @@ bool is_failed_exit(const trace& log, const traced_event& event) {
     return end && end->is_failure;
 }
 
-/// Waits until each node has made a Note; an empty node_id stands for any node. Throws bound_reached at a failed job or a failed program.
+/// Waits until each node has made a Note; an empty node_id stands for any node. Throws
+/// bound_reached at a failed job or a failed program.
 template <described Note>
 void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<node_id> nodes,
                  std::string_view failure = setup_failed) {

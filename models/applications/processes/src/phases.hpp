@@ -15,7 +15,8 @@ struct setup_end {};
 PARTITA_MESSAGE(setup_end)
 
 /// Waits for the set-up of all machines and for the servers, runs the `setup:` commands and a
-/// template's `first_` command, syncs the disks and starts the clients. Throws bound_reached if any of that fails.
+/// template's `first_` command, syncs the disks and starts the clients. Throws bound_reached if
+/// any of that fails.
 void set_up_cluster(live_trial&, const cluster_layout&, const settings&);
 
 /// If the set-up of this trial has not ended, describes why. `failure` is how the trial ended.

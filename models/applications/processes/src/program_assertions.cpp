@@ -35,12 +35,18 @@ bool is_reserved_property(std::string_view name) {
 /// Finds the first assertion that fails, or with a name only that one.
 std::optional<finding> check_assertions(const trace& log, const name_map& hosts,
                                         const std::optional<std::string>& name) {
+    std::map<std::string, assertion_kind> kinds;
     for (const traced_event& each : log.events()) {
         const std::string host = each.kind == event_kind::note ? host_name(hosts, each.node) : "";
         if (const auto invalid = note_in<invalid_report>(log, each))
             throw unusable_output(host + ": " + invalid->problem);
         const auto assertion = note_in<program_assertion>(log, each);
-        if (!assertion || !assertion->is_violated()) continue;
+        if (!assertion) continue;
+        if (kinds.try_emplace(assertion->name, assertion->kind).first->second != assertion->kind) {
+            throw unusable_output(host + ": \"" + assertion->name +
+                                  "\" is both an always and a sometimes; expected two names");
+        }
+        if (!assertion->is_violated()) continue;
         const std::string property = property_of_assertion(assertion->name);
         if (name && property != *name) continue;
         const std::string text = "\"" + assertion->name + "\" " +

@@ -97,6 +97,10 @@ std::optional<finding> check_recovery(const evidence& facts) {
 property history_property(const std::shared_ptr<const cluster_file>& file, const name_map& hosts,
                           const std::string& name) {
     return {name, "what the clients print passes the file's check", [=](const evidence& facts) {
+                // A name selects the assertion that has it too.
+                if (const auto assertion = one_assertion(name, hosts)) {
+                    if (auto failure = assertion->check(facts)) return failure;
+                }
                 // incomplete_trial() has the better reason why little was printed.
                 const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
                 return check_histories(file->layout(facts.settings)->checks, name, hosts, facts,

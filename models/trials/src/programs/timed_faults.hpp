@@ -15,7 +15,8 @@ namespace partita::detail {
 /// begin before an earlier one, whose site it could move.
 class timed_faults {
    public:
-    /// The faults of a trial whose steps are waits, faults and starts of clients, apart from its undisturbed ones.
+    /// The faults of a trial whose steps are waits, faults and starts of clients, apart from its
+    /// undisturbed ones.
     timed_faults(const application&, const measured_trial&);
 
     /// `length`: nullopt if the fault outlasts the workload; it ends with the steps.

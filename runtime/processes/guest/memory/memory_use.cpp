@@ -23,12 +23,31 @@ constinit shared_state<memory_use_state> memory_use;
 /// the figure that its child inherits.
 bool needs_measurement(long call) {
     constexpr long calls_per_measurement = 64;
-    constexpr std::array<long, 24> calls{
-        SYS_munmap,     SYS_brk,         SYS_madvise,       SYS_mremap,         SYS_exit_group,
-        SYS_execve,     SYS_fork,        SYS_clone,         SYS_nanosleep,      SYS_clock_nanosleep,
-        SYS_pause,      SYS_poll,        SYS_ppoll,         SYS_select,         SYS_pselect6,
-        SYS_epoll_wait, SYS_epoll_pwait, SYS_futex,         SYS_accept,         SYS_accept4,
-        SYS_recvfrom,   SYS_wait4,       SYS_rt_sigsuspend, SYS_rt_sigtimedwait};
+    constexpr std::array<long, 25> calls{SYS_mmap,
+                                         SYS_munmap,
+                                         SYS_brk,
+                                         SYS_madvise,
+                                         SYS_mremap,
+                                         SYS_exit_group,
+                                         SYS_execve,
+                                         SYS_fork,
+                                         SYS_clone,
+                                         SYS_nanosleep,
+                                         SYS_clock_nanosleep,
+                                         SYS_pause,
+                                         SYS_poll,
+                                         SYS_ppoll,
+                                         SYS_select,
+                                         SYS_pselect6,
+                                         SYS_epoll_wait,
+                                         SYS_epoll_pwait,
+                                         SYS_futex,
+                                         SYS_accept,
+                                         SYS_accept4,
+                                         SYS_recvfrom,
+                                         SYS_wait4,
+                                         SYS_rt_sigsuspend,
+                                         SYS_rt_sigtimedwait};
     return ++memory_use->calls % calls_per_measurement == 0 || std::ranges::count(calls, call) != 0;
 }
 
@@ -54,12 +73,22 @@ long touched_bytes_of(const address_space& memory) {
     return bytes;
 }
 
+/// Shared memory that belongs to no file. All processes see the same pages of it.
+long shared_bytes_of(const address_space& memory) {
+    long bytes = 0;
+    for (const auto& [start, range] : memory.ranges()) {
+        if (range.is_shared() && !range.source->file && has(range.protection, PROT_WRITE))
+            bytes += touched_bytes_in(start, range.end);
+    }
+    return bytes;
+}
+
 /// A child shares what it has inherited with its parent, so only its growth counts.
-long bytes_of_job(unsigned job) {
+long private_bytes_of_machine() {
     std::set<std::uint64_t> counted;
     long bytes = 0;
     for (const auto& [id, each] : all_processes()) {
-        if (each.job == job && each.memory && counted.insert(each.memory->identity()).second)
+        if (each.memory && counted.insert(each.memory->identity()).second)
             bytes += std::max(each.memory->touched_bytes - each.memory->inherited_bytes, 0L);
     }
     return bytes;
@@ -68,11 +97,13 @@ long bytes_of_job(unsigned job) {
 }  // namespace
 
 void check_memory_use(const thread& self) {
-    if (self.number == 0 || memory_use->is_reported || !needs_measurement(self.registers[REG_RAX]))
+    if (!self.owner->memory || memory_use->is_reported ||
+        !needs_measurement(self.registers[REG_RAX]))
         return;
     process& owner = *self.owner;
     owner.memory->touched_bytes = touched_bytes_of(*owner.memory);
-    if (bytes_of_job(owner.job) <= machine().memory_bytes_max) return;
+    if (private_bytes_of_machine() + shared_bytes_of(*owner.memory) <= machine().memory_bytes_max)
+        return;
     memory_use->is_reported = true;
     send(protocol::memory_exceeded{}, owner.name);
 }

@@ -2,8 +2,8 @@
 
 #include "../tasks/process.hpp"
 
-// Compares the memory of the node's program with machine().memory_bytes_max. It counts the pages
-// of heaps and stacks that the program has touched, which do not depend on the real machine.
+// Compares the memory of all processes with machine().memory_bytes_max. It counts the pages
+// of heaps and stacks that they have touched, which do not depend on the real machine.
 namespace partita::guest {
 
 /// Call at the beginning of each system call of a machine that has a limit.

@@ -42,20 +42,43 @@ class open_message_file final : public open_file {
         return total;
     }
 
+    /// The beginning of an object may be all that a killed program has written.
+    ~open_message_file() override {
+        if (depth_ == 0) send_message();
+    }
+
    private:
+    /// A message ends with its line, or with its object, because a line end is easily forgotten.
     void add(std::string_view bytes) {
-        for (;;) {
-            const std::string_view part = bytes.substr(0, bytes.find('\n'));
-            line_ += part;
-            if (line_.size() > protocol::data_bytes_max)
+        job_ = this_process().job;
+        for (const char each : bytes) {
+            if (each != '\n') message_ += each;
+            if (message_.size() > protocol::data_bytes_max)
                 reach_limit("message limit: a program has reported a line of more than 1 MiB");
-            if (part.size() == bytes.size()) return;
-            bytes.remove_prefix(part.size() + 1);
-            send(protocol::program_message{this_process().job}, std::exchange(line_, {}));
+            if (each == '\n' || closes_object(each)) send_message();
         }
     }
 
-    std::string line_;  // that has no end yet
+    bool closes_object(char next) {
+        if (std::exchange(is_escaped_, false)) return false;
+        is_escaped_ = is_in_string_ && next == '\\';
+        if (next == '"') is_in_string_ = !is_in_string_;
+        if (is_in_string_) return false;
+        if (next == '{') ++depth_;
+        return next == '}' && depth_ > 0 && --depth_ == 0;
+    }
+
+    void send_message() {
+        if (!message_.empty()) send(protocol::program_message{job_}, std::exchange(message_, {}));
+        depth_ = 0;
+        is_in_string_ = is_escaped_ = false;
+    }
+
+    std::string message_;  // that has no end yet
+    decltype(process::job) job_ = 0;
+    long depth_ = 0;  // of its braces
+    bool is_in_string_ = false;
+    bool is_escaped_ = false;
 };
 
 /// Serves the directory, which takes other files too, and the library.

@@ -5,6 +5,7 @@
 
 #include <partita/runtime/packet_types.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/utf8.hpp>
 
 namespace partita::detail::requests {
@@ -116,13 +117,18 @@ void connection_reader::select_protocol() {
 void connection_reader::add_unknown(std::string_view bytes) {
     const std::string name =
         (sender_ == side::client ? "to port " : "from port ") + std::to_string(port_);
-    parts_.push_back({.name = name,
-                      .ordinal = next_ordinal(name),
-                      .text = name + ": " + std::string(bytes.substr(0, content_bytes_max)),
-                      .begins = true,
-                      .ends = true,
-                      .is_reply = sender_ == side::server,
-                      .is_unknown = true});
+    const std::string_view start = bytes.substr(0, content_bytes_max);
+    // Nearly half of all compressed or encrypted bytes are beyond ASCII, and the rest is noise.
+    const auto high = std::ranges::count_if(start, [](unsigned char it) { return it > '~'; });
+    const bool is_opaque = high * 4 > std::ssize(start) && !is_utf8(start);
+    parts_.push_back(
+        {.name = name,
+         .ordinal = next_ordinal(name),
+         .text = name + ": " + (is_opaque ? counted(bytes.size(), "byte") : std::string(start)),
+         .begins = true,
+         .ends = true,
+         .is_reply = sender_ == side::server,
+         .is_unknown = true});
 }
 
 std::uint64_t connection_reader::next_ordinal(const std::string& name) {

@@ -76,7 +76,10 @@ class http1_decoder final : public decoder {
         const std::string name = std::to_string(parser.status_code) + " for " + request.name;
         sink_->begin(0, name, true);
         sink_->add(0, name + " ");
-        return request.has_empty_reply ? 1 : 0;
+        const bool is_empty = request.has_empty_reply ||
+                              parser.status_code == HTTP_STATUS_NO_CONTENT ||
+                              parser.status_code == HTTP_STATUS_NOT_MODIFIED;
+        return is_empty ? 1 : 0;
     }
 
     by_side<http_parser> parsers_;

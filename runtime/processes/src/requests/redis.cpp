@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include <partita/text/encoding.hpp>
 #include <partita/text/number.hpp>
 
 #include "decoder.hpp"
@@ -11,11 +12,13 @@
 namespace partita::detail::requests {
 namespace {
 
+constexpr std::string_view silencing_command = "clientreply";
+
 class redis_decoder final : public decoder {
    public:
     bool read(side sender, std::string_view bytes, message_sink& sink) override {
         direction& own = directions_[sender];
-        while (!bytes.empty()) {
+        while (!bytes.empty() && !is_lost_) {
             if (own.bulk_bytes != 0) {
                 bytes.remove_prefix(read_bulk(sender, bytes, sink));
             } else if (!own.end_mark.empty()) {
@@ -29,7 +32,7 @@ class redis_decoder final : public decoder {
                 if (!read_line(sender, std::exchange(own.line, {}), sink)) return false;
             }
         }
-        return open_.size() <= open_requests_max;
+        return !is_lost_ && open_.size() <= open_requests_max;
     }
 
    private:
@@ -83,7 +86,7 @@ class redis_decoder final : public decoder {
         constexpr std::string_view mark_prefix = "$EOF:";
         if (line.ends_with('\r')) line.pop_back();
         direction& own = directions_[sender];
-        if (line.empty()) return true;  // a sign of life, or the end of a bulk string
+        if (line.empty()) return true;  // a heartbeat, or the end of a bulk string
         if (!own.is_open) begin_message(sender, line, sink);
         const char type = line.front();
         if (line.starts_with(mark_prefix)) {
@@ -113,6 +116,8 @@ class redis_decoder final : public decoder {
 
     void add_text(side sender, std::string_view text, message_sink& sink) {
         direction& own = directions_[sender];
+        if (sender == side::client && command_start_.size() < silencing_command.size())
+            command_start_ += text.substr(0, silencing_command.size() - command_start_.size());
         if (own.is_named) return sink.add(0, text);
         append_content(own.first_word, text);
     }
@@ -150,11 +155,17 @@ class redis_decoder final : public decoder {
             own.elements_left.pop_back();
         if (!own.elements_left.empty()) return sink.add(0, " ");
         own.is_open = false;
+        // Some commands now get no reply, so a reply cannot be matched with its command.
+        if (sender == side::client &&
+            lower_case(std::exchange(command_start_, {})) == silencing_command)
+            is_lost_ = true;
         sink.end(0);
     }
 
     by_side<direction> directions_;
     std::deque<std::string> open_;  // commands that await their reply
+    std::string command_start_;     // the first words of the open command, without blanks
+    bool is_lost_ = false;
     bool is_streaming_ = false;
     bool awaits_copy_ = false;  // a replica has asked for the data
 };

@@ -59,7 +59,7 @@ struct stop_conditions {
 };
 
 struct thread_stop {
-    enum class cause : std::uint8_t { call, breakpoint, step, tick, dying };
+    enum class cause : std::uint8_t { call, breakpoint, single_step, tick, dying };
 
     cause reason = cause::call;
     std::int32_t process = 0;

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <algorithm>
+#include <span>
+
+#include "generate.hpp"
+#include "stalls/thread_visits.hpp"
+#include "trial_run.hpp"
+
+// What a trial must record, given its schedule and the question that it answers.
+namespace partita::detail {
+
+/// A hash that differs between almost all schedules.
+inline std::uint64_t salt_of(const prepared_schedule& schedule) {
+    std::uint64_t salt = schedule.seed;
+    for (const prepared_step& each : schedule.steps) {
+        const auto* const wait = std::get_if<wait_step>(&each);
+        const std::int64_t time = wait == nullptr ? 1 : wait->duration.count();
+        salt = mix_bits(salt + static_cast<std::uint64_t>(time));
+    }
+    return salt;
+}
+
+inline race_log* races_for(const trial_query& query) {
+    if (query.contents != wanted::offers) return nullptr;
+    for (const fault_kind each :
+         {fault_kind::order, fault_kind::local_order, fault_kind::delay, fault_kind::reordering})
+        if (query.plan->reverses(each)) return query.races;
+    return nullptr;
+}
+
+inline bool skips_unobservable(const trial_query& query) {
+    return query.contents == wanted::offers && query.plan->skips_unobservable;
+}
+
+/// A decision of a search has no label, so a trial with such a stall must ask at every site.
+inline survey_depth survey_for(const prepared_schedule& schedule,
+                               std::span<const decision> decisions, const trial_query& query) {
+    const auto is_stall = [&](const decision& it) {
+        const site_action* const action = schedule.actions.find(it.action);
+        return action != nullptr && action->kind == fault_kind::stall;
+    };
+    if (std::ranges::any_of(decisions, is_stall) ||
+        (query.contents == wanted::offers && query.plan->allows(fault_kind::stall)))
+        return survey_depth::offers;
+    if (query.contents == wanted::survey) return survey_depth::all;
+    return query.contents == wanted::sites ? survey_depth::neighbours : survey_depth::none;
+}
+
+inline bool needs_repetition(const prepared_schedule& schedule, const trial_query& query) {
+    return schedule.application->bounds.repeats_max > duration{0} ||
+           (skips_unobservable(query) && query.plan->allows(fault_kind::crash));
+}
+
+inline decision_set concatenated(const decision_set& first, std::span<const decision> second) {
+    decision_set decisions;
+    decisions.reserve(first.size() + second.size());
+    decisions.insert(decisions.end(), first.begin(), first.end());
+    decisions.insert(decisions.end(), second.begin(), second.end());
+    return decisions;
+}
+
+}  // namespace partita::detail
