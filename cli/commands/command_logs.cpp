@@ -48,7 +48,8 @@ std::vector<log_entry> entries_of(const timeline& run) {
     for (const timeline_event& each : run.events) {
         add_lines_before(each.number);
         const bool is_fault =
-            is_one_of(each.kind, fault, crash, restart, pause, resume, disk_fault);
+            is_one_of(each.kind, fault, crash, restart, pause, resume, disk_fault) ||
+            (!each.request.empty() && (each.arrow == "late" || each.arrow == "lost"));
         const bool is_note = each.kind == note && !each.clause.empty();
         if (!is_operation[each.number] &&
             ((!is_fault && !is_note) || each.minor || each.restarts_at_once))

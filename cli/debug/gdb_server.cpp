@@ -101,7 +101,7 @@ void gdb_server::on_stop(const thread_stop& stop) {
         return pass_breakpoint(stop);
     if (!is_own) return;
     if (stop.reason == breakpoint) return report(stop.thread, SIGTRAP, "swbreak:;");
-    if (stop.reason == step) return report(stop.thread, SIGTRAP);
+    if (stop.reason == single_step) return report(stop.thread, SIGTRAP);
     if (stop.reason == tick && channel_.is_interrupted()) return report(stop.thread, SIGINT);
     if (stop.reason != dying) return;
     const int signal = WTERMSIG(stop.status);

@@ -10,9 +10,22 @@ namespace partita::cli {
 trial_moment moment_in(const trace& log, node_id id, std::uint64_t event) {
     using enum event_kind;
     const std::span<const traced_event> events = log.events();
+    const auto is_call = [&](std::uint64_t number) {
+        return number != 0 && events[number - 1].node == id &&
+               is_one_of(events[number - 1].kind, send, disk);
+    };
+    const auto ends_program = [&](std::uint64_t number) {
+        if (number > events.size()) return false;
+        const traced_event& it = events[number - 1];
+        return (it.kind == crash && it.node == id) ||
+               (it.kind == fault && it.subject == id && log.reason(it) == "kill");
+    };
+    if (ends_program(event) && is_call(event - 1)) --event;
     const traced_event& target = events[event - 1];
     trial_moment moment{id, event, event};
     if (target.node != id || !is_one_of(target.kind, note, send, disk)) return moment;
+    // A program that ends in a call never stops after it.
+    moment.is_last_call = is_call(event) && ends_program(event + 1);
     const auto begins_work = [&](const traced_event& it) {
         return it.node == id && is_one_of(it.kind, deliver, fire, spawn, restart);
     };
@@ -59,7 +72,9 @@ void moment_finder::advance(const thread_stop* stop) {
     // The end of a process is noted after it, so only its last moment shows it.
     const bool is_dying = moment_.is_death && stop != nullptr &&
                           stop->reason == thread_stop::cause::dying && stop->status != 0;
-    if ((is_dying || events_ >= moment_.event) && machine_->is_halted() &&
+    const bool is_last_stop =
+        moment_.is_last_call && stop != nullptr && events_ + 1 >= moment_.event;
+    if ((is_dying || is_last_stop || events_ >= moment_.event) && machine_->is_halted() &&
         !machine_->processes().empty()) {
         has_halted_ = true;
         machine_->set_stops({});

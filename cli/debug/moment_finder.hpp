@@ -14,7 +14,8 @@ struct trial_moment {
     std::uint64_t event = 0;
     /// The event in which the node's threads begin the work that contains `event`, or `event`.
     std::uint64_t beginning = 0;
-    bool is_death = false;  ///< the event reports the end of a process, which must still exist
+    bool is_death = false;      ///< the event reports the end of a process, which must still exist
+    bool is_last_call = false;  ///< a fault ends the process in the call that causes the event
 };
 
 /// Requires: the trace has the event.

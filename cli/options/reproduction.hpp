@@ -21,7 +21,7 @@ namespace partita::cli {
 [[nodiscard]] counterexample counterexample_of(const application&, schedule, const trial_report&,
                                                std::string strategy, std::string seed = {});
 
-/// Names the sites of a failing schedule by their requests, as far as it then fails in the same way.
+/// Names the sites of a failing schedule by their requests, where it still fails in the same way.
 void name_requests(const application&, schedule& failing, trial_report&, const isolation_options&);
 
 /// Returns the counterexample as a corpus at this path stores it: the path of its application's

@@ -140,7 +140,8 @@ result<void> check_message_types(const application& application, const schedule&
         const std::string problem =
             exists ? "this workload sends no '" + type + "' between nodes" +
                          (sent.empty() ? "" : ", only " + sent)
-                   : "unknown message type '" + type + "': expected one of " + sent;
+                   : "unknown message type '" + type + "': expected one of " + sent +
+                         (application.read_requests ? ", or a request in quotes" : "");
         return fail(error_code::unknown_name, "'" + to_text(line) + "': " + problem);
     }
     return {};

@@ -173,10 +173,10 @@ std::vector<occurrence_report> occurrences_of(const application& app,
         const assertion_status& kind = count.declaration;
         if (!kind.must_be_reached || (kind.is_always && count.evaluated != 0)) continue;
         const std::string place = kind.location.empty() ? "" : " at " + kind.location;
-        const std::string about = kind.is_always ? "an `always` assertion that was not reached"
-                                  : count.evaluated == 0 ? "an assertion that was not reached"
-                                                         : "an assertion";
-        all.push_back({{name, about + place}, count.satisfied});
+        const std::string subject = kind.is_always ? "an `always` assertion that was not reached"
+                                    : count.evaluated == 0 ? "an assertion that was not reached"
+                                                           : "an assertion";
+        all.push_back({{name, subject + place}, count.satisfied});
     }
     return all;
 }

@@ -279,7 +279,13 @@ std::string table_of(const application& application, const schedule& input, cons
         options.describe = [&](const traced_event& event) -> std::optional<std::string> {
             const std::span<const request_part> parts = requests.in(event);
             if (!parts.empty()) return packet_text(event, parts);
-            if (event.type == nullptr || event.kind == event_kind::note) return std::nullopt;
+            if (event.type == nullptr) return std::nullopt;
+            if (event.kind == event_kind::note) {
+                const auto format =
+                    std::ranges::find(application.told, event.type->hash, &told_note::type);
+                if (format == application.told.end()) return std::nullopt;
+                return legible(format->in_words(result.trace.payload(event)));
+            }
             return event.type->name == "tcp_reset" ? packet_text(event, {}) : "";
         };
     }

@@ -67,6 +67,9 @@ std::string difference_sentence(const timeline& original, const neighbour_run& n
     const std::size_t left = neighbour.difference.original;
     const std::size_t right = neighbour.difference.neighbour;
     if (left == 0 && right == 0) return " All nodes behave the same.";
+    // The timers and handshakes of a simulated machine mean nothing to the reader.
+    if (original.has_programs && (left == 0 ? neighbour.run[right] : original[left]).minor)
+        return "";
     const auto quote = [](const timeline_event& event) {
         return in_prose(event, quote_bytes_max) + " at " + format_ms(event.at.time_since_epoch());
     };
@@ -349,7 +352,8 @@ std::vector<std::string> paragraphs_of(const diagnosis& why) {
         paragraphs.push_back(std::move(steps));
     if (why.story) std::ranges::copy(why.story->paragraphs, std::back_inserter(paragraphs));
     for (const std::size_t number : why.chain) {
-        if (why.storage && why.run[number].kind == event_kind::restart)
+        if (why.storage && why.result.unsynced.empty() &&
+            why.run[number].kind == event_kind::restart)
             paragraphs.push_back(restart_summary(why, why.run[number]));
     }
     if (const auto traffic = traffic_summary(why.result.trace); traffic && fails && !why.story)

@@ -54,10 +54,10 @@ std::string kind_of_request(const timeline& run, const timeline_event& request) 
     return route_of(run, request) + " " + request.request;
 }
 
-std::map<std::string, int> delivery_counts(const timeline& run) {
+std::map<std::string, int> delivery_counts(const timeline& run, time_point since = {}) {
     std::map<std::string, int> counts;
     for (const timeline_event& each : run.events) {
-        if (is_request(each) && each.kind == event_kind::deliver)
+        if (is_request(each) && each.kind == event_kind::deliver && each.at >= since)
             ++counts[kind_of_request(run, each)];
     }
     return counts;
@@ -73,6 +73,7 @@ class event_selector {
         if (last_ == 0) last_ = run.events.size();
         weigh_faults();
         weigh_operations(cited_operations(run, result));
+        if (result.citation.event != 0) weigh_last_requests(run[result.citation.event], {}, 4);
     }
 
     /// 0 if there is no fault.
@@ -81,11 +82,18 @@ class event_selector {
     void weigh_requests(const timeline& passing) {
         std::map<std::string, int> passing_counts = delivery_counts(passing);
         std::set<std::string> novelties;
+        std::set<std::size_t> senders;
         int losses = 0;
+        int delays = 0;
         for (const timeline_event& each : run_.events) {
             if (!is_request(each) || each.number > last_) continue;
             int& weight = weights_[each.number];
-            weight += weight_per_value * values_.weight_of(each.content);
+            const int value_weight = weight_per_value * values_.weight_of(each.content);
+            weight += value_weight;
+            // What led a node to send a value matters as much as the value.
+            if (value_weight >= weight_min && !each.is_reply && senders.insert(each.from).second)
+                weigh_last_requests(each, 1s, 6);
+            if (each.arrow == "late" && delays++ < 2) weight += weight_near_fault;
             if (each.kind == event_kind::drop) {
                 if (!each.is_heartbeat && losses++ < 3) weight += weight_of_novelty;
                 continue;
@@ -100,7 +108,9 @@ class event_selector {
 
     [[nodiscard]] std::vector<std::size_t> select() {
         constexpr std::size_t events_max = 32;
+        constexpr std::size_t events_min = 22;
         constexpr int weight_per_repeat = 45;
+        std::map<std::pair<std::string, std::uint32_t>, int> repeats;
         std::vector<std::size_t> candidates;
         for (std::size_t number = 1; number < weights_.size(); ++number) {
             if (run_[number].named) weights_[number] += weight_of_violation;
@@ -118,6 +128,12 @@ class event_selector {
                 return it == best || weights_[it] < weight_min;
             });
         }
+        // A short story has room for all that was said last, such as both halves of a race.
+        for (std::size_t number = last_; number > 0 && chosen.size() < events_min; --number) {
+            const timeline_event& each = run_[number];
+            if (is_request(each) && !each.is_heartbeat && repeats[series_of(run_, each)]++ < 3)
+                chosen.insert(number);
+        }
         return {chosen.begin(), chosen.end()};
     }
 
@@ -126,25 +142,28 @@ class event_selector {
         using enum event_kind;
         bool is_active = false;  // a fault has begun that only the end of the steps may end
         std::set<std::string> disk_effects;
-        const timeline_event* last_fault = nullptr;
+        std::map<std::size_t, time_point> kills;  // the latest of each column
         for (const timeline_event& each : run_.events) {
             if (each.number > last_) break;
             // One fault takes one line.
             if (each.kind == disk_fault && !disk_effects.insert(each.sentence()).second) continue;
-            if (each.kind == note && last_fault != nullptr && last_fault->reason == "kill" &&
-                last_fault->at == each.at && last_fault->subject == each.column)
+            if (const auto kill = kills.find(each.column);
+                each.kind == note && kill != kills.end() && kill->second == each.at) {
+                kills.erase(kill);
                 continue;
-            if (each.kind == fault) last_fault = &each;
+            }
+            if (each.reason == "kill" && each.subject) kills[*each.subject] = each.at;
             const bool is_effect = is_one_of(each.kind, crash, restart, pause, resume, disk_fault);
             const bool is_first_start = first_fault_ == 0 && each.at == time_point{};
             const bool is_note =
                 each.kind == note && !each.minor && !each.clause.empty() && !is_first_start;
+            if (is_note && first_fault_ != 0 && !each.named) weigh_surroundings(each, each.column);
             if (is_note && first_fault_ != 0) weights_[each.number] += weight_near_fault;
             if (is_note) weights_[each.number] += weight_min + values_.weight_of(each.clause);
             if (each.minor || (each.kind != fault && !is_effect)) continue;
             if (first_fault_ == 0) first_fault_ = each.number;
             const bool is_end = each.reason == "resolve_all";
-            if (std::exchange(is_active, !is_end) || !is_end)
+            if (std::exchange(is_active, !is_end && !each.restarts_at_once) || !is_end)
                 weights_[each.number] = is_end ? weight_near_fault : weight_of_fault;
             if (each.restarts_at_once || each.reason == "stall") weights_[each.number] = 0;
             if (is_effect || each.subject)
@@ -176,6 +195,19 @@ class event_selector {
         sync_weight = 0;
         for (std::size_t number = fault.number + 1; number <= last_ && weight > 0; ++number)
             weigh(number, weight, sync_weight);
+    }
+
+    /// The last requests of the event's node, or of its sender if it is a request itself.
+    void weigh_last_requests(const timeline_event& event, std::optional<duration> age_max,
+                             int count) {
+        const std::size_t column = is_request(event) ? event.from : event.column;
+        for (std::size_t number = event.number - 1; number > 0 && count > 0; --number) {
+            const timeline_event& each = run_[number];
+            if (age_max && event.at - each.at > *age_max) break;
+            if (!is_request(each) || each.is_heartbeat || !involves(each, column)) continue;
+            weights_[number] = std::max(weights_[number], weight_within_operation);
+            --count;
+        }
     }
 
     /// The requests of a cited operation, and those that its server makes in the meantime.
@@ -210,20 +242,21 @@ class event_selector {
 
 /// Something that is never sent has no event, although it is often the cause.
 std::string missing_requests(const timeline& run, const timeline& passing,
-                             const story_values& values) {
+                             const story_values& values, time_point first_fault) {
     constexpr std::size_t listed_max = 4;
     constexpr std::size_t request_bytes_max = 90;
-    std::map<std::string, int> kinds = delivery_counts(run);
+    std::map<std::string, int> kinds = delivery_counts(run, first_fault);
     std::map<std::string, int> contents;
     for (const timeline_event& each : run.events) {
         if (is_request(each) && each.kind == event_kind::deliver)
             ++contents[route_of(run, each) + " " + each.content];
     }
-    std::map<std::string, int> passing_kinds = delivery_counts(passing);
+    std::map<std::string, int> passing_kinds = delivery_counts(passing, first_fault);
     std::vector<std::pair<int, std::string>> missing;
     std::set<std::pair<std::string, std::uint32_t>> listed;
     for (const timeline_event& each : passing.events) {
         if (!is_request(each) || each.kind != event_kind::deliver || each.is_heartbeat) continue;
+        if (each.at < first_fault) continue;
         if (each.at > run.events.back().at) break;
         const std::string text = route_of(passing, each) + " " + each.content;
         const std::string kind = kind_of_request(passing, each);
@@ -288,23 +321,27 @@ std::vector<std::string> unsynced_paragraphs(const outcome& result, const name_m
             by_crash[{each.at, host_name(hosts, each.node)}].push_back(std::move(text));
     }
     std::vector<std::string> paragraphs;
+    std::map<std::string, std::string> first_hosts;  // by what they have lost
     for (auto& [crash, files] : by_crash) {
         if (files.size() > files_max) {
             const std::string others = "more in " + counted(files.size() - files_max, "other file");
             files.resize(files_max);
             files.push_back(others);
         }
+        const auto [first, is_new] = first_hosts.try_emplace(joined(files, "; "), crash.second);
         paragraphs.push_back("The disk of " + crash.second + " loses data at " +
                              format_ms(crash.first.time_since_epoch()) + ": " +
-                             joined(files, "; ") + ".");
+                             (is_new ? first->first : "the same as " + first->second) + ".");
     }
     return paragraphs;
 }
 
 std::string story_sentence(const timeline& run, const timeline_event& event) {
     if (!is_request(event)) return event.clause.empty() ? event.sentence() : event.clause;
-    return route_of(run, event) + (event.kind == event_kind::drop ? " LOST: " : ": ") +
-           event.content;
+    const char* const fate = event.kind == event_kind::drop ? " LOST: "
+                             : event.arrow == "late"        ? " LATE: "
+                                                            : ": ";
+    return route_of(run, event) + fate + event.content;
 }
 
 }  // namespace
@@ -319,7 +356,9 @@ program_story tell_story(const timeline& run, const outcome& result, const timel
                         unsynced_paragraphs(result, hosts)};
     std::ranges::move(silence_paragraphs(run, passing, events.first_fault()),
                       std::back_inserter(story.paragraphs));
-    if (std::string text = missing_requests(run, passing, values); !text.empty())
+    const time_point first_fault =
+        events.first_fault() == 0 ? time_point{} : run[events.first_fault()].at;
+    if (std::string text = missing_requests(run, passing, values, first_fault); !text.empty())
         story.paragraphs.push_back(std::move(text));
     return story;
 }
@@ -354,8 +393,10 @@ std::string format_story(const timeline& run, const program_story& story, std::s
     const auto add_lines_before = [&](std::size_t number) {
         for (; line != story.lines.end() && run.lines[*line].events_before < number; ++line) {
             const timeline_line& each = run.lines[*line];
+            std::string words(without_timestamp(each.text));
+            if (words.starts_with("\\t")) words.replace(0, 2, "  ");
             add("| " + std::string(number_width, ' '), each.at,
-                run.columns[each.column].name + ": " + std::string(without_timestamp(each.text)));
+                run.columns[each.column].name + ": " + words);
         }
     };
     for (const std::size_t number : story.events) {

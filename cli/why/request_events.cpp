@@ -41,6 +41,7 @@ class request_describer {
         const bool is_loss = packet.kind == event_kind::drop;
         if (packet.type->name == "tcp_reset" || (packet.type->name == "tcp_connect" && is_loss))
             event.request = event.content;
+        event.is_reply = packet.type->name == "tcp_reset";
         for (const request_part& part : parts) {
             // A request appears when it is complete, unless it is a stream that never ends.
             const bool is_stream = !complete_.contains(key_of(packet, part));

@@ -30,7 +30,7 @@ int signs_of_trouble(std::string_view line) {
                             std::ranges::count_if(others, occurs));
 }
 
-/// The last line of a program before a fault strikes it shows what it was doing.
+/// The last line of a program before its fault shows what it was doing.
 void add_interrupted_lines(const timeline& run, std::set<std::size_t>& chosen) {
     constexpr std::chrono::milliseconds moment(50);
     for (const timeline_event& each : run.events) {
@@ -57,14 +57,16 @@ void add_last_words(const timeline& run, const outcome& result, std::set<std::si
     constexpr std::chrono::milliseconds moment(20);
     const std::uint64_t number = result.citation.event;
     const std::string& property = result.violation->property;
-    if (number == 0 || (property != "exits" && property != "children")) return;
+    const bool is_forbidden = property == "logs";
+    if (number == 0 || (!is_forbidden && property != "exits" && property != "children")) return;
     const timeline_event& end = run[number];
     std::vector<std::size_t> lines;
     std::size_t first = 0;
     for (std::size_t index = 0; index < run.lines.size(); ++index) {
         const timeline_line& each = run.lines[index];
-        if (each.column != end.column || each.events_before >= number ||
-            end.at - each.at > moment || each.text.find_first_not_of(" ^~") == std::string::npos)
+        if (each.column != end.column || (each.events_before >= number && !is_forbidden) ||
+            each.at > end.at + moment || end.at - each.at > moment ||
+            each.text.find_first_not_of(" ^~") == std::string::npos)
             continue;
         const std::string start = lower_case(each.text.substr(0, each.text.find_first_of(" :")));
         if (start == "panic" || start == "fatal" || start == "traceback") first = lines.size();

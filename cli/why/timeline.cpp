@@ -321,11 +321,12 @@ void add_operations(timeline& run, const outcome& result) {
 
 void add_lines(timeline& run, const outcome& result, std::map<node_id, std::size_t>& columns) {
     const std::span<const traced_event> events = result.trace.events();
+    const bool has_history = printed_history(result.trace).has_value();
     for (const printed_line& each : result.printed) {
         const auto note = each.events_before < events.size()
                               ? note_in<history_line>(result.trace, events[each.events_before])
                               : std::nullopt;
-        if (!note || note->line != each.text)
+        if (!has_history || !note || note->line != each.text)
             run.lines.push_back(
                 {each.events_before, each.at, columns[each.node], legible(each.text)});
     }

@@ -102,7 +102,7 @@ struct timeline {
 /// Requires: a full trace. All texts of the result are legible().
 [[nodiscard]] timeline timeline_of(const application&, const schedule&, const outcome&);
 
-/// The indices of the operations that the violation cites, in its order, and the edges between them.
+/// The indices of the operations that the violation cites, in its order, and their edges.
 [[nodiscard]] citation cited_operations(const timeline&, const outcome&);
 
 /// The operation without its outcome: `n1 write x 1`.

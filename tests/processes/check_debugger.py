@@ -1,5 +1,6 @@
 """`partita debug`: `check_debugger.py PARTITA [TEST...]`."""
 import pathlib
+import re
 import shutil
 import subprocess
 import unittest
@@ -46,6 +47,12 @@ class Native(DebuggerCase):
         text = self.read_core("backtrace", "frame 4", "print total")
         self.assertIn("add (amount=3", text)
         self.assertIn("$1 = 6", text)
+
+    def test_at_a_kill_it_stops_in_the_process_that_is_killed(self):
+        write("a.schedule", "app processes cluster=a.cluster", "sleep 5",
+              "kill db at write total #2 for 1ms")
+        event = re.findall(r"SIGKILL\)  \(event (\d+)", self.partita("logs", "a.schedule", code=1))
+        self.assertIn("add (amount=2", self.gdb("break add", "continue", at=event[0]))
 
     def test_why_has_the_backtrace(self):
         self.assertRegex(self.text("why", "a.schedule", code=1), r"SIGABRT.*add.*counter\.cpp:14")

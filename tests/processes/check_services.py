@@ -82,6 +82,12 @@ class Explanations(ServiceCase):
         entries = json.loads(self.partita("logs", "lost.schedule", "--json", code=1))
         self.assertEqual(len(entries), len(lines))
 
+    def test_a_cluster_file_stands_for_its_trial_without_faults(self):
+        write("oops.py", "print('hello')", "{}['key']")
+        file = self.cluster("node: sleep 1000", "client: python3 oops.py", "forbid: ^Traceback")
+        self.assertIn("KeyError", self.text("why", file, code=1).split("Events that lead")[1])
+        self.assertIn("| hello", self.text("logs", file, code=1))
+
     def test_text_of_a_program_stays_text(self):
         write("odd.py", "import sys", r"print('\x1b[2J</script><b>error', file=sys.stderr)",
               "sys.exit(1)")

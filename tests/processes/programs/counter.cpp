@@ -1,4 +1,4 @@
-// A server with two threads for a debugger to stop in. It crashes when `total` reaches its argument.
+// A server with two threads for a debugger to stop in. It aborts at the total in its argument.
 #include <fcntl.h>
 #include <unistd.h>
 
