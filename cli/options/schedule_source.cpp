@@ -102,7 +102,9 @@ result<const application*> load_for(const session& invocation, stored_schedule& 
         parameters[key] = locate_file(invocation, read, blank, parameters[key]);
     } else if (is_file(read.name) && load_application(invocation, blank, read.name)) {
         // It is that file itself, and stands for a trial without faults.
-        read.schedule = {.application = {.name = blank.name, .parameters = {{key, read.name}}}};
+        parameters = {{key, read.name}};
+        read.schedule.steps.clear();
+        read.schedule.deviations.clear();
         read.story.reset();
     } else {
         return fail(error_code::bad_input,

@@ -77,7 +77,7 @@ class Explanations(ServiceCase):
         places = [next(index for index, it in enumerate(lines) if text in it)
                   for text in ("GET /charges", "crashes", "TimeoutError", "charged twice")]
         self.assertEqual(places, sorted(places))
-        self.assertNotIn("will try again",
+        self.assertNotIn("TimeoutError",
                          self.text("logs", "lost.schedule", "--node=payments", code=1))
         entries = json.loads(self.partita("logs", "lost.schedule", "--json", code=1))
         self.assertEqual(len(entries), len(lines))
