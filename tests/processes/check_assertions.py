@@ -51,6 +51,10 @@ class Assertions(AssertingCase):
         self.search(file, "--property=three")
         self.assertIn("four", self.search(file, "--property=four", code=2))
 
+    def test_an_assertion_that_is_not_selected_does_not_end_the_trial(self):
+        file = self.client(REPORT + "report(always='ignored', ok=False)\ntime.sleep(20)")
+        self.assertIn("verdict: holds", self.search(file, "--property=exits"))
+
     def test_a_search_names_what_never_happened(self):
         file = self.client(REPORT + "report(sometimes='rare', ok=False)\nreport(reachable='near')\n"
                                     "report(always='declared')\nreport(maximize='size', value=3)")

@@ -33,6 +33,8 @@ struct twin_question {
     partita::schedule schedule;
     std::uint64_t event = 0;                 ///< event whose line to return, from 1; 0 for none
     std::optional<application_file> file{};  ///< of the application, so that it is not read again
+    /// If it is the only one. A trial ends when its verdict is known, so this affects the trace.
+    std::optional<std::string> property{};
 };
 struct twin_answer {
     std::uint64_t trace_hash = 0;
@@ -40,7 +42,7 @@ struct twin_answer {
     std::string line{};
 };
 
-PARTITA_MESSAGE(twin_question, schedule, event, file)
+PARTITA_MESSAGE(twin_question, schedule, event, file, property)
 PARTITA_MESSAGE(twin_answer, trace_hash, lines, line)
 
 bool can_start_twin = false;
@@ -52,6 +54,21 @@ bool are_process_arguments(int argc, char** argv) {
     std::string arguments;
     for (int index = 0; index < argc; ++index) arguments += std::string(argv[index]) + '\0';
     return !arguments.empty() && arguments == all;
+}
+
+twin_question question_about(const application& app, const schedule& trial, std::uint64_t event) {
+    twin_question question{trial, event, app.file};
+    if (app.properties.size() == 1 && !app.properties.front().usual)
+        question.property = app.properties.front().name;
+    return question;
+}
+
+void keep_only(application& app, const std::string& name) {
+    std::erase_if(app.properties, [&](const property& it) { return it.name != name; });
+    if (app.properties.empty() && app.named_property) {
+        if (auto assertion = app.named_property(name)) app.properties.push_back(*assertion);
+    }
+    for (property& each : app.properties) each.usual = nullptr;
 }
 
 twin_answer answer_to(const application& application, const twin_question& question) {
@@ -128,7 +145,7 @@ divergence divergence_of(const application& application, sampled_trial trial, tw
     const outcome local = run_isolated(application, trial.schedule, options);
     const auto events = local.trace.events();
     wait_beyond(std::time(nullptr));  // the clock may be the cause
-    const auto remote = twin.ask({trial.schedule, 1, application.file});
+    const auto remote = twin.ask(question_about(application, trial.schedule, 1));
     std::uint64_t index = 0;
     while (remote && index < std::min(events.size(), remote->lines.size()) &&
            name_hash(local.trace.line(events[index])) == remote->lines[index]) {
@@ -137,7 +154,7 @@ divergence divergence_of(const application& application, sampled_trial trial, tw
     if (!remote || (index == events.size() && index == remote->lines.size())) {
         return {0, "trace hash " + to_hex(trial.trace_hash), "trace hash " + to_hex(twin_hash)};
     }
-    const auto reply = twin.ask({trial.schedule, index + 1, application.file});
+    const auto reply = twin.ask(question_about(application, trial.schedule, index + 1));
     const std::string nothing = "(nothing)";
     const std::string line = index < events.size() ? local.trace.line(events[index]) : nothing;
     return with_source({index + 1, line, reply && !reply->line.empty() ? reply->line : nothing},
@@ -162,7 +179,7 @@ std::optional<nondeterminism> compare_with_twin(const application& application,
     }
     wait_beyond(start_time);
     for (const sampled_trial& each : trials) {
-        const auto answer = twin->ask({each.schedule, 0, application.file});
+        const auto answer = twin->ask(question_about(application, each.schedule, 0));
         if (!answer) return std::nullopt;
         if (answer->trace_hash == each.trace_hash) continue;
         return nondeterminism{each.schedule,
@@ -191,6 +208,7 @@ bool serve_as_twin(int argc, char** argv, const std::vector<application>& applic
                     request.file ? app->load(*request.file) : result<application>(*app);
                 if (!described) return true;
                 loaded = *described;
+                if (request.property) keep_only(*loaded, *request.property);
             }
             if (!parent.write_all(frame_of(answer_to(*loaded, request)).bytes())) return true;
         }
