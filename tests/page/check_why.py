@@ -143,6 +143,17 @@ def check_faults(pages: Pages) -> None:
         assert pages.count("#sheet " + shape) > 0, kind
 
 
+def check_service(pages: Pages) -> None:
+    cluster = SCENARIOS.parents[1] / "examples/service/test.cluster"
+    pages.open(f"app processes cluster={cluster}\nsleep 4\n"
+               'reset payments at send payments -> alice "200 for POST /charges" #1')
+    assert pages.browser.text("h1").startswith('The assertion "No purchase is charged twice"')
+    assert pages.browser.text("#story").count('alice -> payments: POST /charges') == 2
+    assert "POST /charges" in pages.browser.text("#sheet")
+    assert " debug " in pages.browser.text("#until"), pages.browser.text("#until")
+    assert pages.page.stat().st_size < 1_500_000
+
+
 def check_controls(pages: Pages) -> None:
     pages.open(LOST_COMMIT)
     text = pages.browser.text
@@ -238,7 +249,7 @@ def main(program: str, folder: str | None = None) -> int:
                 take_pictures(pages, pathlib.Path(folder))
                 time_large_pages(pages)
             for check in (check_controls, check_applications, check_faults, check_details,
-                          check_text_stays_text):
+                          check_service, check_text_stays_text):
                 check(pages)
             check_log(pages.browser)
         finally:

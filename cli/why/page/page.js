@@ -290,6 +290,7 @@ at("schedule").textContent = data.schedule;
 at("replay").textContent = data.replay;
 for (const text of data.paragraphs) setProse(d3.select("#findings").append("p").node(), text);
 if (data.story) {
+  detailChoice.value = "chain";  // the disk operations of programs would hide their requests
   const card = d3.select("#threads").append("section").attr("class", "card");
   card.append("h2").text(data.storyHeading);
   card.append("pre").attr("id", "story").attr("tabindex", 0).text(data.story);
