@@ -70,7 +70,7 @@ class Input(ClusterCase):
                      "check: register")
         write("a", "app processes cluster=a.cluster nodes=1", "sleep 1")
         text = self.partita("why", "a", "--log-stderr", code=1)
-        self.assertRegex(text, r"> \d+ +c1 returns \(line 4\): process 1 read : ok 5")
+        self.assertRegex(text, r"> \d+ +[\d.]+s c1 returns \(line 4\): process 1 read : ok 5")
         self.assertIn("n1 prints up", self.partita("replay", "a", "--log-stderr", code=1))
         bars = self.partita("why", "a", "--format=history-svg", code=1)
         self.assertIn("1. process 1 write 4", bars)
@@ -323,7 +323,8 @@ class Storing(ClusterCase):
         exported = self.report("corpus", "export", entry, "--out=out")["files"][0]
         self.partita("corpus", "import", exported, "--corpus=copy.db")
         copy = self.report("corpus", "show", entry, "--corpus=copy.db")
-        self.assertTrue(copy["inputs"].pop("landmarks"))
+        for name in ("landmarks", "files", "processor", "search-path"):
+            self.assertTrue(copy["inputs"].pop(name))
         self.assertEqual(copy["inputs"], {"cluster": file.read_text(), "disk": "ext4",
                                           "sync-time": "1ms"})
         self.assertNotIn("has changed", self.text("replay", entry, code=1))

@@ -85,8 +85,9 @@ class Neighbours(EditCase):
     def test_fixed_says_that_the_trace_changed_and_how_much_was_tried(self) -> None:
         self.store_at_edge()
         name = self.regress("fix 1", *FEW, code=0)["name"]
-        self.assertEqual(self.partita("regress", *FEW).splitlines()[:2], [
+        self.assertEqual(self.partita("regress", *FEW).splitlines()[:3], [
             f"{name}  trace changed, fixed  history: lost element",
+            "    the file edit is not as it was when the counterexample was stored",
             "    tried 12 neighbouring schedules: the failure does not occur"])
 
     def test_a_fix_may_remove_the_site_of_a_fault(self) -> None:

@@ -140,7 +140,7 @@ while True: link.send(bytes(1 << 20)), time.sleep(0.01)""")
         """Stored schedules refer to these packets by their type and number."""
         file = self.servers(ACCEPT + "peer.send(peer.recv(9)), peer.close()",
                             CONNECT + "link.send(b'a'), link.recv(9), link.close()")
-        packets = re.findall(r"tcp_(\w+ -> n\d)", self.partita("trace", file))
+        packets = re.findall(r"tcp_(\w+ -> n\d)", self.partita("trace", file, "--all"))
         self.assertEqual(packets, ["connect -> n1", "accept -> n2", "data -> n1", "data -> n2",
                                    "close -> n2", "close -> n1", "ack -> n1", "ack -> n2"])
 

@@ -102,7 +102,10 @@ class Isolation(Case):
         pathlib.Path("original").write_text("a")
         file = self.servers("print(*sorted(os.environ), os.open('new', os.O_CREAT))\n"
                             "open('original', 'a').write('b')\nprint(open('original').read())")
-        self.assertEqual(self.printed(file), ["HOME LANG PATH PYTHONDONTWRITEBYTECODE TZ 3", "ab"])
+        self.assertEqual(self.printed(file), [
+            "ANTITHESIS_OUTPUT_DIR ANTITHESIS_SDK_LOCAL_OUTPUT ANTITHESIS_STOP_FAULTS HOME LANG "
+            "OPENSSL_ia32cap PARTITA_REPORT PATH PYTHONDONTWRITEBYTECODE SYSTEMD_RDRAND TZ 3",
+            "ab"])
         self.assertEqual(sorted(os.listdir()), ["0.py", "a.cluster", "original"])
         self.assertEqual(pathlib.Path("original").read_text(), "a")
 

@@ -71,6 +71,7 @@ class Explanations(ServiceCase):
         self.assertIn("alice: will try again", events)
         self.assertEqual(events.count("payments crashes"), 1)
         self.assertNotIn("tcp_", events)
+        self.assertEqual(self.report("why", "lost.schedule", code=1)["verdict"], "violated")
 
     def test_logs_merges_the_nodes_with_the_faults(self):
         lines = self.partita("logs", "lost.schedule", code=1).splitlines()

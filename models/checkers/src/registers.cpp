@@ -227,8 +227,10 @@ check_outcome initial_read(const register_view& view, std::uint32_t read, std::u
     std::string text = quote(read_index) + " returned the initial value, although it knew of ";
     text += quote(write_index) + ". ";
     text += path_text(view, shortest_path(graph, write, read, meter), quote);
-    return violated("read of the initial value after a write", text, {read_index, write_index},
-                    meter);
+    check_outcome outcome =
+        violated("read of the initial value after a write", text, {read_index, write_index}, meter);
+    outcome.edges = {{write_index, read_index}};
+    return outcome;
 }
 
 }  // namespace partita::detail
