@@ -10,14 +10,15 @@ function(partita_manual_section)
     string(REPLACE "REQUIRED " "REQUIRED  " text "${text}")  # two spaces end the name of an entry
     string(REPLACE "-" "\\-" text "${text}")
     string(REPLACE "'" "\\(aq" text "${text}")
-    string(REGEX REPLACE "\n([A-Z][a-z]+:)" "\n.PP\n\\\\fB\\1\\\\fR" text "${text}")
+    string(REGEX REPLACE "\n(Commands [A-Za-z ]+:|[A-Z][a-z]+:)" "\n.PP\n\\\\fB\\1\\\\fR" text
+                         "${text}")
     string(REGEX REPLACE "\n  ([^ \n]+( [^ \n]+)*)  +" "\n.TP\n\\\\fB\\1\\\\fR\n\\\\&" text
                          "${text}")
     string(REGEX REPLACE "  +" " " text "${text}")
     string(REGEX REPLACE "\n\n+" "\n" text "${text}")
     string(JOIN " " title partita ${ARGV})
     file(APPEND ${page} ".SS ${title}\n${text}")
-    string(REGEX MATCH "Subcommands:.*" commands "${help}")
+    string(REGEX MATCH "\n(Subcommands:|Commands ).*" commands "${help}")
     string(REGEX MATCHALL "\n  [a-z]+" commands "${commands}")
     list(TRANSFORM commands STRIP)
     foreach(command IN LISTS commands)
@@ -27,7 +28,7 @@ endfunction()
 
 set(page ${share}/man/man1/partita.1)
 file(WRITE ${page} ".TH PARTITA 1\n.SH NAME\n"
-     "partita \\- deterministic simulation and fault injection for distributed actors\n"
+     "partita \\- deterministic simulation and fault injection for servers and actors\n"
      ".SH DESCRIPTION\n")
 partita_manual_section()
 file(APPEND ${page} ".SH SEE ALSO\n/usr/share/doc/partita/docs/README.md\n")

@@ -19,13 +19,14 @@
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include "commands.hpp"
+#include "help_groups.hpp"
 
 namespace partita::cli {
 namespace {
 
 constexpr const char* program_about =
-    "Runs a distributed application with a virtual clock and network, searches its faults and "
-    "message orders, and reports the smallest schedule that violates a property.\n"
+    "Runs unchanged servers, or C++ actors, with a virtual clock, network and disk. Searches their "
+    "faults, and reports a short schedule that violates a property. Also checks histories.\n"
     "Exit codes: 0 holds, 1 violated, 2 bad input, 3 nondeterminism, 4 inconclusive.";
 
 std::string name_of(int argc, char** argv) {
@@ -205,6 +206,7 @@ int run_words(session invocation, std::vector<std::string> words, const optional
     try {
         root.parse(words);
     } catch (const CLI::CallForHelp&) {
+        group_help(root);
         print(help_text(root));
     } catch (const CLI::CallForVersion&) {
         print(build_in_words() + "\n");

@@ -16,12 +16,15 @@ struct why_arguments {
     std::string target;
     std::optional<std::string> html;
     std::string format = "text";
+    bool json = false;
     bool log_stderr = false;
     worker_options workers;
     std::string corpus;
 };
 
 int explain(const session& invocation, const why_arguments& args) {
+    if (args.json && args.format != "text" && args.format != "json")
+        throw failure("--json: expected no other --format");
     const isolation_options isolation = isolation_of(args.workers);
     why_subject trial;
     int code = exit_code::holds;
@@ -36,7 +39,8 @@ int explain(const session& invocation, const why_arguments& args) {
         if (args.log_stderr && !trial.words.empty()) trial.words.emplace_back("--log-stderr");
         code = exit_code_of(replay);
     }
-    const why_format& format = *std::ranges::find(why_formats(), args.format, &why_format::name);
+    const why_format& format =
+        *std::ranges::find(why_formats(), args.json ? "json" : args.format, &why_format::name);
     // An export has no place for notices, such as that the schedule was repaired.
     if (!format.file.empty()) std::ranges::for_each(trial.notices, complain);
     const diagnosis why = (args.html || format.has_findings ? diagnose : describe_trial)(trial);
@@ -57,6 +61,7 @@ void add_why(declaration& parser, session& invocation) {
     std::vector<std::string> formats;
     for (const why_format& each : why_formats()) formats.emplace_back(each.name);
     command.choice({"--format", "FORMAT", "One of " + joined(formats)}, formats, args.format);
+    command.toggle("--json", "Short for --format json", args.json);
     command.toggle("--log-stderr", "Include the standard error of nodes that are programs",
                    args.log_stderr);
     declare(command, args.workers, false);

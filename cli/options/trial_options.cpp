@@ -143,8 +143,8 @@ bool is_unaltered(const trial_options& options) {
 
 void declare(declaration& parser, trial_options& options) {
     parser.path({options.files ? "TARGET" : "APP", "",
-                 options.files ? "An application (see list), or a schedule file"
-                               : "An application (see list)",
+                 options.files ? "An application (see list), a cluster file or a schedule file"
+                               : "An application (see list), or a cluster file",
                  true},
                 options.target);
     parser.word({"--nodes", "N", "Number of nodes, n1 to nN"}, options.nodes);

@@ -44,11 +44,20 @@ void expect_narrow_help(const test_directory& here, const std::string& command) 
         EXPECT_LE(line.size(), 80U) << command << ": " << line;
         if (lists_commands && line.starts_with("  ") && line[2] != ' ')
             expect_narrow_help(here, command + " " + words(line).front());
-        lists_commands = lists_commands || line == "Subcommands:";
+        lists_commands = lists_commands || line == "Subcommands:" || line.starts_with("Commands ");
     }
 }
 
 TEST(program, all_help_fits_80_columns) { expect_narrow_help(test_directory(), ""); }
+
+TEST(program, help_groups_every_command_and_long_lists_of_options) {
+    const test_directory here;
+    const auto commands = here.call(words("--help"));
+    EXPECT_TRUE(contains(commands.out, "Commands to find bugs:\n  run ")) << commands;
+    EXPECT_FALSE(contains(commands.out, "Subcommands:")) << commands;
+    const auto options = here.call(words("exhaust --help"));
+    EXPECT_TRUE(contains(options.out, "Faults:\n  --kinds ")) << options;
+}
 
 TEST(program, a_long_example_continues_as_in_a_shell) {
     const auto run = test_directory().call_function(
