@@ -41,6 +41,7 @@ inline void add_peer_results(measurements& results, const peer_suite& peer) {
     char line[512];
     while (std::fgets(line, sizeof line, output.get()) != nullptr) {
         // name,iterations,real_time,cpu_time,time_unit,bytes_per_second,items_per_second,...
+        if (line[0] != '"') continue;  // only the names of results are quoted
         std::istringstream fields(line);
         std::string field;
         std::string name;
