@@ -16,6 +16,8 @@ cpack --config "$build/CPackConfig.cmake" -B "$folder" \
 tar -C root -xf root.tar --exclude './dev/*'
 ls root/usr/share/{man/man1/partita.1,bash-completion/completions/partita} \
     root/usr/share/doc/partita/{copyright,docs/installing.md,examples/consumer/main.cpp}
+test -x root/usr/share/doc/partita/examples/processes/redis_client.py
+test -x root/usr/share/doc/partita/deploy/campaign/on_slurm
 found=$(chroot root partita exhaust lampson-2pc --no-save) && status=0 || status=$?
 echo "$found"
 grep -q "all explored" <<<"$found"
