@@ -2,6 +2,11 @@
 # Only in the release build.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
+add_test(NAME docs.every_page_is_in_the_index_and_no_link_is_dead
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/check_index.py
+                 ${PROJECT_SOURCE_DIR})
+set_tests_properties(docs.every_page_is_in_the_index_and_no_link_is_dead PROPERTIES LABELS docs)
+
 if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_test(
         NAME docs.tutorial_examples_match_their_output
