@@ -158,7 +158,7 @@ std::optional<finding> check_histories(const std::vector<cluster_check>& checks,
         } catch (const bound_reached& reason) {
             bound = reason;
         }
-    if (bound) throw bound_reached{*bound};
+    if (bound) throw bound_reached{bound->which};
     return std::nullopt;
 }
 
