@@ -1,6 +1,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/session.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/one_property.hpp>
 
 namespace partita::cli {
 
@@ -14,17 +15,9 @@ result<const application*> find_application(const session& invocation, std::stri
 }
 
 result<application> focused(const application& app, const std::string& property) {
+    if (auto restricted = with_one_property(app, property)) return std::move(*restricted);
     std::vector<std::string> names;
     for (const auto& each : app.properties) names.push_back(each.name);
-    application copy = app;
-    std::erase_if(copy.properties, [&](const auto& each) { return each.name != property; });
-    for (auto& each : copy.properties) each.usual = nullptr;
-    if (!copy.properties.empty()) return copy;
-    if (auto assertion = app.named_property ? app.named_property(property) : std::nullopt) {
-        copy.properties.push_back(std::move(*assertion));
-        copy.selected_assertion = property;
-        return copy;
-    }
     return fail_unknown("unknown property '" + property + "' of application " + app.name, names);
 }
 

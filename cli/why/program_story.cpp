@@ -30,6 +30,13 @@ constexpr int weight_within_operation = 180;
 constexpr int weight_per_value = 3;
 constexpr int weight_min = 100;
 
+// How many requests are preferred for each reason.
+constexpr int lost_requests_max = 3;
+constexpr int late_requests_max = 2;
+constexpr int requests_before_violation = 4;
+constexpr int requests_before_value = 6;  // within a second
+constexpr int alike_requests_max = 3;     // among those that only fill a short story
+
 bool is_request(const timeline_event& event) {
     return !event.request.empty() && is_one_of(event.kind, event_kind::deliver, event_kind::drop) &&
            event.origin != 0;
@@ -73,7 +80,8 @@ class event_selector {
         if (last_ == 0) last_ = run.events.size();
         weigh_faults();
         weigh_operations(cited_operations(run, result));
-        if (result.citation.event != 0) weigh_last_requests(run[result.citation.event], {}, 4);
+        if (result.citation.event != 0)
+            weigh_last_requests(run[result.citation.event], {}, requests_before_violation);
     }
 
     /// 0 if there is no fault.
@@ -92,10 +100,10 @@ class event_selector {
             weight += value_weight;
             // What led a node to send a value matters as much as the value.
             if (value_weight >= weight_min && !each.is_reply && senders.insert(each.from).second)
-                weigh_last_requests(each, 1s, 6);
-            if (each.arrow == "late" && delays++ < 2) weight += weight_near_fault;
+                weigh_last_requests(each, 1s, requests_before_value);
+            if (each.arrow == "late" && delays++ < late_requests_max) weight += weight_near_fault;
             if (each.kind == event_kind::drop) {
-                if (!each.is_heartbeat && losses++ < 3) weight += weight_of_novelty;
+                if (!each.is_heartbeat && losses++ < lost_requests_max) weight += weight_of_novelty;
                 continue;
             }
             const std::string kind = kind_of_request(run_, each);
@@ -131,7 +139,8 @@ class event_selector {
         // A short story has room for all that was said last, such as both halves of a race.
         for (std::size_t number = last_; number > 0 && chosen.size() < events_min; --number) {
             const timeline_event& each = run_[number];
-            if (is_request(each) && !each.is_heartbeat && repeats[series_of(run_, each)]++ < 3)
+            if (is_request(each) && !each.is_heartbeat &&
+                repeats[series_of(run_, each)]++ < alike_requests_max)
                 chosen.insert(number);
         }
         return {chosen.begin(), chosen.end()};

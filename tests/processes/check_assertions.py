@@ -57,11 +57,22 @@ class Assertions(AssertingCase):
 
     def test_a_search_names_what_never_happened(self):
         file = self.client(REPORT + "report(sometimes='rare', ok=False)\nreport(reachable='near')\n"
-                                    "report(always='declared')\nreport(maximize='size', value=3)")
+                                    "report(always='declared')")
         text = self.search(file)
         self.assertIn("sometimes rare: NEVER in 4 trials", text)
         self.assertIn("sometimes near: in 4 of 4 trials", text)
         self.assertIn("declared: NEVER in 4 trials (an `always` assertion that was not", text)
+
+    def test_a_search_builds_on_a_trial_with_a_better_number(self):
+        write("count.sh", "starts=$(($(cat starts 2>/dev/null || echo 0) + 1))",
+              "echo $starts > starts",
+              """printf '{"%s": "starts", "value": %s}' $1 $starts >> $PARTITA_REPORT""",
+              "while sleep 1; do : > tick; done")
+        # A restart only raises the number, so no trial improves on the minimum.
+        for goal in ("maximize", "minimize"):
+            file = self.cluster(f"node: sh count.sh {goal}", "client: sleep 5", "faults: kill")
+            shapes = self.report("explore", file, "--seed=1", "--trials=60")["tested"]["shapes"]
+            self.assertEqual("new output" in shapes, goal == "maximize")
 
     def test_the_library_and_the_files_take_the_messages_of_the_sdks(self):
         message = sdk_message("one leader", "always", True, True, False)

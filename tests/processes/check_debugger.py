@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import unittest
 
-from case import HERE
+from case import HERE, PARTITA
 from cluster_case import ClusterCase, write
 
 UNCHANGED = "as without the debugger"
@@ -54,6 +54,15 @@ class Native(DebuggerCase):
         event = re.findall(r"SIGKILL\)  \(event (\d+)", self.partita("logs", "a.schedule", code=1))
         self.assertIn("add (amount=2", self.gdb("break add", "continue", at=event[0]))
 
+    def test_a_debugger_can_connect_to_a_socket(self):
+        with subprocess.Popen([PARTITA, "debug", "a.schedule", "--listen=socket"],
+                              stderr=subprocess.PIPE, text=True) as session:
+            self.assertTrue(any("waiting for a debugger" in it for it in session.stderr))
+            gdb = subprocess.run(["gdb", "-batch", "counter", "--ex=target remote socket",
+                                  "--ex=backtrace"], capture_output=True, text=True)
+            self.assertIn("add (amount=3", gdb.stdout)
+            self.assertIn(UNCHANGED, session.stderr.read())
+
     def test_why_has_the_backtrace(self):
         self.assertRegex(self.text("why", "a.schedule", code=1), r"SIGABRT.*add.*counter\.cpp:14")
 
@@ -65,7 +74,7 @@ class Native(DebuggerCase):
         self.assertFalse(pathlib.Path("total").exists())
 
     def test_bad_arguments_are_refused(self):
-        for option in ("--node=nobody", "--at=999999", "--files=."):
+        for option in ("--node=missing", "--at=999999", "--files=."):
             self.assertEqual(len(self.partita("debug", "a.schedule", option, code=2).splitlines()),
                              1)
 

@@ -21,7 +21,7 @@ TEST(loaded_cluster, takes_a_property_in_cpp) {
         }
         return std::nullopt;
     };
-    app->properties.push_back({"no-audit", "nobody audits the charges", no_audit});
+    app->properties.push_back({"no-audit", "no client audits the charges", no_audit});
     const outcome audited = run(*app, trial);
     ASSERT_TRUE(audited.violation);
     EXPECT_EQ(audited.violation->property, "no-audit");

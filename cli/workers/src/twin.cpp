@@ -13,6 +13,7 @@
 #include <thread>
 
 #include <partita/text/number.hpp>
+#include <partita/trials/one_property.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
 
@@ -61,14 +62,6 @@ twin_question question_about(const application& app, const schedule& trial, std:
     if (app.properties.size() == 1 && !app.properties.front().usual)
         question.property = app.properties.front().name;
     return question;
-}
-
-void keep_only(application& app, const std::string& name) {
-    std::erase_if(app.properties, [&](const property& it) { return it.name != name; });
-    if (app.properties.empty() && app.named_property) {
-        if (auto assertion = app.named_property(name)) app.properties.push_back(*assertion);
-    }
-    for (property& each : app.properties) each.usual = nullptr;
 }
 
 twin_answer answer_to(const application& application, const twin_question& question) {
@@ -207,8 +200,9 @@ bool serve_as_twin(int argc, char** argv, const std::vector<application>& applic
                 const auto described =
                     request.file ? app->load(*request.file) : result<application>(*app);
                 if (!described) return true;
-                loaded = *described;
-                if (request.property) keep_only(*loaded, *request.property);
+                loaded = request.property ? with_one_property(*described, *request.property)
+                                          : *described;
+                if (!loaded) return true;
             }
             if (!parent.write_all(frame_of(answer_to(*loaded, request)).bytes())) return true;
         }
