@@ -14,7 +14,7 @@
 #include "line_pattern.hpp"
 #include "test_template.hpp"
 
-/// The syntax and meaning of a cluster file; see docs/processes.md.
+/// The syntax and meaning of a cluster file; see docs/cluster-files.md.
 namespace partita::detail {
 
 inline constexpr std::size_t cluster_hosts_max = 254;

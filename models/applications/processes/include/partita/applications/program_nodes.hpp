@@ -10,7 +10,7 @@
 /// What all applications share whose nodes are unchanged programs.
 namespace partita {
 
-/// Adds the parameters of a machine (see docs/processes.md), the formats of a process_actor's
+/// Adds the parameters of a machine (see docs/cluster-files.md), the formats of a process_actor's
 /// notes, and the rule that a failure after a program_gap is inconclusive.
 [[nodiscard]] application with_programs(application);
 
