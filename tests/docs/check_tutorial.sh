@@ -8,8 +8,11 @@ shift 4
 rm -rf "$work"
 mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
-pages=(tutorial/README tutorial/own-property properties model-state workloads searches campaigns)
-pages+=(any-program why tutorial/web-service)
+pages=(tutorial/README tutorial/own-property properties model-state fault-tests searches campaigns)
+pages+=(maelstrom why tutorial/web-service)
+pages+=(checking)
+# Only CI installs the servers.
+if command -v redis-server >/dev/null; then pages+=(cluster-files); fi
 for page in "${pages[@]}"; do
     "$python" "$source/tests/docs/run_tutorial.py" "$source/docs/$page.md" "$work/$page" \
         "CMAKE_PREFIX_PATH=$work/prefix" "PATH=$work/prefix/bin:$PATH" "$@"
