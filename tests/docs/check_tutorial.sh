@@ -8,8 +8,8 @@ shift 4
 rm -rf "$work"
 mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
-pages=(tutorial/README tutorial/own-property properties model-state fault-tests searches campaigns)
-pages+=(maelstrom why tutorial/web-service checking)
+pages=(tutorial/README tutorial/own-property properties model-state fault-tests exhaust campaigns)
+pages+=(maelstrom why tutorial/web-service checking scenarios replay)
 # Only CI installs the servers.
 if command -v redis-server >/dev/null; then pages+=(cluster-files); fi
 for page in "${pages[@]}"; do
