@@ -213,6 +213,13 @@ TEST_F(posix_disk, a_kept_write_carries_the_earlier_bytes_of_its_sector) {
     EXPECT_EQ(after_crash({"write log #2"}), (listing{{"log", "AAAABBBB"}}));
 }
 
+TEST_F(posix_disk, a_kept_hole_carries_the_earlier_bytes_of_its_sector) {
+    const inode_number file = create_durable("log", "AAAA");
+    write(file, 4, "BBBB");
+    disk.submit(request::punch{.file = file, .offset = 0, .bytes = 2});
+    EXPECT_EQ(after_crash({"write log #3"}), (listing{{"log", std::string(2, '\0') + "AABBBB"}}));
+}
+
 TEST_F(posix_disk, a_kept_entry_is_lost_with_its_directory) {
     create("log", "", make_directory("db"));
     EXPECT_EQ(after_crash({"create db:log #1"}), listing{});

@@ -226,10 +226,14 @@ void durable_disk::store(const content_change& change) {
     const bool removes_data = is_punch || change.size < file.content.size();
     if (!is_punch) file.content.resize(change.size);
     if (!removes_data) return;
-    // Clearing a part of a sector writes all of it.
+    // Clearing a part of a sector writes all of it. In the last sector of the file, that includes
+    // bytes that an earlier, lost write has appended.
     const byte_range sectors = widened(change.range, sector_bytes);
-    file.content.assign({sectors.begin, std::min(sectors.end, file.content.size())},
-                        change.extents);
+    const std::uint64_t size = file.content.size();
+    const std::uint64_t last_sector_end = widened({0, size}, sector_bytes).end;
+    const std::uint64_t data_end = std::max(size, std::min(last_sector_end, change.size));
+    if (sectors.begin < data_end)
+        file.content.assign({sectors.begin, std::min(sectors.end, data_end)}, change.extents);
 }
 
 /// Gives whole sectors the content that they had after a write.
