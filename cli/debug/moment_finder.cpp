@@ -45,6 +45,7 @@ event_id moment_finder::record(const trace_event& event) {
 }
 
 void moment_finder::on_boot(inspected_machine& machine) {
+    if (machine_ != nullptr) on_shutdown(*machine_);
     machine_ = &machine;
     is_armed_ = false;
     advance(nullptr);
@@ -60,7 +61,8 @@ void moment_finder::on_idle() {
     if (afterwards) afterwards(nullptr);
 }
 
-void moment_finder::on_shutdown() {
+void moment_finder::on_shutdown(inspected_machine& machine) {
+    if (&machine != machine_) return;
     machine_ = nullptr;
     if (has_halted_ && at_shutdown) std::exchange(at_shutdown, nullptr)();
 }

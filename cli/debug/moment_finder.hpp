@@ -43,7 +43,7 @@ class moment_finder final : public observer, public machine_inspector {
     void on_boot(inspected_machine&) override;
     void on_stop(const thread_stop&) override;
     void on_idle() override;
-    void on_shutdown() override;
+    void on_shutdown(inspected_machine&) override;
 
    private:
     void advance(const thread_stop*);

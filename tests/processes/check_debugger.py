@@ -73,6 +73,14 @@ class Native(DebuggerCase):
         self.partita("debug", "a.schedule", "--shell=rm total; exit 7", code=7)
         self.assertFalse(pathlib.Path("total").exists())
 
+    def test_a_node_can_be_examined_after_an_immediate_restart(self):
+        write("db.py", "import time", "print('up', file=open('log', 'a'), flush=True)",
+              "while True: time.sleep(1)")
+        write("a.schedule", "app processes cluster=" + self.cluster("node db: python3 db.py"),
+              "sleep 5", "restart db at write log #1")
+        self.partita("debug", "a.schedule", "--node=db", "--files=disk")
+        self.assertEqual([it.read_text() for it in pathlib.Path("disk").rglob("log")], ["up\n"])
+
     def test_bad_arguments_are_refused(self):
         for option in ("--node=missing", "--at=999999", "--files=."):
             self.assertEqual(len(self.partita("debug", "a.schedule", option, code=2).splitlines()),

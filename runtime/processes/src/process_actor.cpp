@@ -69,7 +69,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     session(const session&) = delete;
     session& operator=(const session&) = delete;
     ~session() {
-        if (inspector_ != nullptr) inspector_->on_shutdown();
+        if (inspector_ != nullptr) inspector_->on_shutdown(*this);
         if (node_ != nullptr && node_->machine() == this) node_->set_machine(nullptr);
     }
 

@@ -102,8 +102,9 @@ class machine_inspector {
     virtual void on_stop(const thread_stop&) = 0;
     /// The machine has handled an event, and all its threads wait.
     virtual void on_idle() = 0;
-    /// The machine has lost power, or the trial has ended.
-    virtual void on_shutdown() = 0;
+    /// The machine has lost power, or the trial has ended. After an immediate restart, this may
+    /// follow on_boot() of the next incarnation.
+    virtual void on_shutdown(inspected_machine&) = 0;
 
    protected:
     ~machine_inspector() = default;
