@@ -2,3 +2,4 @@
 add_subdirectory(checker)
 add_subdirectory(consumer)
 add_subdirectory(simulation)
+add_subdirectory(two_phase_commit)

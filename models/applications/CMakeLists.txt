@@ -1,5 +1,7 @@
 # The stock applications, one folder per family.
-partita_add_library(applications PRECOMPILED trials PUBLIC partita::trials partita::checkers
+add_subdirectory(commit)
+partita_add_library(applications PRECOMPILED trials
+                    PUBLIC partita::trials partita::checkers partita::commit
                     PRIVATE partita::sqlite SQLite::SQLite3)
 add_subdirectory(libraft)
 add_subdirectory(maelstrom)

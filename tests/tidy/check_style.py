@@ -39,6 +39,8 @@ USES = {
     "corpus": {"schedules"},
     "models/checkers": {"schedules"},
     "models/trials": WORLD | {"checkers"},
+    "models/histories": TRIALS,
+    "models/exploration": TRIALS,
     "models/asking": TRIALS,
     "models/applications": TRIALS | {"sqlite", "processes"},
     "cli/workers": TRIALS,

@@ -27,11 +27,6 @@ std::string member_text(const history_value& pair) {
 
 }  // namespace
 
-std::string_view to_text(response_kind kind) {
-    constexpr std::array names{"ok", "fail", "unknown"};
-    return names.at(static_cast<std::size_t>(kind));
-}
-
 std::strong_ordering operator<=>(const history_value& left, const history_value& right) {
     if (left.is.index() != right.is.index()) return left.is.index() <=> right.is.index();
     if (const auto* flag = std::get_if<bool>(&left.is)) return *flag <=> std::get<bool>(right.is);

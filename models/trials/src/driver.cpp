@@ -8,7 +8,6 @@
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
-#include <partita/trials/printed_history.hpp>
 
 namespace partita {
 namespace detail {

@@ -3,10 +3,10 @@
 #include <optional>
 #include <utility>
 
+#include <partita/trials/sampling.hpp>
 #include <partita/trials/shaken_heap.hpp>
 
 #include "driver.hpp"
-#include "generate.hpp"
 #include "trial_run.hpp"
 
 namespace partita {

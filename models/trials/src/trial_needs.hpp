@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "generate.hpp"
-#include "stalls/thread_visits.hpp"
+#include "thread_visits.hpp"
 #include "trial_run.hpp"
 
 // What a trial must record, given its schedule and the question that it answers.

@@ -7,19 +7,17 @@
 #include <partita/faults/cluster_boundary.hpp>
 #include <partita/sim/progress.hpp>
 #include <partita/trials/host_names.hpp>
-#include <partita/trials/printed_history.hpp>
 
 #include "behaviour.hpp"
 #include "driver.hpp"
 #include "fault_suspension.hpp"
 #include "gated_chooser.hpp"
-#include "generate.hpp"
 #include "joining.hpp"
 #include "program_records.hpp"
 #include "recording_player.hpp"
 #include "repetition.hpp"
 #include "request_sites.hpp"
-#include "stalls/thread_visits.hpp"
+#include "thread_visits.hpp"
 #include "timeline_recorder.hpp"
 #include "trial_needs.hpp"
 
@@ -292,8 +290,8 @@ class trial_run final : private venue, private trial_control {
         }
         if (threads_ && is_survey_) report.tally.places = threads_->survey();
         report.tally.time = world_.now().time_since_epoch();
-        if (schedule_.application->has_slow_trials)
-            report.tally.operations = printed_operations(world_.trace());
+        if (schedule_.application->operations_in)
+            report.tally.operations = schedule_.application->operations_in(world_.trace());
         const std::vector<command_definition>& commands = schedule_.application->commands;
         report.tally.commands.resize(commands.size());
         for (const operation& each : report.history) {

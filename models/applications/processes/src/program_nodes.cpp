@@ -6,6 +6,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/printed_history.hpp>
 #include <partita/trials/stalls.hpp>
 
 namespace partita {
@@ -102,6 +103,7 @@ application with_programs(application app) {
     app.thread_step_in = thread_step_in;
     app.amend = add_loop_site;
     app.uncontrolled = uncontrolled_in_programs;
+    app.operations_in = printed_operations;
     app.has_slow_trials = true;
     app.bounds_are_findings = false;
     app.minor_messages = {"tcp_ack"};

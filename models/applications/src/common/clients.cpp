@@ -5,18 +5,6 @@
 
 namespace partita::common {
 
-command_definition with_new_value(std::size_t argument, command_definition definition) {
-    definition.precondition =
-        when<used_values>([argument](const used_values& values, const command& request) {
-            return !values.contains(request.arguments[argument]);
-        });
-    definition.next_state =
-        then<used_values>([argument](used_values& values, const command& request, const response&) {
-            values.insert(request.arguments[argument]);
-        });
-    return definition;
-}
-
 command_definition idle_command(std::vector<std::string> durations) {
     return {.usage = "idle DURATION",
             .about = "waits for this long, so that updates can spread",

@@ -57,7 +57,18 @@ template <typename Reply>
 /// Model state for applications that need unique values: the values written so far.
 using used_values = std::set<std::string>;
 /// Adds the precondition that the argument at index `argument` was not used before.
-[[nodiscard]] command_definition with_new_value(std::size_t argument, command_definition);
+[[nodiscard]] inline command_definition with_new_value(std::size_t argument,
+                                                       command_definition definition) {
+    definition.precondition =
+        when<used_values>([argument](const used_values& values, const command& request) {
+            return !values.contains(request.arguments[argument]);
+        });
+    definition.next_state =
+        then<used_values>([argument](used_values& values, const command& request, const response&) {
+            values.insert(request.arguments[argument]);
+        });
+    return definition;
+}
 
 /// `NODE idle DURATION`: the client waits, so that updates can spread.
 [[nodiscard]] command_definition idle_command(std::vector<std::string> durations);

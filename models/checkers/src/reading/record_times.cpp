@@ -152,9 +152,9 @@ void missing_times::add_complete(std::string unread) {
     if (complete_.size() < time_names_max) complete_.insert(std::move(unread));
 }
 
-void missing_times::add_incomplete(std::string unread, history_error problem) {
+void missing_times::add_incomplete(std::string unread, const history_error& problem) {
     if (!unread.empty() && incomplete_.size() < time_names_max)
-        incomplete_.try_emplace(std::move(unread), std::move(problem));
+        incomplete_.try_emplace(std::move(unread), problem);
 }
 
 void missing_times::finish() const {

@@ -75,7 +75,7 @@ class missing_times {
    public:
     /// The arguments are results of record_times::unread().
     void add_complete(std::string unread);
-    void add_incomplete(std::string unread, history_error);
+    void add_incomplete(std::string unread, const history_error&);
     /// Call after the last record. Throws history_error.
     void finish() const;
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -7,6 +8,10 @@ namespace partita {
 
 /// How an operation ended. `unknown`: it may or may not have happened (Jepsen's info).
 enum class response_kind : std::uint8_t { ok, fail, unknown };
-[[nodiscard]] std::string_view to_text(response_kind);
+
+[[nodiscard]] constexpr std::string_view to_text(response_kind kind) {
+    constexpr std::array names{"ok", "fail", "unknown"};
+    return names.at(static_cast<std::size_t>(kind));
+}
 
 }  // namespace partita

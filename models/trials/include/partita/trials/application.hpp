@@ -1,12 +1,14 @@
 #pragma once
 
 #include <any>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <span>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +30,7 @@ class payload;
 class random_source;
 class request_reader;
 class trace;
+struct function_outcomes;
 struct assertion_status;
 struct channel_options;
 struct message_rewrite;
@@ -300,6 +303,15 @@ inline constexpr std::string_view setup_property = "set-up";
 inline constexpr std::string_view workload_property = "workload";
 /// The property of a trial whose clients print something that is not a history. That is bad input.
 inline constexpr std::string_view output_property = "output";
+/// Thrown by a property if the printed history cannot be checked; see output_property.
+struct unusable_output : std::runtime_error {
+    using runtime_error::runtime_error;
+};
+
+/// Longer than any command. Only the application's background activity happens later.
+inline constexpr duration long_wait = std::chrono::minutes(1);
+/// A random search ends a trial that has more events in one long wait.
+inline constexpr std::uint64_t long_wait_events_max = 10'000;
 
 /// A distributed program under test with its model: how a node starts, its commands and its
 /// properties. Immutable. Its functions may have side effects only through the context they
@@ -363,6 +375,8 @@ struct application {
         amend;
     /// Returns nothing for an event that no thread has caused. Most need `detail_parameter`.
     std::function<std::optional<thread_step>(const trace&, const traced_event&)> thread_step_in;
+    /// Counts the operations of clients that are not commands, for the summary of a search.
+    std::function<std::vector<function_outcomes>(const trace&)> operations_in;
     /// The default faults of a search. Null: the usual ones.
     std::function<declared_faults(const settings&)> usual_faults;
     /// Whether each node is a machine_port, so that faults of programs and connections apply.

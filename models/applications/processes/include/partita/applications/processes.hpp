@@ -7,7 +7,7 @@ namespace partita {
 /// The kind of violation if a command or a server has failed during the set-up.
 inline constexpr std::string_view setup_failed = "set-up failed";
 
-/// The application `processes`: the servers and clients of a cluster file; see docs/cluster-files.md.
+/// The application `processes`: the programs of a cluster file; see docs/cluster-files.md.
 /// It runs no trial itself: application::load returns the application of one file.
 [[nodiscard]] application process_cluster();
 /// The same with further properties for every file. They find what the programs have reported

@@ -11,9 +11,9 @@
 #include <partita/runtime/node.hpp>
 #include <partita/trials/worklist_notes.hpp>
 
-#include "../common/clients.hpp"
-#include "../common/containers.hpp"
-#include "messages.hpp"
+#include "commit/messages.hpp"
+#include "common/clients.hpp"
+#include "common/containers.hpp"
 
 namespace partita::commit {
 namespace {

@@ -389,6 +389,7 @@ class neighbourhood_search {
         ++result_.neighbours;
         marked_run run(app_, input, report);
         const auto described = [&] {
+            // NOLINTNEXTLINE(cppcoreguidelines-slicing): the trace is not kept
             return nearby_schedule{input, points_.edits_of(values), report};
         };
         if (report.verdict == verdict::holds) {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -9,6 +8,7 @@
 #include <partita/schedules/trial.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/text/result.hpp>
+#include <partita/trials/application.hpp>
 
 /// The history of clients that are programs, which is in the notes of a trace.
 namespace partita {
@@ -50,10 +50,5 @@ PARTITA_MESSAGE(history_withdrawal, first_line)
 [[nodiscard]] std::vector<function_outcomes> printed_operations(const trace&);
 /// Adds the counts to a total. Both are sorted by function.
 void add_operations(std::vector<function_outcomes>& total, const std::vector<function_outcomes>&);
-
-/// Thrown by a property if the printed history cannot be checked; see output_property.
-struct unusable_output : std::runtime_error {
-    using runtime_error::runtime_error;
-};
 
 }  // namespace partita

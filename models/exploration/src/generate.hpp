@@ -14,15 +14,12 @@
 #include <partita/text/digest_table.hpp>
 #include <partita/trials/application.hpp>
 #include <partita/trials/explore.hpp>
+#include <partita/trials/sampling.hpp>
 
 namespace partita::detail {
 
 /// The `latency` of some random schedules. It reorders messages sent at about the same time.
 inline constexpr std::string_view jittering_latency = "uniform:100us..2ms";
-
-/// Returns distinct instances of the custom faults that have generators, with a placeholder for the
-/// node. Draws up to 200 times per fault and keeps at most 16 instances.
-[[nodiscard]] std::vector<fault_step> sample_custom_faults(const application&);
 
 [[nodiscard]] duration longest_wait(const schedule&);
 

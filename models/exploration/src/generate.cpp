@@ -5,12 +5,9 @@
 #include <iterator>
 #include <set>
 
-#include <rapidcheck/Random.h>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/programs.hpp>
-
-#include "argument_source.hpp"
 
 namespace partita::detail {
 
@@ -20,13 +17,6 @@ namespace {
 
 /// The default limit on overlapping commands.
 constexpr std::size_t clients_default = 3;
-
-std::vector<std::string> draw_arguments(const argument_generator& generator,
-                                        random_source& random) {
-    constexpr std::uint64_t sizes = rc::kNominalSize + 1;
-    const auto size = static_cast<int>(random.below(sizes));
-    return generator.source().words(rc::Random(random.next()), size).value();
-}
 
 /// Returns 0 if unspecified. Background commands in the default workload imply that overlap is
 /// safe.
@@ -78,24 +68,6 @@ void schedule_generator::insert_fault(std::vector<step>& steps, const fault_step
                                       std::size_t from, std::size_t to) const {
     steps.insert(iterator_at(steps, to), step{ending_of(application_, fault)});
     steps.insert(iterator_at(steps, from), step{fault});
-}
-
-std::vector<fault_step> sample_custom_faults(const application& application) {
-    constexpr int draws = 200;
-    constexpr std::size_t limit = 16;
-    std::vector<fault_step> faults;
-    for (const custom_fault& each : application.custom_faults) {
-        if (!each.words) continue;
-        std::set<std::vector<std::string>> samples;
-        random_source random(0);
-        for (int draw = 0; draw < draws && samples.size() < limit; ++draw)
-            samples.insert(draw_arguments(each.words, random));
-        for (std::vector<std::string> words : samples) {
-            if (each.on_node) words.insert(words.begin(), "NODE");
-            faults.push_back({each.name, std::move(words)});
-        }
-    }
-    return faults;
 }
 
 // ---- the generator -----------------------------------------------------------------------------

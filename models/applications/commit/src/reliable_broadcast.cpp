@@ -5,7 +5,7 @@
 #include <partita/sim/trace.hpp>
 #include <partita/text/list.hpp>
 
-#include "../common/containers.hpp"
+#include "common/containers.hpp"
 
 namespace partita {
 

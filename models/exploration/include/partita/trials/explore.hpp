@@ -16,11 +16,6 @@
 
 namespace partita {
 
-/// Longer than any command. Only the application's background activity happens later.
-inline constexpr duration long_wait = std::chrono::minutes(1);
-/// A random search ends a trial that has more events in one long wait.
-inline constexpr std::uint64_t long_wait_events_max = 10'000;
-
 struct explore_options {
     std::uint64_t seed = 0;
     std::uint64_t trials_max = 10'000;
