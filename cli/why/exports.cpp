@@ -120,7 +120,7 @@ std::string sequence_diagram(const timeline& run, const std::vector<std::size_t>
 std::string why_mermaid(const diagnosis& why) {
     std::vector<std::size_t> numbers;
     for (const timeline_event& each : why.run.events) {
-        if (!each.minor && each.kind != event_kind::send) numbers.push_back(each.number);
+        if (is_drawn(why, each) && each.kind != event_kind::send) numbers.push_back(each.number);
     }
     return sequence_diagram(why.run, numbers);
 }

@@ -108,11 +108,17 @@ std::string with_entities(std::string_view text, std::string_view prefix) {
     return safe;
 }
 
+bool is_drawn(const diagnosis& why, const timeline_event& event) {
+    if (!why.story || why.story->events.empty()) return !event.minor;
+    return std::ranges::binary_search(why.story->events, event.number);
+}
+
 std::string diagram_svg(const diagnosis& why) {
     const timeline& run = why.run;
     const auto x = [](std::size_t column) { return 140 + column * 56; };
     std::vector<std::size_t> y{30};  // by event
-    for (const timeline_event& each : run.events) y.push_back(y.back() + (each.minor ? 0 : 22));
+    for (const timeline_event& each : run.events)
+        y.push_back(y.back() + (is_drawn(why, each) ? 22 : 0));
     y.push_back(y.back() + 11);
     svg_writer svg;
     for (std::size_t column = 0; column < run.active_columns; ++column) {
@@ -129,7 +135,7 @@ std::string diagram_svg(const diagnosis& why) {
     const std::size_t right = x(run.active_columns) - 28;
     std::optional<time_point> time;
     for (const timeline_event& each : run.events) {
-        if (each.minor) continue;
+        if (!is_drawn(why, each)) continue;
         const std::size_t top = y[each.number];
         if (time != each.at) svg.text("soft", {10, top}, format_ms(each.at.time_since_epoch()));
         if (time && each.at - *time >= std::chrono::milliseconds(50))
@@ -138,13 +144,17 @@ std::string diagram_svg(const diagnosis& why) {
         const std::string style = std::string(each.past ? "" : " faint") +
                                   (each.fault ? " fault" : "") + (each.named ? " named" : "");
         if (!each.arrow.empty()) {
-            svg.line("arrow " + std::string(each.arrow) + style, {x(each.from), y[each.origin]},
-                     {x(each.to), top});
+            // A story leaves out the sending of a message that arrives.
+            const bool is_level = why.story && each.origin != 0 && !is_drawn(why, run[each.origin]);
+            svg.line("arrow " + std::string(each.arrow) + style,
+                     {x(each.from), is_level ? top : y[each.origin]}, {x(each.to), top});
         } else if (each.kind != event_kind::fault) {
             svg.line("dot is-" + std::string(to_text(each.kind)) + style, {x(each.column), top},
                      {x(each.column), top});
         }
-        svg.text(style, {right, top}, std::to_string(each.number) + " " + abridged(each, 64));
+        svg.text(style, {right, top},
+                 std::to_string(each.number) + " " +
+                     (why.story ? in_prose(each, 64) : abridged(each, 64)));
     }
     return svg.done(why.headline);
 }

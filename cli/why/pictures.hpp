@@ -11,7 +11,11 @@ namespace partita::cli {
 /// Replaces the characters that are markup in XML, Markdown or Mermaid with `PREFIX CODE ;`.
 [[nodiscard]] std::string with_entities(std::string_view text, std::string_view prefix = "&#");
 
-/// The space-time diagram without its minor events.
+/// Whether a diagram that cannot be scrolled or filtered shows the event: for programs the events
+/// of the story, and for actors all but the minor ones.
+[[nodiscard]] bool is_drawn(const diagnosis&, const timeline_event&);
+
+/// The space-time diagram.
 [[nodiscard]] std::string diagram_svg(const diagnosis&);
 
 /// Operations as bars per process, with what the checker found. Shows the named operations and at

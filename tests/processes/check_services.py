@@ -120,6 +120,11 @@ class Failover(ClusterCase):
             self.assertIn(words, text)
         self.assertLess(os.path.getsize("why.html"), 1_500_000)
 
+    def test_the_picture_has_the_events_of_the_text(self):
+        picture = self.text("why", str(EXAMPLES / "failover.schedule"), "--format=svg", code=1)
+        self.assertIn("SADD numbers 3", picture)
+        self.assertLess(picture.count("<text"), 150)
+
 
 class Colleagues(ServiceCase):
     def setUp(self):
