@@ -95,22 +95,43 @@ engine_shard select_shard(const campaign_arguments& args) {
     throw failure("expected --shard 3/8, or the environment of one of " + joined(engine_names()));
 }
 
+struct shard_work {
+    std::size_t units = 0;
+    std::size_t counterexamples = 0;
+};
+PARTITA_PARTIAL_MESSAGE(shard_work, units, counterexamples)
+
+struct shard_report {
+    std::string file;
+    std::string shard;
+    flattened<shard_work> work;  ///< absent if the shard had run before
+    bool up_to_date = !work.group;
+};
+PARTITA_PARTIAL_MESSAGE(shard_report, file, shard, up_to_date, work)
+
+void print_shard(const shard_report& report, std::string_view engine, bool json) {
+    if (json) return print_json(report);
+    std::string line = report.file + ": shard " + report.shard;
+    if (!engine.empty()) line += " (" + std::string(engine) + ")";
+    if (report.up_to_date) return print(line + " is up to date\n");
+    print(line + ", " + counted(report.work.group->units, "unit") + " of work, " +
+          counted(report.work.group->counterexamples, "counterexample") + "\n");
+}
+
 int run_one_shard(const session& invocation, const campaign_arguments& args) {
     const campaign work = read_campaign(invocation, args.file);
     const auto [shard, engine] = select_shard(args);
     const fs::path file = result_path(args, shard);
-    const std::string name =
-        file.string() + ": shard " + to_text(shard) + (engine.empty() ? "" : " (" + engine + ")");
     if (is_done(file, work, shard)) {
-        print(name + " is up to date\n");
+        print_shard({file.string(), to_text(shard), {}}, engine, args.json);
         return exit_code::holds;
     }
     check_writable(file);
     const interruptions signal_guard;
     const campaign_results result = run_shard(invocation, work, shard, isolation_of(args.workers));
     write_results(file, result);
-    print(name + ", " + counted(result.units.size(), "unit") + " of work, " +
-          counted(result.found.size(), "counterexample") + "\n");
+    const shard_work done{result.units.size(), result.found.size()};
+    print_shard({file.string(), to_text(shard), {done}}, engine, args.json);
     return exit_code::holds;  // a finding is no reason to run it again
 }
 
@@ -228,7 +249,7 @@ void add_campaign(declaration& parser, session& invocation) {
     declaration command =
         group.sub("run", "Run a whole campaign on this machine", "nightly.campaign");
     command.runs(invocation, run_campaign, args);
-    command.word({"FILE", "", "The campaign", true}, args->file);
+    command.word({"FILE", "", "A campaign file: one search per line", true}, args->file);
     command.number(
         {"--shards", "N", "Number of shards, one process each (default: same as --jobs)"},
         {1, 100'000}, args->shards);
@@ -241,13 +262,14 @@ void add_campaign(declaration& parser, session& invocation) {
     command = group.sub("shard", "Run one shard of a campaign, for use with a job launcher",
                         "nightly.campaign --shard 3/8");
     command.runs(invocation, run_one_shard, args);
-    command.word({"FILE", "", "The campaign", true}, args->file);
+    command.word({"FILE", "", "A campaign file: one search per line", true}, args->file);
     command.word({"--shard", "I/N", "Shard to run (default: from the job launcher's environment)"},
                  args->shard);
     command.word(
         {"--out", "FILE|DIR", "Output file or directory (default: a name like nightly-3-of-8.db)"},
         args->out);
     declare(command, args->workers, true);
+    command.toggle("--json", "Print JSON", args->json);
 
     const auto reads_results = [&](auto action) {
         command.runs(invocation, action, args);
@@ -257,7 +279,7 @@ void add_campaign(declaration& parser, session& invocation) {
     command = group.sub("merge", "Merge shards into the result that a single run would produce",
                         "nightly-*.db --out nightly.db");
     reads_results(merge_shards);
-    command.word({"--out", "FILE", "Output file", true}, args->out);
+    command.word({"--out", "FILE", "Write the merged results to this file", true}, args->out);
     command.toggle("--partial", "Merge even if shards are missing", args->partial);
 
     command = group.sub("status", "Show progress, missing shards and findings", "nightly-*.db");

@@ -5,6 +5,7 @@
 #include <cli/nodes/asking.hpp>
 #include <cli/options/security_arguments.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/client.hpp>
 #include "commands.hpp"
@@ -18,7 +19,15 @@ struct switch_arguments {
     std::vector<std::string> servers;
     std::optional<std::chrono::nanoseconds> wait;
     client_arguments client;
+    bool json = false;
 };
+
+struct switch_report {
+    const overlay_answer& state;
+    nullable<std::string> overlay{only_if(!state.overlay.empty(), state.overlay)};  // null: initial
+    bool moving = state.is_moving;
+};
+PARTITA_PARTIAL_MESSAGE(switch_report, overlay, moving)
 
 constexpr duration answer_max = 10s;
 
@@ -36,8 +45,12 @@ int switch_cluster(const switch_arguments& args) {
         std::this_thread::sleep_for(200ms);
         state = send_request(*node, {});
     }
-    print((state.is_moving ? "moving to " : "") +
-          (state.overlay.empty() ? "initial overlay" : state.overlay) + "\n");
+    if (args.json) {
+        print_json(switch_report{state});
+    } else {
+        print((state.is_moving ? "moving to " : "") +
+              (state.overlay.empty() ? "initial overlay" : state.overlay) + "\n");
+    }
     const bool is_done = !state.is_moving || (!args.wait && !args.overlay.empty());
     return is_done ? exit_code::holds : exit_code::inconclusive;
 }
@@ -58,6 +71,7 @@ void add_switch(declaration& parser, session& invocation) {
     command.duration({"--wait", "DURATION", "Wait up to this long for the switch to complete"},
                      {1ms, 24h}, args.wait);
     args.client.declare(command);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

@@ -89,8 +89,8 @@ command_tree tree_of(const CLI::App& command) {
     tree.help = command.get_description();
     for (const CLI::Option* each : command.get_options()) {
         for (const std::string& name : each->get_lnames()) {
-            tree.flags.push_back(
-                {"--" + name, each->get_description(), each->get_items_expected_max() > 0});
+            tree.flags.push_back({"--" + name, each->get_description(),
+                                  each->get_items_expected_max() > 0, each->get_option_text()});
         }
         const std::string positional = each->get_name(true, false);
         tree.takes_application =

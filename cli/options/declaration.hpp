@@ -110,6 +110,7 @@ struct command_tree {
         std::string name;  ///< `--nodes`
         std::string help;
         bool takes_value = false;
+        std::string shown;  ///< the placeholder of the value
     };
     std::vector<flag> flags;
     bool takes_application = false;  ///< as a positional argument

@@ -45,8 +45,8 @@ constexpr std::array<std::string_view, 4> support_levels{"complete", "partial", 
 
 constexpr const char* table_introduction = R"(# Linux calls
 
-What a [program](cluster-files.md) can ask of the simulated Linux. `partita doctor --table` generates
-this page from the table that the simulator uses.
+What a [program](cluster-files.md) can ask of the simulated Linux. `partita doctor --table`
+generates this page from the table that the simulator uses.
 
 | level | meaning |
 |---|---|

@@ -100,7 +100,7 @@ void declare_own_options(declaration& parser, const session& invocation,
                 args.parameters["first-id"]);
     parser.toggle("--log-stderr", "Show the standard error of the nodes", args.log_stderr);
     parser.toggle("--log-net-send", "No effect: replay --trace shows messages", args.log_sent);
-    parser.toggle("--log-net-recv", "No effect, likewise", args.log_received);
+    parser.toggle("--log-net-recv", "No effect: why shows what nodes received", args.log_received);
     parser.toggle("--no-load", "Skip the trial that measures messages and latencies", args.no_load);
     parser.toggle("--exhaust", "Try every fault within a bound, as exhaust does", args.exhaust);
 }
@@ -115,9 +115,10 @@ void declare_search_options(declaration& parser, const session& invocation,
         for (const command_tree::flag& each : search.flags) {
             if (std::ranges::count(skipped, each.name) != 0) continue;
             skipped.push_back(each.name);
-            const std::string help = "See " + search.name + " --help";
+            const std::string help =
+                search.name == "exhaust" ? each.help + " (needs --exhaust)" : each.help;
             if (each.takes_value) {
-                parser.words({each.name, "VALUE", help}, args.values[each.name]);
+                parser.words({each.name, each.shown, help}, args.values[each.name]);
             } else {
                 parser.toggle(each.name, help, args.toggles[each.name]);
             }

@@ -84,9 +84,13 @@ TEST_F(campaign_command, a_finished_shard_does_not_run_again) {
     const auto again = call("campaign shard small.campaign --shard 1/2");
     EXPECT_EQ(again.code, 0) << again;
     EXPECT_TRUE(contains(again.out, "is up to date")) << again;
+    EXPECT_EQ(call("campaign shard small.campaign --shard 1/2 --json").out,
+              R"({"file":"small-1-of-2.db","shard":"1/2","up_to_date":true})"
+              "\n");
     // A different campaign with the same name runs again.
     here.write("small.campaign", "exhaust lampson-2pc --nodes 3 --parts 3\n");
-    EXPECT_FALSE(contains(call("campaign shard small.campaign --shard 1/2").out, "already"));
+    const auto other = call("campaign shard small.campaign --shard 1/2 --json");
+    EXPECT_TRUE(contains(other.out, R"("up_to_date":false,"units":)")) << other;
     EXPECT_FALSE(text_of(here / "small-1-of-2.db") == before);
 }
 

@@ -172,6 +172,8 @@ TEST(switch_command, moves_running_nodes_to_another_overlay) {
     background_program second(here, "n2", node_words("n2", {"--join", address}));
     EXPECT_TRUE(first.prints_error("n1: n2 joined\n")) << first.err();
     EXPECT_EQ(here.call({"switch", address}).out, "initial overlay\n");
+    EXPECT_EQ(here.call({"switch", address, "--json"}).out, R"({"overlay":null,"moving":false})"
+                                                            "\n");
     const auto request = here.call({"switch", address, "hyparview:active=4"});
     EXPECT_EQ(request.code, 0) << request;
     EXPECT_EQ(request.out, "moving to hyparview:active=4\n");

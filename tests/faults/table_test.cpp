@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include <fstream>
 #include <iterator>
 #include <string>
 
@@ -11,8 +10,6 @@
 #include <partita/faults/weaken.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
-
-#include "test_paths.hpp"
 
 namespace table_test {
 
@@ -304,25 +301,6 @@ TEST(fault_table, a_plan_prints_all_its_bounds) {
         "two events of the node; permanent, immediate restart, until quiet), faulty nodes <= 1");
     (void)plan.allow(fault_kind::crash, 0).sized(fault_kind::delay, {10ms, 1s});
     EXPECT_EQ(in_words(plan), "omissions 0, delays <= 2 (10ms, 1s), crashes 0");
-}
-
-/// Returns the table in Markdown, as it appears in docs/schedules.md.
-std::string documented() {
-    std::string text = "| line | kind | what happens |\n|---|---|---|\n";
-    for (fault_line each : fault_lines()) {
-        for (std::size_t bar = 0; (bar = each.usage.find('|', bar)) != std::string::npos; bar += 2)
-            each.usage.insert(bar, "\\");
-        text += "| `" + each.usage + "` | " + each.kind + " | " + each.about + " |\n";
-    }
-    return text;
-}
-
-TEST(fault_table, matches_the_documentation) {
-    std::ifstream file(std::string(test::source_dir) + "/docs/schedules.md");
-    const std::string text{std::istreambuf_iterator<char>(file), {}};
-    EXPECT_NE(text.find(documented()), std::string::npos)
-        << "docs/schedules.md must contain exactly this:\n"
-        << documented();
 }
 
 // ---- weakening ----

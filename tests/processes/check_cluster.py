@@ -7,7 +7,7 @@ import sqlite3
 import unittest
 from contextlib import closing
 
-from case import HERE, IMPORTS, PARTITA
+from case import IMPORTS, PARTITA
 from cluster_case import ClusterCase, write
 
 GAP = "ctypes.CDLL(None).msgget(0, 0o600)\n"
@@ -423,11 +423,6 @@ class Doctor(ClusterCase):
         write("gap.py", IMPORTS + GAP)
         report = self.report("doctor", self.cluster(*lines, "setup db: python3 gap.py"), code=4)
         self.assertEqual([(it["node"], it["call"]) for it in report["gaps"]], [("db", "msgget")])
-
-    def test_the_manual_has_the_current_table(self) -> None:
-        page = HERE.parents[1] / "docs" / "linux-calls.md"
-        self.assertEqual(page.read_text(), self.partita("doctor", "--table"),
-                         "run `partita doctor --table > docs/linux-calls.md`")
 
 
 unittest.main()

@@ -27,6 +27,7 @@ struct overlay_arguments {
     std::uint64_t cycles = 50;
     std::uint64_t crash = 0;  // percent
     std::string out = "overlay.html";
+    bool json = false;
 };
 
 /// The overlay at one moment, and a broadcast over the tree left by earlier ones.
@@ -267,8 +268,12 @@ int draw(session invocation, const overlay_arguments& args) {
         report.snapshots.push_back(describe_snapshot(each, report.drawn, study.random()));
     write_file(args.out,
                joined(overlay_page_head, "") + as_json(report) + joined(overlay_page_tail, ""));
-    print(args.out + ": " + name + ", " + config.value("nodes") + " nodes, " +
-          std::to_string(all.size()) + " snapshots\n");
+    if (args.json) {
+        print_json(report);
+    } else {
+        print(args.out + ": " + name + ", " + config.value("nodes") + " nodes, " +
+              std::to_string(all.size()) + " snapshots\n");
+    }
     return exit_code::holds;
 }
 
@@ -294,6 +299,7 @@ void add_overlay(declaration& parser, session& invocation) {
     command.number({"--crash", "PERCENT", "Share of nodes that crash together after the cycles"},
                    {0, 99}, args.crash);
     command.word({"--out", "FILE", "Output file (default: overlay.html)"}, args.out);
+    command.toggle("--json", "Also print the data of the page as JSON", args.json);
 }
 
 }  // namespace partita::cli
