@@ -30,6 +30,11 @@ add_custom_command(
             -Wl,--wrap=getaddrinfo,--defsym=__wrap_getaddrinfo=abort)
 add_custom_target(partita_conformance ALL DEPENDS calls)
 
+# Never built: gives editors and clang-tidy a command for each source.
+add_library(partita_conformance_sources OBJECT EXCLUDE_FROM_ALL ${sources})
+target_compile_features(partita_conformance_sources PRIVATE cxx_std_20)
+target_link_libraries(partita_conformance_sources PRIVATE GTest::gtest)
+
 function(partita_add_conformance_test name selection)
     add_test(NAME processes.calls.${name}
              COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/../check_conformance.py

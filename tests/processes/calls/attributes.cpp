@@ -186,7 +186,7 @@ TEST(attributes, extended_attributes_are_stored_by_name) {
     EQ(fgetxattr(file, "user.one", text, sizeof text), 3);
     EQ(std::string(text, 3), "abc");
     const int size = OK(listxattr("a", text, sizeof text));
-    CHECK(contains({text, text + size}, {"user.one", 9}));
+    CHECK(contains({text, text + size}, std::string("user.one") + '\0'));
     EQ(llistxattr("a", nullptr, 0), size);
     OK(removexattr("a", "user.one"));
     EQ(flistxattr(file, nullptr, 0), size - 9);

@@ -82,7 +82,7 @@ TEST(directories, removing_while_listing_skips_nothing) {
 TEST(directories, a_position_can_be_restored) {
     create_files(10);
     DIR* directory = opendir(".");
-    for (int index = 0; index < 5; ++index) readdir(directory);
+    for (int index = 0; index < 5; ++index) CHECK(readdir(directory) != nullptr);
     const long position = telldir(directory);
     const std::string name = readdir(directory)->d_name;
     seekdir(directory, position);

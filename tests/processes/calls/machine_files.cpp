@@ -104,14 +104,12 @@ TEST(machine_files, another_process_is_visible_until_it_is_reaped) {
         eventually([&] { return field(process_path(child, "status"), "State") == state; });
     };
     eventually([&] {
-        return contents(process_path(child, "cmdline")) == std::string(
-                                                               "sleep\0"
-                                                               "1000",
-                                                               11);
+        return contents(process_path(child, "cmdline")) ==
+               std::string("sleep") + '\0' + "1000" + '\0';
     });
     await_state("S");
     EQ(contents(process_path(child, "comm")), "sleep\n");
-    EQ(contents(process_path(child, "environ")), std::string("A=b", 4));
+    EQ(contents(process_path(child, "environ")), std::string("A=b") + '\0');
     OK(kill(child, SIGSTOP));
     await_state("T");
     OK(kill(child, SIGKILL));

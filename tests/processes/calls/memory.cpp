@@ -226,7 +226,9 @@ TEST(memory, membarrier_works_after_registration) {
 
 TEST(memory, generated_code_runs) {
     char* start = map(page);
-    std::memcpy(start, "\xb8\x27\0\0\0\x0f\x05\xc3", 8);  // the system call getpid, and a return
+    // The system call getpid, and a return.
+    constexpr unsigned char code[] = {0xb8, 0x27, 0, 0, 0, 0x0f, 0x05, 0xc3};
+    std::memcpy(start, code, sizeof code);
     OK(mprotect(start, page, PROT_READ | PROT_EXEC));
     EQ(reinterpret_cast<int (*)()>(start)(), getpid());
 }

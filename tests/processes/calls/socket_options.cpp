@@ -125,7 +125,7 @@ TEST(socket_options, tcp_options_read_back) {
                    {TCP_DEFER_ACCEPT, 0, 1}});
     EQ(option(end, SOL_TCP, TCP_FASTOPEN_CONNECT), 0);
     OK(setsockopt(end, SOL_TCP, TCP_CONGESTION, "reno", 4));
-    EQ(option_bytes(end, SOL_TCP, TCP_CONGESTION).c_str(), "reno");
+    EQ(option_bytes(end, SOL_TCP, TCP_CONGESTION).substr(0, 5), std::string("reno") + '\0');
 }
 
 TEST(socket_options, a_tcp_receiver_can_ask_for_the_remaining_bytes) {

@@ -64,6 +64,7 @@ void wait_for_turn() {
             give_order(*own_carrier, carrier::waits);
         }
     }
+    // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): set before the order to fork
     if (is_fork) carriers->prepare_fork();
 }
 

@@ -1,0 +1,205 @@
+#!/usr/bin/env python3
+"""Runs clang-tidy on the C++ code that differs from a commit. tools/lint calls it.
+
+    tools/tidy.py BASE BUILD
+
+BUILD has a compile_commands.json with one entry per source, and with the header checks. Run it in
+the root of the checkout. Exit code 1 means that there are findings. Files that have passed are
+remembered in BUILD/passed, and are checked again only after they or the settings have changed.
+"""
+
+import hashlib
+import itertools
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+
+# The files of this commit are older than the checks. Only their changed lines are checked, and
+# without the static analyzer, which would spend its time on their other functions.
+OLDER_FILES = "086d31c"
+
+# Up to this many files are compiled one by one, which also finds missing includes. A larger change
+# is compiled in batches, which takes less than half the time.
+SINGLE_FILES_MAX = 40
+BATCH_FILES_MAX = 16
+
+PATTERNS = ("*.cpp", "*.hpp")
+
+# Sources that must not compile, and those that need the libraries of other simulators.
+NOT_CHECKED = re.compile(r"tests/mistakes/|bench/peers/|bench/\w+_peer_\w+\.cpp")
+
+# For programs under test, which the build compiles with commands of their own.
+PLAIN_FLAGS = ("-std=c++20",)
+
+
+@dataclass(frozen=True)
+class File:
+    """A changed source or header."""
+
+    path: Path
+    flags: tuple[str, ...]
+    # Files of one target and folder can be compiled together. Empty for a program of its own.
+    target: str
+    # The first and last line of each change in an older file. None for any other file.
+    lines: list[tuple[int, int]] | None
+
+
+@dataclass(frozen=True)
+class Command:
+    """How the build compiles a source."""
+
+    flags: tuple[str, ...]
+    target: str
+
+
+def git(*arguments: str) -> str:
+    command = ["git", "-c", "core.quotePath=false", *arguments]
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, errors="replace").stdout
+
+
+def read_commands(build: Path) -> dict[Path, Command]:
+    commands: dict[Path, Command] = {}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        words = shlex.split(entry["command"])
+        output = words.index("-o")
+        target = words[output + 1].partition(".dir/")[0]
+        commands[Path(entry["file"])] = Command(tuple(words[1:output]), target)
+    return commands
+
+
+def command_for(path: Path, commands: dict[Path, Command], build: Path) -> Command:
+    """The command of a source. A header gets that of its header check or of the nearest source."""
+    if path in commands:
+        return commands[path]
+    if path.suffix == ".cpp":
+        return Command(PLAIN_FLAGS, "")
+    library, _, name = str(path.relative_to(Path.cwd())).partition("/include/")
+    header_check = build / library / "header_checks" / f"{name}.cpp"
+    if header_check in commands:
+        return commands[header_check]
+    nearest = max(
+        sorted(commands), key=lambda it: (len(os.path.commonpath([it, path])), -len(it.parts))
+    )
+    return commands[nearest]
+
+
+def changed_lines(base: str) -> dict[str, list[tuple[int, int]]]:
+    """The first and last line of each change, by file. Moving a file changes no line."""
+    changes: dict[str, list[tuple[int, int]]] = {}
+    name = ""
+    for line in git("diff", "-M", "-U0", "--no-prefix", base, "--", *PATTERNS).split("\n"):
+        if line.startswith("+++ "):
+            name = line.removeprefix("+++ ").rstrip("\t")
+        hunk = re.match(r"@@ \S+ \+(\d+),?(\d*) @@", line)
+        if hunk and hunk[2] != "0":
+            first = int(hunk[1])
+            changes.setdefault(name, []).append((first, first + int(hunk[2] or 1) - 1))
+    return changes
+
+
+def changed_files(base: str, build: Path) -> list[File]:
+    commands = read_commands(build)
+    added = git("diff", "-M", "--name-only", "--diff-filter=A", OLDER_FILES, "--", *PATTERNS)
+    newer = set(added.splitlines())
+    files = []
+    for name, lines in changed_lines(base).items():
+        if not NOT_CHECKED.match(name):
+            path = Path.cwd() / name
+            command = command_for(path, commands, build)
+            checked_lines = None if name in newer else lines
+            files.append(File(path, command.flags, command.target, checked_lines))
+    return files
+
+
+def stamp_of(file: File, build: Path) -> Path:
+    """The file whose existence means that this version has passed."""
+    settings = [each / ".clang-tidy" for each in file.path.parents]
+    digest = hashlib.sha256(repr((file.path, file.lines)).encode())
+    for path in (file.path, *filter(Path.exists, settings)):
+        digest.update(path.read_bytes())
+    return build / "passed" / digest.hexdigest()
+
+
+def in_batches(files: list[File]) -> list[list[File]]:
+    """The largest batches come first, so that the processors finish together."""
+    if len(files) <= SINGLE_FILES_MAX:
+        return [[file] for file in files]
+    groups: dict[object, list[File]] = {}
+    for file in files:
+        # An older file needs no analyzer, so it costs little and any number fit into a batch.
+        folder = file.path.parent if file.lines is None else None
+        groups.setdefault((file.target or file.path, file.flags, folder), []).append(file)
+    batches = []
+    for group in groups.values():
+        sources = [file for file in group if file.path.suffix == ".cpp"]
+        headers = [file for file in group if file.path.suffix != ".cpp"]
+        batches.append(headers + sources[:BATCH_FILES_MAX])
+        for start in range(BATCH_FILES_MAX, len(sources), BATCH_FILES_MAX):
+            batches.append(sources[start:start + BATCH_FILES_MAX])
+    return sorted(batches, key=len, reverse=True)
+
+
+def write_unit(batch: list[File], scratch: Path) -> Path:
+    """Writes a source that includes the batch, below copies of the settings that apply to it."""
+    folder = batch[0].path.parent.relative_to(Path.cwd())
+    shutil.rmtree(scratch, ignore_errors=True)
+    (scratch / folder).mkdir(parents=True)
+    for each in (folder, *folder.parents):
+        if (each / ".clang-tidy").exists():
+            shutil.copy(each / ".clang-tidy", scratch / each)
+    # The analyzer follows included sources only from a file with such a name.
+    unit = scratch / folder / "UnifiedSource.cpp"
+    unit.write_text("".join(f'#include "{file.path}"  // NOLINT\n' for file in batch))
+    return unit
+
+
+def check(batch: list[File], scratch: Path) -> bool:
+    """Prints the findings, and returns whether there are none."""
+    first = batch[0]
+    is_one_source = len(batch) == 1 and first.path.suffix == ".cpp"
+    unit = first.path if is_one_source else write_unit(batch, scratch)
+    line_filter = [{"name": str(file.path), "lines": file.lines or []} for file in batch]
+    options = [f"--line-filter={json.dumps(line_filter)}"]
+    if first.lines is not None:
+        options.append("--checks=-clang-analyzer-*")
+    result = subprocess.run(
+        ["clang-tidy", "--quiet", "--header-filter=.*", *options, unit, "--", *first.flags],
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+    )
+    if result.returncode != 0:
+        print(result.stdout, end="", flush=True)
+    return result.returncode == 0
+
+
+def main() -> int:
+    if len(sys.argv) != 3:
+        print("tools/tidy.py: expected a commit and a build directory", file=sys.stderr)
+        return 2
+    build = Path(sys.argv[2]).resolve()
+    changed = changed_files(sys.argv[1], build)
+    stamps = {file.path: stamp_of(file, build) for file in changed}
+    files = [file for file in changed if not stamps[file.path].exists()]
+    (build / "passed").mkdir(exist_ok=True)
+
+    def check_and_remember(index: int, batch: list[File]) -> bool:
+        has_passed = check(batch, build / "batches" / str(index))
+        if has_passed:
+            for file in batch:
+                stamps[file.path].touch()
+        return has_passed
+
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        results = list(pool.map(check_and_remember, itertools.count(), in_batches(files)))
+    print(f"clang-tidy has checked {len(files)} files; {len(stamps) - len(files)} passed earlier")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
