@@ -14,13 +14,18 @@ add_test(
 set_tests_properties(
     deploy.history_is_linearizable_under_kills_and_partitions
     PROPERTIES PROCESSORS 2 SKIP_RETURN_CODE 77 TIMEOUT 300)
-# Once is enough: it takes a minute.
+# The packages are made from the release build.
 if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL Release AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     add_test(
+        NAME deploy.the_unpacked_packages_run_their_examples
+        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_package.sh ${PROJECT_BINARY_DIR}
+                ${CMAKE_CURRENT_BINARY_DIR}/package)
+    add_test(
         NAME deploy.the_package_installs_into_a_clean_root
-        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_package.sh ${PROJECT_SOURCE_DIR}
-                ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_BINARY_DIR}/package)
+        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_clean_root.sh ${PROJECT_SOURCE_DIR}
+                ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_BINARY_DIR}/clean_root)
     set_tests_properties(
+        deploy.the_unpacked_packages_run_their_examples
         deploy.the_package_installs_into_a_clean_root PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600)
 endif()
 
