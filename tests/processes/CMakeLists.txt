@@ -36,4 +36,19 @@ foreach(name assertions cluster debugger disks faults inputs network recovery se
     partita_add_process_tests(${name})
 endforeach()
 
+# The short form of a class that tests/slow.txt lists as long.
+function(partita_add_short_form name class case)
+    add_test(NAME processes.${name}.${class}.short
+             COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_${name}.py
+                     $<TARGET_FILE:partita_program> ${class}.test_${case})
+    set_tests_properties(processes.${name}.${class}.short PROPERTIES LABELS processes TIMEOUT 600)
+endfunction()
+
+partita_add_short_form(searches Defaults a_missing_sync_is_found_in_few_trials)
+partita_add_short_form(searches SharedPrefixes
+                       a_search_does_not_depend_on_what_its_workers_have_run)
+partita_add_short_form(searches SeveralBugs failures_are_grouped_by_cause)
+partita_add_short_form(threads Searches a_race_in_python_is_found)
+partita_add_short_form(faults Searches a_crash_between_two_writes_needs_no_power_loss)
+
 add_subdirectory(calls)
