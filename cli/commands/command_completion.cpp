@@ -1,6 +1,7 @@
 // Prints scripts that make a shell complete sub-commands, flags and applications.
 
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 
 #include <cli/report/failure.hpp>
@@ -134,9 +135,10 @@ int complete(const session& invocation, const std::string& shell) {
     const command_tree tree = tree_of(*invocation.declared);
     std::vector<std::string> names;
     for (const application& each : invocation.applications) names.push_back(each.name);
-    if (shell == "bash") print(bash_completion(invocation.program, tree, names));
-    if (shell == "zsh") print(zsh_completion(invocation.program, tree, names));
-    if (shell == "fish") print(fish_completion(invocation.program, tree, names));
+    const std::string program = std::filesystem::path(invocation.program).filename();
+    if (shell == "bash") print(bash_completion(program, tree, names));
+    if (shell == "zsh") print(zsh_completion(program, tree, names));
+    if (shell == "fish") print(fish_completion(program, tree, names));
     return exit_code::holds;
 }
 

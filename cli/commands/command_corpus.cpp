@@ -161,7 +161,11 @@ int export_entries(const session& invocation, const corpus_arguments& args) {
         const fs::path file = fs::path(args.out) / file_name_of(each);
         write_file(file, to_text(each));
         written.push_back(file.string());
-        if (!args.json) print(written.back() + "\n");
+        if (args.json) continue;
+        print(written.back() + "\n");
+        if (each.id != entry.id)
+            complain("  is " + short_id(store, entry.id) +
+                     " with a new id, because its path to the cluster file differs");
     }
     return finish(args, keyed<std::vector<std::string>>{{"files", written}}, "");
 }

@@ -34,6 +34,13 @@ std::string name_of(int argc, char** argv) {
     return name.empty() ? "partita" : name;
 }
 
+/// How printed commands call the program. A relative path is kept, because such a program is
+/// usually not on PATH.
+std::string command_of(int argc, char** argv) {
+    const bool is_relative = argc > 0 && std::filesystem::path(argv[0]).is_relative();
+    return is_relative && *argv[0] != '\0' ? argv[0] : name_of(argc, argv);
+}
+
 /// A user's program gets examples with its own application. The sub-commands about the stock
 /// applications still work, but are not listed.
 void adapt_help(CLI::App& root, const std::string& program, const application& own) {
@@ -224,8 +231,9 @@ int run_command_line(int argc, char** argv, std::vector<application> application
     if (serve_as_twin(argc, argv, applications)) return exit_code::holds;
     const std::string program = name_of(argc, argv);
     try {
-        return run_words({program, std::move(applications), {}, nullptr, parts.discovery},
-                         {argv + std::min(argc, 1), argv + argc}, parts);
+        return run_words(
+            {command_of(argc, argv), std::move(applications), {}, nullptr, parts.discovery},
+            {argv + std::min(argc, 1), argv + argc}, parts);
     } catch (const interrupted&) {
         complain("interrupted");
         return exit_code::inconclusive;

@@ -181,10 +181,13 @@ void print_text(const session& invocation, const std::vector<regression>& all,
     const auto count = [&](int code) {
         return std::to_string(std::ranges::count(all, code, entry_code));
     };
+    const std::string failing = count(exit_code::violated);
     const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::replay);
     print(counted(all.size(), all.empty() || all[0].program.empty() ? "counterexample" : "replay") +
-          ": " + count(exit_code::violated) + " reproduce, " + count(exit_code::holds) +
-          " fixed, " + std::to_string(stale) + " stale\n");
+          ": " + failing + (failing == "1" ? " reproduces, " : " reproduce, ") +
+          count(exit_code::holds) + " fixed, " + std::to_string(stale) + " stale\n");
+    if (stale != 0)
+        print("if a stale one is fixed, remove it, or edit its file and delete the # lines\n");
     if (const int code = exit_code_for(all); code != exit_code::holds)
         print(replay_line(invocation, *std::ranges::find(all, code, entry_code), corpus_file));
 }

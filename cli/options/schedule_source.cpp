@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include <partita/checkers/history_codec.hpp>
 #include <partita/corpus/located_counterexample.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/host_names.hpp>
@@ -18,6 +19,11 @@ namespace partita::cli {
 namespace {
 
 namespace fs = std::filesystem;
+
+bool is_history(std::string_view text) {
+    const auto operations = parse_history(text, "", {.form = form_of(text)});
+    return operations && !operations->empty();
+}
 
 bool is_json(std::string_view text) {
     const std::size_t begin = text.find_first_not_of(" \t\r\n");
@@ -155,7 +161,10 @@ stored_schedule read_schedule(const fs::path& file) {
             throw failure(
                 read.name +
                 ": a recording, expected a schedule; replay and why read one from a file");
-        read.schedule = value_or_throw(parse_schedule_json(read.text, read.name));
+        auto parsed = parse_schedule_json(read.text, read.name);
+        if (!parsed && is_history(read.text))
+            throw failure(read.name + ": a history, expected a schedule; use `check --model`");
+        read.schedule = value_or_throw(std::move(parsed));
     } else if (read.text.starts_with("# id:")) {
         auto [finding, exported] = value_or_throw(locate_counterexample(read.text, read.name));
         read.finding = std::move(finding);
@@ -194,6 +203,8 @@ result<void> resolve(const session& invocation, stored_schedule& read,
                      const std::optional<std::string>& file) {
     if (read.app != nullptr) return {};
     auto app = find_application(invocation, read.schedule.application.name);
+    if (!app && read.finding)
+        app.error().message += "; if it is your own, run its executable instead";
     if (app && (*app)->load) app = load_for(invocation, read, **app, file);
     if (!app) return tl::unexpected(app.error());
     read.app = *app;

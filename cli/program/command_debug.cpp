@@ -177,7 +177,8 @@ class examination {
     void at_event(inspected_machine& machine) {
         if (args_.files) {
             const std::size_t count = export_disk(machine.disk(), *args_.files);
-            complain(*args_.files + " has " + counted(count, "file") + " of " + place_);
+            complain(*args_.files + " has " + counted(count, "file") + " of " + place_ +
+                     (count == 0 && !args_.node ? "; --node selects another node" : ""));
         }
         if (!args_.shell) return;
         const auto on_line = [](output_stream stream, std::string_view line) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include <cli/report/layout.hpp>
 #include <partita/schedules/codec.hpp>
@@ -168,6 +169,23 @@ bool is_timer_near_fault(const timeline& run, const timeline_event& timer) {
     return timer.cause != 0 && is_disturbed_delivery(run[timer.cause]);
 }
 
+/// The first delivery of a message that equals a lost one, and what its handler does. A receiver
+/// that mishandles the repetition is as likely a bug as a sender that never repeats.
+std::set<std::size_t> repetitions_in(const timeline& run) {
+    std::set<std::tuple<std::size_t, std::size_t, std::string_view>> lost;
+    std::set<std::size_t> deliveries;
+    std::set<std::size_t> numbers;
+    for (const timeline_event& each : run.events) {
+        if (each.kind == event_kind::drop && each.fault)
+            lost.emplace(each.from, each.to, each.content);
+        if (each.kind == event_kind::deliver && lost.erase({each.from, each.to, each.content}) != 0)
+            deliveries.insert(each.number);
+        if (deliveries.contains(each.number) || deliveries.contains(each.cause))
+            numbers.insert(each.number);
+    }
+    return numbers;
+}
+
 /// Rates how much each event explains, by number. The weights were tuned on the planted bugs.
 std::vector<int> weights_of(const timeline& run, const timeline& passing,
                             std::size_t first_difference) {
@@ -194,6 +212,7 @@ std::vector<int> weights_of(const timeline& run, const timeline& passing,
             beginning = invocation;
     }
     std::multiset<std::string> passing_sentences = sentences_of(passing);
+    const std::set<std::size_t> repetitions = repetitions_in(run);
     for (const timeline_event& each : run.events) {
         if (each.minor) continue;
         int& weight = weights[each.number];
@@ -202,6 +221,7 @@ std::vector<int> weights_of(const timeline& run, const timeline& passing,
         if (each.fault) weight += each.content.empty() ? 80 : 35;
         if (each.compared) weight += 100;
         if (is_disturbed_delivery(each)) weight += 40;
+        if (repetitions.contains(each.number)) weight += 70;
         if (is_timer_near_fault(run, each)) weight += 70;
         if (each.kind == invoke) weight += 45;
         if (each.kind == respond) weight += 60;  // its line also names the command

@@ -143,10 +143,27 @@ class event_selector {
                 repeats[series_of(run_, each)]++ < alike_requests_max)
                 chosen.insert(number);
         }
+        // A reply says little without its request.
+        for (const std::size_t number : std::set(chosen)) {
+            if (const auto request = request_of(run_[number])) chosen.insert(*request);
+        }
         return {chosen.begin(), chosen.end()};
     }
 
    private:
+    /// For a reply, the latest request in the opposite direction, if it has the name that the reply
+    /// mentions.
+    [[nodiscard]] std::optional<std::size_t> request_of(const timeline_event& reply) const {
+        if (!is_request(reply) || !reply.is_reply) return std::nullopt;
+        for (std::size_t number = reply.origin; number > 0; --number) {
+            const timeline_event& each = run_[number];
+            if (is_request(each) && each.kind == event_kind::deliver && !each.is_reply &&
+                each.from == reply.to && each.to == reply.from)
+                return reply.request.ends_with(each.request) ? std::optional(number) : std::nullopt;
+        }
+        return std::nullopt;
+    }
+
     void weigh_faults() {
         using enum event_kind;
         bool is_active = false;  // a fault has begun that only the end of the steps may end

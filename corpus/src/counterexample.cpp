@@ -205,7 +205,7 @@ std::string content_problem(const counterexample& finding) {
     const std::string expected = id_of(finding);
     if (finding.id == expected) return {};
     return "the id is " + single_quoted(finding.id) + ", but the content has the id " +
-           single_quoted(expected);
+           single_quoted(expected) + "; in an edited file, delete the # lines";
 }
 
 }  // namespace detail::store

@@ -218,6 +218,7 @@ TEST_F(corpus_command, a_counterexample_of_an_unknown_application_is_stale) {
     const auto run = call("regress --corpus other.db");
     EXPECT_EQ(run.code, 4) << run;
     EXPECT_TRUE(contains(run.out, "unknown application 'kv-store'")) << run;
+    EXPECT_TRUE(contains(run.out, "if a stale one is fixed, remove it")) << run;
     EXPECT_EQ(call("corpus list --json --corpus other.db").json()[0]["status"], "stale");
 }
 

@@ -36,7 +36,7 @@ TEST_F(versions, regress_reports_the_result_of_each_program) {
     EXPECT_TRUE(contains(run.out, "./v3  " + id + "  trace changed, fixed  kept: ")) << run;
     EXPECT_TRUE(contains(run.out, "./v5  " + id + "  stale  kept: ")) << run;
     EXPECT_TRUE(contains(run.out, "has no command 'keep'")) << run;
-    EXPECT_TRUE(contains(run.out, "3 replays: 1 reproduce, 1 fixed, 1 stale\n")) << run;
+    EXPECT_TRUE(contains(run.out, "3 replays: 1 reproduces, 1 fixed, 1 stale\n")) << run;
     EXPECT_EQ(last_line(run.out), "replay: ./v1 replay " + id + " --trace");
     EXPECT_EQ(call("corpus list --json").json()[0]["status"], "open") << "said by others";
     EXPECT_EQ(call("regress --json --programs ./v3 ./v4").json()[1]["program"], "./v4");

@@ -158,7 +158,7 @@ TEST(counterexample_text, reports_schedule_errors_with_their_line_in_the_file) {
 TEST(counterexample_text, checks_the_id_against_the_content) {
     EXPECT_EQ(message_of(parse_counterexample(edited("commit #1", "commit #2"), "x")),
               "x:1:1: the id is '" + finding(1).id + "', but the content has the id '" +
-                  finding(2).id + "'");
+                  finding(2).id + "'; in an edited file, delete the # lines");
     EXPECT_FALSE(parse_counterexample(edited("reliable-", "unreliable-"), "x"));
     EXPECT_FALSE(parse_counterexample(edited("ok but", "error but"), "x"));
     EXPECT_FALSE(parse_counterexample(edited("nodes=4", "nodes=5"), "x"));

@@ -65,14 +65,18 @@ std::string client_of(const client_operation& operation) {
 
 std::string to_text(const client_operation& operation) {
     std::string text = operation.command;
+    // Without a value, these would look cut off.
+    const bool writes = operation.function == "write" || operation.function == "put";
+    const bool reads =
+        text.empty() && (operation.function == "read" || operation.function == "get");
     if (text.empty()) {
         text = client_of(operation) + " " + name_text(operation.function);
         if (!operation.key.nothing()) text += " " + name_of_key(operation.key);
-        if (!operation.argument.nothing()) text += " " + to_text(operation.argument);
+        if (writes || !operation.argument.nothing()) text += " " + to_text(operation.argument);
     }
     text += " : ";
     text += to_text(operation.outcome);
-    if (operation.outcome == response_kind::ok && !operation.result.nothing()) {
+    if (operation.outcome == response_kind::ok && (reads || !operation.result.nothing())) {
         text += " " + to_text(operation.result);
     }
     return text;

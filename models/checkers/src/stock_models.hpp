@@ -72,6 +72,8 @@ class register_model : public keyed_model<std::uint32_t> {
     static std::string error_of(const client_operation& each) {
         if (each.function == "read") return read_error(each);
         if (each.function == "write") return {};
+        if (each.function == "get" || each.function == "put")
+            return unknown_function(each, "read or write, or the model kv");
         if (!swaps) return unknown_function(each, "read or write");
         if (each.function != "cas") return unknown_function(each, "read, write or cas");
         if (each.argument.list() == nullptr || each.argument.list()->size() != 2) {
@@ -173,6 +175,7 @@ class kv_model : public keyed_model<std::string> {
     static std::string error_of(const client_operation& each) {
         if (each.function == "get" || each.function == "read") return read_error(each);
         if (each.function == "put" || each.function == "write") return {};
+        if (each.function == "delete") return unknown_function(each, "a put of null in its place");
         if (each.function != "append") {
             return unknown_function(each, "get, put, append, read or write");
         }
