@@ -65,7 +65,7 @@ std::unique_ptr<simulated_storage> simulated_storage::after_crash() {
     finish_due();
     auto survivor = std::make_unique<simulated_storage>(*this);
     watcher_ = nullptr;
-    if (files_) files_->volume().abandon();
+    if (!files_.empty()) files_.front().volume().abandon();
     // Batches become durable in order: if one survives, so do all earlier ones.
     while (!survivor->pending_.empty()) {
         disk_operation operation{disk_verb::write, {}, survivor->pending_.back().ordinal};
@@ -77,7 +77,7 @@ std::unique_ptr<simulated_storage> simulated_storage::after_crash() {
     while (!survivor->pending_.empty()) survivor->finish_first();
     survivor->written_ = survivor->durable_;
     survivor->dirty_ = false;
-    if (survivor->files_) survivor->files_->volume().lose_unsynced();
+    if (!survivor->files_.empty()) survivor->files_.front().volume().lose_unsynced();
     return survivor;
 }
 

@@ -45,8 +45,9 @@ class simulated_storage final : public storage_port {
     }
     simulated_files& files() override {
         static const disk_watcher no_watcher;  // for a handler that continues after the crash
-        if (!files_) files_.emplace(node_, watcher_ == nullptr ? no_watcher : *watcher_);
-        return *files_;
+        if (files_.empty())
+            files_.emplace_back(node_, watcher_ == nullptr ? no_watcher : *watcher_);
+        return files_.front();
     }
     volume_port* volume() override { return &files().volume(); }
     void write(const storage_batch&, envelope_ptr receipt, clock_port&) override;
@@ -85,9 +86,11 @@ class simulated_storage final : public storage_port {
     mutable std::vector<pending_batch> pending_;
     bool dirty_ = false;
     node_id node_;
-    const disk_watcher* watcher_;           // null after a crash
-    std::optional<simulated_files> files_;  // created on first use
-    const clock_port* clock_ = nullptr;     // from the first batch on
+    const disk_watcher* watcher_;  // null after a crash
+    // One element, created on first use. An optional would take its memory on every node, and a
+    // pointer would not copy it.
+    std::vector<simulated_files> files_;
+    const clock_port* clock_ = nullptr;  // from the first batch on
     std::uint64_t batch_count_ = 0;
     std::uint64_t sync_count_ = 0;
 };
