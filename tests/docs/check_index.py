@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Fails if a page is not in the index, or if a relative link leads nowhere.
+"""Fails if a page is not in the index, or if a relative link leads to no file or section.
 
     check_index.py SOURCE
 """
@@ -8,12 +8,23 @@ import pathlib
 import re
 import sys
 
-LINK = re.compile(r"\]\((?!https?:)([^)#\s]+)[^)]*\)")
+LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)#?([^)\s]*)[^)]*\)")
+
+
+def links_of(page):
+    """Pairs of a file and a section, which may be empty."""
+    prose = re.sub(r"^```.*?^```$|`[^`\n]*`|^    [^\n]*", "", page.read_text(), flags=re.M | re.S)
+    return {((page.parent / (path or page.name)).resolve(), section)
+            for path, section in LINK.findall(prose)}
 
 
 def targets_of(page):
-    prose = re.sub(r"^```.*?^```$|`[^`\n]*`|^    [^\n]*", "", page.read_text(), flags=re.M | re.S)
-    return {(page.parent / it).resolve() for it in LINK.findall(prose)}
+    return {target for target, _ in links_of(page)}
+
+
+def sections_of(page):
+    headings = re.findall(r"^#+ (.*)", page.read_text(), flags=re.M)
+    return {re.sub(r"[^\w -]", "", it.lower()).replace(" ", "-") for it in headings}
 
 
 def main():
@@ -24,7 +35,11 @@ def main():
         it for it in targets_of(source / "docs/ARCHITECTURE.md") if it.parent.name == "decisions"}
     problems = [f"{it}: not in the index" for it in pages if it not in listed]
     for page in [*pages, source / "README.md", source / "bench/RESULTS.md"]:
-        problems += [f"{page}: dead link to {it}" for it in targets_of(page) if not it.exists()]
+        for target, section in sorted(links_of(page)):
+            if not target.exists():
+                problems.append(f"{page}: dead link to {target}")
+            elif section and section not in sections_of(target):
+                problems.append(f"{page}: {target} has no section {section}")
     sys.exit("\n".join(problems) or None)
 
 
