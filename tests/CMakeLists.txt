@@ -14,6 +14,9 @@ string(REGEX REPLACE "-O[12]" "${PARTITA_TEST_OPTIMIZATION}" CMAKE_CXX_FLAGS_REL
 # Lines for stack traces are enough here: the names of all locals take a quarter of the time.
 string(REPLACE "-g " "-g1 " CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
 
+# Collecting garbage less often saves g++ a tenth of its time.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
+
 set(CMAKE_CXX_CLANG_TIDY "")  # GoogleTest's macros drown the findings
 
 # Paths of the test files and the program, independent of the working directory.

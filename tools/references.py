@@ -8,7 +8,9 @@ With --check it changes nothing, and exits with 1 if a page is out of date or th
 
 import argparse
 import json
+import os
 import re
+import shutil
 import subprocess
 import sys
 from collections import Counter
@@ -92,6 +94,8 @@ def main() -> int:
     parser.add_argument("program", help="the program partita")
     parser.add_argument("--check", action="store_true", help="only compare")
     options = parser.parse_args()
+    # The help would repeat a relative path.
+    options.program = os.path.abspath(shutil.which(options.program) or options.program)
     try:
         texts = dict(help_texts(options.program))
     except (OSError, subprocess.CalledProcessError) as error:

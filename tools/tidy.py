@@ -121,8 +121,8 @@ def changed_files(base: str, build: Path) -> list[File]:
 def stamp_of(file: File, build: Path) -> Path:
     """The file whose existence means that this version has passed."""
     settings = [each / ".clang-tidy" for each in file.path.parents]
-    digest = hashlib.sha256(repr((file.path, file.lines)).encode())
-    for path in (file.path, *filter(Path.exists, settings)):
+    digest = hashlib.sha256(repr((file.path, file.flags, file.lines)).encode())
+    for path in (file.path, Path(__file__), *filter(Path.exists, settings)):
         digest.update(path.read_bytes())
     return build / "passed" / digest.hexdigest()
 
@@ -160,12 +160,13 @@ def write_unit(batch: list[File], scratch: Path) -> Path:
     return unit
 
 
-def check(batch: list[File], scratch: Path) -> bool:
-    """Prints the findings, and returns whether there are none."""
+def check(batch: list[File], headers: list[File], scratch: Path) -> bool:
+    """Prints the findings, and returns whether there are none. The changed `headers` count too,
+    because some findings in a template appear only where it is instantiated."""
     first = batch[0]
     is_one_source = len(batch) == 1 and first.path.suffix == ".cpp"
     unit = first.path if is_one_source else write_unit(batch, scratch)
-    line_filter = [{"name": str(file.path), "lines": file.lines or []} for file in batch]
+    line_filter = [{"name": str(it.path), "lines": it.lines or []} for it in batch + headers]
     options = [f"--line-filter={json.dumps(line_filter)}"]
     if first.lines is not None:
         options.append("--checks=-clang-analyzer-*")
@@ -186,10 +187,11 @@ def main() -> int:
     changed = changed_files(sys.argv[1], build)
     stamps = {file.path: stamp_of(file, build) for file in changed}
     files = [file for file in changed if not stamps[file.path].exists()]
+    headers = [file for file in changed if file.path.suffix == ".hpp"]
     (build / "passed").mkdir(exist_ok=True)
 
     def check_and_remember(index: int, batch: list[File]) -> bool:
-        has_passed = check(batch, build / "batches" / str(index))
+        has_passed = check(batch, headers, build / "batches" / str(index))
         if has_passed:
             for file in batch:
                 stamps[file.path].touch()

@@ -44,7 +44,8 @@ if command -v redis-sentinel >/dev/null; then
     violates "lost element" partita run examples/processes/failover.schedule
 fi
 
-cmake -S examples/two_phase_commit -B actors "-DCMAKE_PREFIX_PATH=$folder/root/usr" >/dev/null
+cmake -S examples/two_phase_commit -B actors -G Ninja \
+    "-DCMAKE_PREFIX_PATH=$folder/root/usr" >/dev/null
 cmake --build actors >/dev/null
 violates "omit n1 -> n2 commit" actors/two_phase_commit
 

@@ -11,6 +11,12 @@ add_test(NAME docs.references_match_the_program
                  $<TARGET_FILE:partita_program> --check)
 set_tests_properties(docs.references_match_the_program PROPERTIES LABELS docs)
 
+if(PROJECT_BINARY_DIR STREQUAL "${PROJECT_SOURCE_DIR}/build/release")
+    add_test(NAME docs.the_first_run_fits_on_one_screen
+             COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_run.sh ${PROJECT_SOURCE_DIR})
+    set_tests_properties(docs.the_first_run_fits_on_one_screen PROPERTIES LABELS docs)
+endif()
+
 if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_test(
         NAME docs.tutorial_examples_match_their_output
@@ -21,7 +27,7 @@ if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILE
             "CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER}")
     set_tests_properties(docs.tutorial_examples_match_their_output
                          PROPERTIES LABELS docs PROCESSORS 2 TIMEOUT 900)
-    # tools/test installs doxygen; without it, this test is left out.
+    # CI installs doxygen; without it, this test is left out.
     find_program(PARTITA_DOXYGEN doxygen)
     if(PARTITA_DOXYGEN AND EXISTS /usr/share/doxygen-awesome-css)
         add_test(NAME docs.make_a_site_without_warnings_or_dead_links

@@ -6,3 +6,7 @@ add_test(NAME style.holds_in_the_whole_tree
 add_test(NAME style.rules_find_what_they_ban COMMAND Python3::Interpreter ${check_style} --self)
 set_tests_properties(style.holds_in_the_whole_tree style.rules_find_what_they_ban
                      PROPERTIES LABELS style)
+add_test(NAME style.lint_finds_planted_mistakes
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_tidy.py)
+set_tests_properties(style.lint_finds_planted_mistakes
+                     PROPERTIES LABELS style SKIP_REGULAR_EXPRESSION "OK \\(skipped")

@@ -72,7 +72,7 @@ class register_model : public keyed_model<std::uint32_t> {
     static std::string error_of(const client_operation& each) {
         if (each.function == "read") return read_error(each);
         if (each.function == "write") return {};
-        if (each.function == "get" || each.function == "put")
+        if (!swaps && (each.function == "get" || each.function == "put"))
             return unknown_function(each, "read or write, or the model kv");
         if (!swaps) return unknown_function(each, "read or write");
         if (each.function != "cas") return unknown_function(each, "read, write or cas");

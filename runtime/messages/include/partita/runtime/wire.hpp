@@ -43,13 +43,14 @@ class wire_reader {
         for (const payload::attachment& each : attached_) bytes += each.content.size();
         return bytes;
     }
-    // NOLINTBEGIN(clang-analyzer-core.CallAndMessage): attachments imply a source
+
    private:
     [[nodiscard]] std::size_t before_attachment() const {
+        // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): attachments imply a source
         const std::byte* const start = source_->unattached().data() + attached_.front().position;
         return static_cast<std::size_t>(start - rest_.data());
     }
-    // NOLINTEND(clang-analyzer-core.CallAndMessage)
+
     std::span<const std::byte> rest_;
     std::span<const payload::attachment> attached_;  // those not yet reached
     const payload* source_ = nullptr;
