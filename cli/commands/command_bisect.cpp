@@ -97,7 +97,8 @@ void add_bisect(declaration& parser, session& invocation) {
         parser.sub("bisect", "Find the first of several builds that fixes a failure",
                    "3f9c --programs ./v1 ./v2 ./v3 ./v4");
     auto& args = command.runs<bisect_arguments>(invocation, bisect);
-    command.path({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
+    command.path({"ID|FILE", "",
+                  "First digits of a counterexample's id, a schedule file or a cluster file", true},
                  args.target);
     command.words({"--programs", "", "Builds of the application, the oldest first", true},
                   args.programs);

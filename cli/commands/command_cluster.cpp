@@ -153,6 +153,8 @@ void add_cluster(declaration& parser, session& invocation) {
     auto& args = command.runs<cluster_arguments>(invocation, cluster_command);
     args.trial.files = true;
     declare(command, args.trial);
+    command.describe("TARGET", "An application of actors (see list), or a schedule file");
+    command.describe("--latency", "Kept in the schedule; real links have their own latency");
     command.words({"PARAM", "", "Parameters of the application, NAME=VALUE"}, args.parameters);
     command.output({"--record", "FILE", "Record the trial for replay in simulation"}, args.record);
     command.duration(

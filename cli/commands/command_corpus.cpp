@@ -286,7 +286,7 @@ void add_corpus(declaration& parser, session& invocation) {
 
     command =
         add("add", "Run a schedule and keep it if it does not hold", "lost.schedule", add_file);
-    command.word({"FILE", "", "A schedule file", true}, args->file);
+    command.word({"FILE", "", "A schedule file or a cluster file", true}, args->file);
     declare(command, args->workers, false);
 
     command = add("remove", "Remove counterexamples by id or filter", "3f9c", remove_entries);

@@ -124,7 +124,8 @@ void add_logs(declaration& parser, session& invocation) {
     declaration command = parser.sub(
         "logs", "Print the logs of all nodes in virtual time, with faults and operations", "3f9c");
     auto& args = command.runs<logs_arguments>(invocation, show_logs);
-    command.path({"ID|FILE", "", "A counterexample or a schedule file", true}, args.target);
+    command.path({"ID|FILE", "", "A counterexample, a schedule file or a cluster file", true},
+                 args.target);
     command.words({"--node", "NAME", "Only this node and the faults; may be repeated"}, args.nodes);
     declare(command, args.workers, false);
     declare_corpus(command, args.corpus);

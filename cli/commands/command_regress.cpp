@@ -276,7 +276,8 @@ void add_regress(declaration& parser, session& invocation) {
         parser.sub("regress", "Replay all counterexamples; fail when one reproduces",
                    "--from regressions --junit report.xml");
     auto& args = command.runs<regress_arguments>(invocation, regress);
-    command.path({"ID|FILE", "", "Replay only this counterexample"}, args.target);
+    command.path({"ID|FILE", "", "Replay only this counterexample, schedule file or cluster file"},
+                 args.target);
     command.words({"--programs", "", "Replay with these builds of the application"}, args.programs);
     command.path({"--from", "DIR", "Exported files instead of a corpus"}, args.directory);
     command.word({"--corpus", "FILE", "The store of counterexamples (default: partita.db)"},

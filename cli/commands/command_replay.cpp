@@ -164,11 +164,11 @@ void log_programs(const session& invocation, stored_schedule& input) {
 void add_replay(declaration& parser, session& invocation) {
     declaration command = parser.sub("replay", "Run a stored counterexample again", "3f9c --trace");
     auto& args = command.runs<replay_arguments>(invocation, replay_one);
-    command.path(
-        {"ID|FILE", "",
-         "First digits of a counterexample's id, a schedule file, or a recording (see cluster)",
-         true},
-        args.target);
+    command.path({"ID|FILE", "",
+                  "First digits of a counterexample's id, a schedule file, a cluster file, or a "
+                  "recording (see cluster)",
+                  true},
+                 args.target);
     declare(command, args.workers, false);
     declare_corpus(command, args.corpus);
     declare(command, args.debug);

@@ -95,15 +95,24 @@ outcome trial_of(const subject& target, const run_arguments& args) {
     return result;
 }
 
-int rewrite(const scenario& story, const outcome& result,
-            const std::optional<nondeterminism>& leak) {
+struct rewrite_report {
+    std::string file;
+    bool rewritten = false;
+    bool deterministic = true;
+};
+PARTITA_PARTIAL_MESSAGE(rewrite_report, file, rewritten, deterministic)
+
+int rewrite(const scenario& story, const outcome& result, const std::optional<nondeterminism>& leak,
+            bool json) {
     if (leak) {
-        print(in_words(*leak));
+        if (json) print_json(rewrite_report{story.source, false, false});
+        if (!json) print(in_words(*leak));
         return exit_code::nondeterministic;
     }
     const std::string text = rewritten(story, result);
     if (text != story.text) write_file(story.source, text);
-    print(story.source + (text != story.text ? ": rewritten\n" : ": unchanged\n"));
+    if (json) print_json(rewrite_report{story.source, text != story.text});
+    if (!json) print(story.source + (text != story.text ? ": rewritten\n" : ": unchanged\n"));
     return exit_code::holds;
 }
 
@@ -133,7 +142,7 @@ int run_command(const session& invocation, const run_arguments& args) {
     if (args.rewrite) {
         if (!target.story || !is_unaltered(args.trial))
             throw failure("--rewrite: expected a scenario file, and no options");
-        return rewrite(*target.story, result, leak);
+        return rewrite(*target.story, result, leak, args.json);
     }
     int code = target.exit_code_for(result);
     const auto as_expected = only_if(compares, code == exit_code::holds);

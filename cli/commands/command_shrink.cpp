@@ -118,7 +118,8 @@ void add_shrink(declaration& parser, session& invocation) {
     declaration command =
         parser.sub("shrink", "Make a counterexample as small as possible", "3f9c --save");
     auto& args = command.runs<shrink_arguments>(invocation, shrink_one);
-    command.path({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
+    command.path({"ID|FILE", "",
+                  "First digits of a counterexample's id, a schedule file or a cluster file", true},
                  args.target);
     command.toggle("--save", "Add the result to the corpus", args.save);
     command.number(

@@ -54,6 +54,9 @@ void add_trace(declaration& parser, session& invocation) {
     auto& args = command.runs<trace_arguments>(invocation, show_trace);
     args.trial.files = true;
     declare(command, args.trial);
+    command.describe("TARGET",
+                     "A counterexample, an application (see list), a cluster file, a schedule "
+                     "file, or -- PROGRAM ARGS");
     declare(command, args.workers, false);
     declare_corpus(command, args.corpus);
     command.toggle("--lines", "Print all events, one per line", args.lines);

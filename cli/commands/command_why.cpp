@@ -55,8 +55,9 @@ void add_why(declaration& parser, session& invocation) {
     declaration command =
         parser.sub("why", "Explain a counterexample as text or as a page", "3f9c --html why.html");
     auto& args = command.runs<why_arguments>(invocation, explain);
-    command.path({"ID|FILE", "", "A counterexample, schedule file or recording", true},
-                 args.target);
+    command.path(
+        {"ID|FILE", "", "A counterexample, schedule file, cluster file or recording", true},
+        args.target);
     declare_html(command, args.html);
     std::vector<std::string> formats;
     for (const why_format& each : why_formats()) formats.emplace_back(each.name);

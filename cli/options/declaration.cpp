@@ -42,7 +42,8 @@ void declaration::take(const value& argument, const std::function<void(const std
     CLI::Option* const option =
         command_->add_option_function<std::string>(argument.name, read, argument.help);
     option->required(argument.required);
-    if (!argument.shown.empty()) option->option_text(argument.shown);
+    if (!argument.shown.empty())
+        option->option_text(argument.shown + (argument.required ? " REQUIRED" : ""));
     // A repeated flag is ambiguous and probably a mistake.
     option->multi_option_policy(CLI::MultiOptionPolicy::Throw);
 }
@@ -53,6 +54,10 @@ void declaration::words(const value& argument, std::vector<std::string>& target)
     if (argument.shown.empty()) return;
     // One value per flag: the next word is a separate argument.
     option->option_text(argument.shown)->allow_extra_args(false);
+}
+
+void declaration::describe(const std::string& name, const std::string& help) {
+    command_->get_option(name)->description(help);
 }
 
 void declaration::choice(const value& argument, const std::vector<std::string>& choices,

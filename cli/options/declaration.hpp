@@ -91,6 +91,8 @@ class declaration {
         });
     }
     void toggle(const std::string& name, const std::string& help, bool& target);
+    /// Replaces the help of a shared argument that has already been declared.
+    void describe(const std::string& name, const std::string& help);
 
    private:
     static std::uint64_t number_in(const std::string& flag, const std::string& text, number_range);

@@ -236,8 +236,9 @@ replayed replay_stored(const session& invocation, stored_schedule input,
                           std::back_inserter(result.notices));
     }
     if (!may_be_stale && result.is_stale()) {
-        value_or_throw(
-            check_message_types(*result.app, input.schedule, result.outcome.report, trials));
+        const auto types =
+            check_message_types(*result.app, input.schedule, result.outcome.report, trials);
+        if (!types) throw failure(input.name + ": " + types.error().message);
     }
     return result;
 }

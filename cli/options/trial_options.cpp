@@ -142,11 +142,13 @@ bool is_unaltered(const trial_options& options) {
 }
 
 void declare(declaration& parser, trial_options& options) {
-    parser.path({options.files ? "TARGET" : "APP", "",
-                 options.files ? "An application (see list), a cluster file or a schedule file"
-                               : "An application (see list), or a cluster file",
-                 true},
-                options.target);
+    parser.path(
+        {options.files ? "TARGET" : "APP", "",
+         options.files
+             ? "An application (see list), a cluster file, a schedule file, or -- PROGRAM ARGS"
+             : "An application (see list), a cluster file, or -- PROGRAM ARGS",
+         true},
+        options.target);
     parser.word({"--nodes", "N", "Number of nodes, n1 to nN"}, options.nodes);
     parser.words({"--set", "NAME=VALUE", "A parameter of the application; may be repeated"},
                  options.set);
@@ -221,8 +223,10 @@ void declare(declaration& parser, worker_options& options, bool with_jobs) {
     options.jobs = std::clamp<std::uint64_t>(
         processors > 0 ? static_cast<std::uint64_t>(processors) : 1, 1, jobs_limit);
     if (with_jobs) {
-        parser.number({"--jobs", "J", "Worker processes, 1 to 256; does not affect results"},
-                      {1, jobs_limit}, options.jobs);
+        parser.number(
+            {"--jobs", "J",
+             "Worker processes, 1 to 256 (default: one per processor); does not affect results"},
+            {1, jobs_limit}, options.jobs);
     }
     parser.duration(
         {"--watchdog", "DURATION", "Report a hang if a handler runs longer (default: 10s)"},
@@ -249,7 +253,7 @@ void declare_all_events(declaration& parser, bool& target) {
 void declare_progress(declaration& parser, std::string& target) {
     target = progress_line_form;
     parser.choice({"--progress", "FORM",
-                   "Progress on standard error: line (default; only on a terminal) or json"},
+                   "Progress on standard error: line (default; rare unless on a terminal) or json"},
                   {progress_line_form, progress_json_form}, target);
 }
 

@@ -257,7 +257,8 @@ void add_debug(declaration& parser, session& invocation) {
         parser.sub("debug", "Stop a program of a counterexample in gdb, or export its state",
                    "3f9c --node payments --at 120");
     auto& args = command.runs<debug_arguments>(invocation, debug_trial);
-    command.path({"ID|FILE", "", "A counterexample or a schedule file", true}, args.target);
+    command.path({"ID|FILE", "", "A counterexample, a schedule file or a cluster file", true},
+                 args.target);
     command.word({"--node", "NAME", "The node to examine (default: that of the event)"}, args.node);
     command.number({"--at", "EVENT", "A number from why or logs (default: the violation)"},
                    {1, UINT64_MAX}, args.event);

@@ -110,13 +110,17 @@ void declare_search_options(declaration& parser, const session& invocation,
     // These have another name here, or do not apply to programs.
     std::vector<std::string> skipped{"--help",    "--nodes",      "--latency",  "--budget",
                                      "--variant", "--membership", "--original", "--commuting"};
-    for (const command_tree& search : tree_of(*invocation.declared).subs) {
+    const std::vector<command_tree> commands = tree_of(*invocation.declared).subs;
+    const auto& exhaust_flags = std::ranges::find(commands, "exhaust", &command_tree::name)->flags;
+    for (const command_tree& search : commands) {
         if (search.name != "explore" && search.name != "exhaust") continue;
         for (const command_tree::flag& each : search.flags) {
             if (std::ranges::count(skipped, each.name) != 0) continue;
             skipped.push_back(each.name);
-            const std::string help =
-                search.name == "exhaust" ? each.help + " (needs --exhaust)" : each.help;
+            std::string help = each.help;
+            if (search.name == "exhaust") help += " (needs --exhaust)";
+            if (std::ranges::count(exhaust_flags, each.name, &command_tree::flag::name) == 0)
+                help += " (not with --exhaust)";
             if (each.takes_value) {
                 parser.words({each.name, each.shown, help}, args.values[each.name]);
             } else {

@@ -151,15 +151,14 @@ class event_selector {
     }
 
    private:
-    /// For a reply, the latest request in the opposite direction, if it has the name that the reply
-    /// mentions.
+    /// For a reply, the latest request in the opposite direction.
     [[nodiscard]] std::optional<std::size_t> request_of(const timeline_event& reply) const {
-        if (!is_request(reply) || !reply.is_reply) return std::nullopt;
+        if (!is_request(reply) || !reply.is_reply || reply.is_heartbeat) return std::nullopt;
         for (std::size_t number = reply.origin; number > 0; --number) {
             const timeline_event& each = run_[number];
             if (is_request(each) && each.kind == event_kind::deliver && !each.is_reply &&
                 each.from == reply.to && each.to == reply.from)
-                return reply.request.ends_with(each.request) ? std::optional(number) : std::nullopt;
+                return number;
         }
         return std::nullopt;
     }

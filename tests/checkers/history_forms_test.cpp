@@ -39,7 +39,7 @@ std::string judge(const std::string& model, std::string_view text,
 }
 const std::optional<std::optional<history_value>> unknown{std::in_place};
 
-const std::string overlap = "1..4 process 0 write 1 : ok; 2..3 process 1 read : ok; ";
+const std::string overlap = "1..4 process 0 write 1 : ok; 2..3 process 1 read : ok null; ";
 
 TEST(history_forms, events_are_sorted_by_time_or_index) {
     const auto in_pairs = [](const std::vector<std::string>& stamps) {

@@ -232,6 +232,19 @@ TEST(linearizability, ignores_the_response_time_of_an_unknown_outcome) {
     EXPECT_EQ(linearizable("register", history).verdict, verdict::holds);
 }
 
+TEST(linearizability, names_the_way_to_record_an_operation_of_another_model) {
+    EXPECT_EQ(error_of("register", history_builder().does(1, "get").operations()),
+              "line 1: unknown function get; expected read or write, or the model kv");
+    EXPECT_EQ(error_of("kv", history_builder().does(1, "delete").operations()),
+              "line 1: unknown function delete; expected a put of null in its place");
+}
+
+TEST(linearizability, an_operation_shows_a_null_that_it_reads_or_writes) {
+    const auto history = history_builder().does(1, "write").does(1, "read").operations();
+    EXPECT_EQ(to_text(history[0]), "process 1 write null : ok");
+    EXPECT_EQ(to_text(history[1]), "process 1 read : ok null");
+}
+
 TEST(linearizability, rejects_operations_outside_the_model) {
     EXPECT_EQ(
         error_of("register", history_builder().does(1, "cas", {}, pair_of(1, 2)).operations()),

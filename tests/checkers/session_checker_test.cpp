@@ -241,10 +241,11 @@ TEST(session_checker, explains_a_read_that_misses_an_own_write) {
     history_writer history;
     history.write(3, "x", 1).read(3, "x", nothing);
     const check_outcome found = check(history, guarantee::read_your_writes);
-    EXPECT_EQ(found.explanation,
-              "`process 3 read x : ok` (line 2) returned the initial value, although it knew of "
-              "`process 3 write x 1 : ok` (line 1). line 1 comes before line 2, because process 3 "
-              "did them in this order");
+    EXPECT_EQ(
+        found.explanation,
+        "`process 3 read x : ok null` (line 2) returned the initial value, although it knew of "
+        "`process 3 write x 1 : ok` (line 1). line 1 comes before line 2, because process 3 "
+        "did them in this order");
     EXPECT_EQ(found.evidence, (std::vector<std::size_t>{1, 0}));
 }
 

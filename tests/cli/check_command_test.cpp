@@ -174,7 +174,8 @@ TEST(check_command, keyed_values_refer_to_separate_objects) {
                                "{:process 1 :type :invoke :f :read :value [:x nil]}\n"
                                "{:process 1 :type :ok :f :read :value [:x nil]}\n");
     EXPECT_EQ(run.code, 1) << run;
-    EXPECT_TRUE(contains(run.out, "does not fit: lines 5 and 6: process 1 read x : ok\n")) << run;
+    EXPECT_TRUE(contains(run.out, "does not fit: lines 5 and 6: process 1 read x : ok null\n"))
+        << run;
     EXPECT_EQ(refusal(check(here, "--model register --keyed", stale_read)),
               "h:1: value: expected [key, value], found 1");
 }

@@ -59,6 +59,23 @@ TEST(program, help_groups_every_command_and_long_lists_of_options) {
     EXPECT_TRUE(contains(options.out, "Faults:\n  --kinds ")) << options;
 }
 
+TEST(program, printed_commands_keep_a_relative_path_but_completion_does_not) {
+    const auto main = [](int argc, char** argv) {
+        return run_program(argc, argv, stock_applications());
+    };
+    const test_directory here;
+    const auto run = here.call_function(main, words("build/mine exhaust lampson-2pc --nodes 3"));
+    EXPECT_TRUE(contains(run.out, "build/mine replay ")) << run;
+    const auto script = here.call_function(main, words("build/mine completion bash"));
+    EXPECT_TRUE(contains(script.out, "mine")) << script;
+    EXPECT_FALSE(contains(script.out, "build/mine")) << script;
+}
+
+TEST(program, overlay_prints_the_data_of_its_page) {
+    const auto run = test_directory().call(words("overlay gossip --nodes 8 --cycles 1 --json"));
+    EXPECT_FALSE(run.json()["snapshots"].empty()) << run;
+}
+
 TEST(program, a_long_example_continues_as_in_a_shell) {
     const auto run = test_directory().call_function(
         [](int argc, char** argv) { return run_program(argc, argv, stock_applications()); },

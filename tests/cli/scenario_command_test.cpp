@@ -24,6 +24,7 @@ TEST(scenario_command, a_rewrite_records_the_output_and_the_scenario_then_passes
     EXPECT_TRUE(whole.starts_with(std::string(commit_lost) + "----\nn1 broadcast 42 : OK\n"))
         << whole;
     EXPECT_EQ(here.call({"run", file, "--rewrite"}).out, file + ": unchanged\n");
+    EXPECT_EQ(here.call({"run", file, "--rewrite", "--json"}).json()["rewritten"], false);
     EXPECT_EQ(text_of(here / file), whole);
     const auto run = here.call({"run", file});
     EXPECT_EQ(run.code, 0) << run;

@@ -33,6 +33,14 @@ std::size_t count_of(const std::string& text, const std::string& part) {
     return count;
 }
 
+TEST(why, refuses_a_history_and_names_the_command_for_it) {
+    const auto run = why({}, R"({"process":0,"type":"invoke","f":"read"}
+{"process":0,"type":"ok","f":"read","value":1}
+)");
+    EXPECT_EQ(run.code, 2);
+    EXPECT_THAT(run.err, HasSubstr("a history, expected a schedule; use `check --model`"));
+}
+
 TEST(why, names_the_fault_that_matters_and_omits_unrelated_events) {
     const auto run = why({}, lost_commit + std::string("duplicate n4 -> n1 commit_ack #1\n"));
     EXPECT_EQ(run.code, 1);

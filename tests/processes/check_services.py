@@ -119,6 +119,8 @@ class Failover(ClusterCase):
                       "redis-1: * MASTER <-> REPLICA sync: Flushing old data"):
             self.assertIn(words, text)
         self.assertLess(os.path.getsize("why.html"), 1_500_000)
+        for sender, receiver in re.findall(r"(\S+) -> (\S+): reply for", text):
+            self.assertIn(f"{receiver} -> {sender}: ", text)
 
     def test_the_picture_has_the_events_of_the_text(self):
         picture = self.text("why", str(EXAMPLES / "failover.schedule"), "--format=svg", code=1)

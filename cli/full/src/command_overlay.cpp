@@ -285,7 +285,8 @@ void add_overlay(declaration& parser, session& invocation) {
         "gossip --nodes 2000 --crash 50 --out overlay.html");
     auto& args = command.runs<overlay_arguments>(invocation, draw);
     command.word(
-        {"APP", "", "An application (see list): its actors run, its workload does not", true},
+        {"APP", "",
+         "An application (see list) or a cluster file: its nodes run, its workload does not", true},
         args.trial.target);
     command.word({"--nodes", "N", "Number of nodes, n1 to nN"}, args.trial.nodes);
     command.words({"--set", "NAME=VALUE", "A parameter; the default overlay is hyparview"},
