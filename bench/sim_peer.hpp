@@ -5,9 +5,9 @@
 #include <climits>
 #include <cstdio>
 #include <memory>
-#include <sstream>
 #include <string>
 
+#include "peer_report.hpp"
 #include "report.hpp"
 
 namespace partita::bench {
@@ -35,31 +35,25 @@ inline void add_peer_results(measurements& results, const peer_suite& peer) {
     const std::string program = sibling_program_path(peer.program);
     if (access(program.c_str(), X_OK) != 0) return;
     std::fflush(nullptr);
-    const std::string command = "'" + program + "' --benchmark_format=csv 2>/dev/null </dev/null";
+    const std::string command = "'" + program + "' --benchmark_format=json 2>/dev/null </dev/null";
     const std::unique_ptr<FILE, int (*)(FILE*)> output(popen(command.c_str(), "r"), pclose);
     if (!output) return;
-    char line[512];
-    while (std::fgets(line, sizeof line, output.get()) != nullptr) {
-        // name,iterations,real_time,cpu_time,time_unit,bytes_per_second,items_per_second,...
-        if (line[0] != '"') continue;  // only the names of results are quoted
-        std::istringstream fields(line);
-        std::string field;
-        std::string name;
-        for (int column = 0; std::getline(fields, field, ','); ++column) {
-            // ..., label, error_occurred, error_message, bytes_per_actor
-            if (column == 10 && !field.empty()) {
-                const std::string base_name = name.substr(0, name.find("/iterations:"));
-                results.add(base_name.substr(0, base_name.find("/manual_time")), "bytes_per_actor",
-                            std::stod(field));
-            }
-            if (column == 0) name = field.substr(1, field.find_last_not_of('"'));
-            if (column == 6 && !field.empty() && name.starts_with(peer.prefix)) {
-                const std::string base_name = name.substr(0, name.find("/iterations:"));
-                results.add(base_name.substr(0, base_name.find("/manual_time")), "items_per_second",
-                            std::stod(field));
-                std::printf("SimGrid %-40s %14.0f %s/s\n", name.c_str(), std::stod(field),
-                            peer.items.c_str());
-            }
+    std::string report;
+    for (int byte = 0; (byte = std::fgetc(output.get())) != EOF;) report += static_cast<char>(byte);
+    const auto rows = read_peer_report(report, peer.program);
+    if (!rows) {
+        std::fprintf(stderr, "%s\n", rows.error().message.c_str());
+        return;
+    }
+    for (const peer_row& row : *rows) {
+        if (row.bytes_per_actor) results.add(row.name, "bytes_per_actor", *row.bytes_per_actor);
+        if (!row.name.starts_with(peer.prefix)) continue;
+        if (row.items_per_second) {
+            results.add(row.name, "items_per_second", *row.items_per_second);
+            std::printf("SimGrid %-40s %14.0f %s/s\n", row.name.c_str(), *row.items_per_second,
+                        peer.items.c_str());
+        } else {
+            std::printf("SimGrid %-40s skipped: %s\n", row.name.c_str(), row.skip_reason.c_str());
         }
     }
 }
