@@ -35,6 +35,7 @@ inline result<std::vector<peer_row>> read_peer_report(std::string_view text,
     return read_json(text, source, {}, [](const json_reader& report) {
         std::vector<peer_row> rows;
         for (const json_reader& row : report["benchmarks"].items()) {
+            if (row.has("aggregate_name")) continue;  // a mean or a deviation of repetitions
             std::string name = row["name"].text();
             name = name.substr(0, name.find("/iterations:"));
             rows.push_back({name.substr(0, name.find("/manual_time")),

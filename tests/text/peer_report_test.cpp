@@ -9,6 +9,7 @@ TEST(peer_report, a_skipped_benchmark_has_a_reason_and_no_figures) {
     const auto rows = read_peer_report(R"({"benchmarks": [
         {"name": "orders/participants:3/iterations:1/manual_time", "error_occurred": true,
          "error_message": "it is not in PATH, or it failed"},
+        {"name": "walks/manual_time_stddev", "aggregate_name": "stddev", "items_per_second": 3},
         {"name": "walks/manual_time", "items_per_second": 1.25e+03, "bytes_per_actor": 64}]})",
                                        "peer");
     ASSERT_TRUE(rows) << rows.error().message;
