@@ -8,6 +8,7 @@
 
 #include "requests/connection_reader.hpp"
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer requires this name.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace partita::detail::requests;
     using namespace std::string_view_literals;
