@@ -164,11 +164,11 @@ quantity one_less(const quantity& value) { return {value.negative, value.count -
 
 /// Holds the smallest schedule known to fail and tries smaller ones.
 ///
-/// Invariant: no schedule is tried twice, none is tried that has more elements than the smallest,
-/// and a schedule becomes the smallest only by being tried. So the shrink walks through distinct
-/// schedules whose element count never grows. Removing lowers that count; shortening keeps it and
-/// moves one number nearer to zero; weakening is well-founded by the contract of
-/// reduction_function. If a function violates it, tried_ and trials_max still ensure termination.
+/// Invariant: no schedule is tried that has more elements than the smallest, and only a smaller
+/// number leads back to a schedule that was the smallest before. Removing lowers the element count;
+/// shortening keeps it and moves one number nearer to zero; rounding up leads to a new schedule;
+/// weakening is well-founded by the contract of reduction_function. If a function violates it,
+/// tried_ and trials_max still ensure termination.
 class shrinker {
    public:
     shrinker(const schedule& failing, runner& trials, const shrink_options& options)
@@ -185,10 +185,7 @@ class shrinker {
         try {
             do {
                 reduce();
-            } while (take_single_step());
-            // A replay would call such lines stale, so they go even if the work is used up.
-            work_max_ = UINT64_MAX;
-            drop_unmet();
+            } while (take_single_step() || drop_unmet_beyond_work_max());
         } catch (const interrupted&) {
             stopped_ = true;
         }
@@ -264,6 +261,16 @@ class shrinker {
         } while (!unmet.empty() && attempt(without(smallest_, unmet)));
     }
 
+    /// A replay would call unmet deviations stale, so they go even if the work is used up. Returns
+    /// whether any did; the single steps from the rest have then not been tried.
+    bool drop_unmet_beyond_work_max() {
+        const std::size_t count = element_count(smallest_);
+        work_max_ = UINT64_MAX;
+        drop_unmet();
+        work_max_ = options_.work_max;
+        return element_count(smallest_) < count;
+    }
+
     /// Runs ddmin over the elements of one kind, and keeps all others.
     void remove(element_kind kind) {
         const auto base = smallest_;
@@ -321,9 +328,14 @@ class shrinker {
     bool attempt_at(word_position position, const quantity& smaller) {
         if (is_ambiguous(position, smaller)) return false;
         schedule candidate = with_word(smallest_, position, text_of(smaller));
-        if (!failing_.contains(to_text(candidate))) return attempt(std::move(candidate));
-        const auto recent = std::ranges::find(recent_, to_text(candidate), &failed_trial::first);
-        report_ = recent != recent_.end() ? recent->second : run_trial(candidate);
+        const std::string text = to_text(candidate);
+        const auto recent = std::ranges::find(recent_, text, &failed_trial::first);
+        if (recent == recent_.end()) {
+            // Its report was not kept, so it takes another trial, within the bounds.
+            if (failing_.erase(text) != 0) tried_.erase(text);
+            return attempt(std::move(candidate));
+        }
+        report_ = recent->second;
         smallest_ = std::move(candidate);
         return true;
     }

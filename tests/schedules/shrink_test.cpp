@@ -127,6 +127,21 @@ TEST(shrink, drops_deviations_that_met_no_site_first_and_together) {
     EXPECT_EQ(trials, 3U) << "all of it, without the unmet ones, without the last one";
 }
 
+TEST(shrink, goes_on_after_dropping_deviations_that_a_shorter_number_left_unmet) {
+    const std::string unmet = "omit n1 -> n2 a #1\nomit n1 -> n2 b #1\n";
+    const std::set<std::string> failing = {"n1 add 2\nn1 read x\n" + unmet,
+                                           "n1 add 1\nn1 read x\n" + unmet, "n1 add 1\nn1 read x\n",
+                                           "n1 add 1\n"};
+    const auto trial = [&](const schedule& input) {
+        auto report = report_of(failing.contains(lines_of(input)), input);
+        report.met.assign(input.deviations.size(), has(input, "n1 add 2"));
+        return report;
+    };
+    const auto outcome = shrink(schedule_of("n1 add 2\nn1 read x\n" + unmet), trial);
+    EXPECT_EQ(lines_of(outcome.smallest), "n1 add 1\n");
+    EXPECT_TRUE(outcome.minimal);
+}
+
 TEST(shrink, keeps_the_kind_of_failure) {
     const auto trial = [](const schedule& input) {
         auto report = report_of(!input.deviations.empty(), input);
