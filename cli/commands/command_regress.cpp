@@ -20,6 +20,7 @@
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
 #include "other_programs.hpp"
+#include "parallel_replays.hpp"
 
 namespace partita::cli {
 namespace {
@@ -31,6 +32,7 @@ struct regress_arguments {
     std::optional<std::string> corpus;
     std::optional<std::string> junit;
     std::optional<std::size_t> neighbours_max;
+    std::optional<std::size_t> jobs;
     worker_options workers;
     std::string progress;
     bool json = false;
@@ -112,34 +114,50 @@ std::string junit_of(const session& invocation, const std::vector<regression>& a
     return junit_report(cases);
 }
 
-/// Replays the entries in order. Removes and returns those skipped after an interruption.
+std::vector<stored_schedule> inputs_of(const std::vector<regression>& entries) {
+    std::vector<stored_schedule> inputs;
+    inputs.reserve(entries.size());
+    for (const regression& each : entries) inputs.push_back(each.input);
+    return inputs;
+}
+
+/// Returns the text of publish_failure(), or nothing for a replay that does not fail.
+std::string page_of(const session& invocation, const regression& entry,
+                    const regress_arguments& args) try {
+    if (entry.replay.is_stale() || exit_code_of(entry.replay) == exit_code::holds) return "";
+    return publish_failure(entry.input.name, replayed_subject(invocation, entry.input, entry.replay,
+                                                              args.corpus.value_or(corpus_usual),
+                                                              isolation_of(args.workers)));
+} catch (const interrupted&) {
+    return "";
+}
+
+/// Replays the entries. Removes and returns those skipped after an interruption.
 std::vector<regression> replay_all(const session& invocation, std::vector<regression>& all,
                                    const regress_arguments& args) {
+    std::vector<regression> entries = std::exchange(all, {});
+    isolation_options isolation = isolation_of(args.workers);
+    isolation.jobs = args.jobs.value_or(isolation.jobs);
     progress_bar bar(args.progress);
-    progress status{.trials_total = all.size()};
-    for (regression& each : all) {
-        const double start = bar.seconds();
-        try {
-            const isolation_options isolation = isolation_of(args.workers);
-            each.replay = replay_stored(invocation, each.input, isolation, args.neighbours_max);
-            if (!each.replay.is_stale() && exit_code_of(each.replay) != exit_code::holds) {
-                each.page = publish_failure(
-                    each.input.name,
-                    replayed_subject(invocation, each.input, each.replay,
-                                     args.corpus.value_or(corpus_usual), isolation));
-            }
-        } catch (const interrupted&) {
-            break;
-        }
-        each.seconds = bar.seconds() - start;
+    progress status{.trials_total = entries.size()};
+    std::vector<bool> is_replayed(entries.size());
+    const auto add = [&](std::size_t index, replayed replay, double seconds) {
+        is_replayed[index] = true;
+        regression& entry = all.emplace_back(std::move(entries[index]));
+        entry.replay = std::move(replay);
+        entry.seconds = seconds;
+        entry.page = page_of(invocation, entry, args);
         ++status.trials;
-        status.failing += each.replay.reproduces() ? 1 : 0;
+        status.failing += entry.replay.reproduces() ? 1 : 0;
         bar.show(status);
+        bar.log(grouped(status.trials) + " of " + counted(entries.size(), "counterexample") + ", " +
+                grouped(status.failing) + " failing");
+    };
+    replay_in_parallel(invocation, inputs_of(entries), isolation, args.neighbours_max, add);
+    std::vector<regression> skipped;
+    for (std::size_t index = 0; index < entries.size(); ++index) {
+        if (!is_replayed[index]) skipped.push_back(std::move(entries[index]));
     }
-    const auto left = all.begin() + static_cast<std::ptrdiff_t>(status.trials);
-    std::vector<regression> skipped(std::make_move_iterator(left),
-                                    std::make_move_iterator(all.end()));
-    all.erase(left, all.end());
     return skipped;
 }
 
@@ -149,9 +167,7 @@ std::vector<regression> replay_all_in(const session& invocation,
                                       const std::vector<std::string>& programs,
                                       std::vector<regression>& all) {
     std::vector<regression> entries = std::exchange(all, {});
-    std::vector<stored_schedule> inputs;
-    inputs.reserve(entries.size());
-    for (const regression& each : entries) inputs.push_back(each.input);
+    const std::vector<stored_schedule> inputs = inputs_of(entries);
     std::vector<regression> skipped;
     for (const std::string& program : programs) {
         for (regression& each : entries) each.program = program;
@@ -213,6 +229,8 @@ int regress(const session& invocation, const regress_arguments& args) {
     if (args.directory && args.target) throw failure("--from, ID: expected one of the two");
     if (args.neighbours_max && !args.programs.empty())
         throw failure("--neighbours, --programs: expected one of the two");
+    if (args.jobs && !args.programs.empty())
+        throw failure("--jobs, --programs: expected one of the two");
     const std::string corpus_file = args.corpus.value_or(corpus_usual);
     if (args.junit) {
         check_distinct(*args.junit, corpus_file);
@@ -285,6 +303,10 @@ void add_regress(declaration& parser, session& invocation) {
     command.output({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
     command.number({"--neighbours", "N", "Nearby times and events to try if a trace has changed"},
                    {1, UINT32_MAX}, args.neighbours_max);
+    command.number(
+        {"--jobs", "J",
+         "Replays at a time, 1 to 256 (default: one per processor); does not affect results"},
+        {1, jobs_limit}, args.jobs);
     declare(command, args.workers, false);
     declare_progress(command, args.progress);
     command.toggle("--json", "Print JSON", args.json);

@@ -18,8 +18,6 @@
 namespace partita::cli {
 namespace {
 
-constexpr std::uint64_t jobs_limit = 256;
-
 /// A parameter set by a flag.
 struct setting {
     std::string flag;

@@ -55,6 +55,8 @@ struct subject {
 /// Validates the schedule. Throws failure for unknown names and invalid values.
 [[nodiscard]] subject subject_of(const session&, const trial_options&);
 
+inline constexpr std::uint64_t jobs_limit = 256;
+
 /// How trials are run. Does not affect results.
 struct worker_options {
     std::uint64_t jobs = 1;

@@ -80,10 +80,10 @@ static std::string completed_lines(const progress_report& status) {
            rough_duration(status.seconds_for(status.deviations_next));
 }
 
-/// `40 s: 96 trials, 4,608 operations, 131 faults`. Its budget of time usually ends the search
+/// `96 trials, 4,608 operations, 131 faults`. Its budget of time usually ends the search
 /// before its number of trials does.
-static std::string effort_line(const progress& status, double seconds) {
-    return rough_duration(seconds) + ": " + counted(status.trials, "trial") + ", " +
+static std::string effort_text(const progress& status) {
+    return counted(status.trials, "trial") + ", " +
            (status.operations == 0 ? "" : counted(status.operations, "operation") + ", ") +
            counted(status.faults, "fault");
 }
@@ -91,7 +91,8 @@ static std::string effort_line(const progress& status, double seconds) {
 /// `[##### ] 45,000 of 262,144 trials, 12 failing, depth 3, 81,000/s, 3 s left`. The depth is the
 /// number of decisions in the current schedules.
 static std::string progress_line(const progress_report& status, std::size_t columns_max) {
-    if (has_effort(status)) return effort_line(status, status.seconds).substr(0, columns_max);
+    if (has_effort(status))
+        return (rough_duration(status.seconds) + ": " + effort_text(status)).substr(0, columns_max);
     std::string line = status.trials_total ? bar(status) : "";
     line += grouped(status.trials);
     if (status.trials_total) line += " of " + grouped(*status.trials_total);
@@ -133,11 +134,7 @@ void progress_bar::show_completed(const progress& status) {
 
 void progress_bar::show(const progress& status) {
     if (status.deviations_completed > completed_) show_completed(status);
-    if (as_line_ && !is_enabled_ && has_effort(status) &&
-        seconds() >= long_search * (lines_printed_ + 1)) {
-        lines_printed_ = static_cast<std::uint32_t>(seconds() / long_search);
-        complain(effort_line(status, seconds()));
-    }
+    if (has_effort(status)) log(effort_text(status));
     if (!is_enabled_ || clock::now() < due_) return;
     due_ = clock::now() + refresh;
     const progress_report report{status, seconds()};
@@ -145,6 +142,12 @@ void progress_bar::show(const progress& status) {
     drawn_ = true;
     std::cerr << '\r' << progress_line(report, columns_of(STDERR_FILENO, 80) - 1) << "\x1b[K"
               << std::flush;
+}
+
+void progress_bar::log(const std::string& text) {
+    if (!as_line_ || is_enabled_ || seconds() < long_search * (lines_printed_ + 1)) return;
+    lines_printed_ = static_cast<std::uint32_t>(seconds() / long_search);
+    complain(rough_duration(seconds()) + ": " + text);
 }
 
 double progress_bar::seconds() const {

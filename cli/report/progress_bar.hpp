@@ -30,6 +30,8 @@ class progress_bar {
     progress_bar& operator=(const progress_bar&) = delete;
 
     void show(const progress&);
+    /// Without a terminal, prints the time and this text, at most once in ten seconds.
+    void log(const std::string& text);
     [[nodiscard]] double seconds() const;
 
    private:
