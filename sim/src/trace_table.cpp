@@ -153,7 +153,8 @@ class row_maker {
         row& entry = rows_[cause->second];
         if (event.kind == event_kind::drop && !entry.text.starts_with("x "))
             entry.text.insert(0, "x ");
-        entry.mark += (entry.mark.empty() ? "" : ", ") + reason_of(event);
+        entry.mark += (entry.mark.empty() ? "" : ", ") + reason_of(event) + " (event " +
+                      std::to_string(event.id.value) + ")";
         entry.marked = true;
         return true;
     }

@@ -52,6 +52,7 @@ TEST(trace_table, has_one_column_per_node_and_marks_lost_messages) {
                | {coordinator: n1,         |
                | number: 1}}               |
  18      2.000 | x commit -> n2  OMITTED   |
+               | (event 19)                |
  20      2.000 | <- n1 ok                  |
  22      2.000 | < ok                      |
  23      2.000 | <- n1 commit{id:          |
