@@ -1,5 +1,6 @@
 // `partita logs`: what the programs of a trial have printed, with its faults and operations.
 #include <algorithm>
+#include <utility>
 
 #include <cli/options/replaying.hpp>
 #include <cli/options/trial_options.hpp>
@@ -45,11 +46,16 @@ std::vector<log_entry> entries_of(const timeline& run) {
                                line->events_before, line->text});
         }
     };
+    bool has_fault = false;  // since the faults last ended
     for (const timeline_event& each : run.events) {
         add_lines_before(each.number);
         const bool is_fault =
             is_one_of(each.kind, fault, crash, restart, pause, resume, disk_fault) ||
             (!each.request.empty() && (each.arrow == "late" || each.arrow == "lost"));
+        // The faults also end after the last step, which can be before any has begun.
+        const bool is_end = each.reason == "resolve_all";
+        if (is_end && !std::exchange(has_fault, false)) continue;
+        has_fault = has_fault || (is_fault && !is_end);
         const bool is_note = each.kind == note && !each.clause.empty();
         if (!is_operation[each.number] &&
             ((!is_fault && !is_note) || each.minor || each.restarts_at_once))

@@ -83,6 +83,15 @@ class Explanations(ServiceCase):
         entries = json.loads(self.partita("logs", "lost.schedule", "--json", code=1))
         self.assertEqual(len(entries), len(lines))
 
+    def test_logs_ends_only_faults_that_have_begun(self):
+        file = self.cluster("node db: sh -c 'sleep 3; echo > late; sleep 1000'",
+                            "client: sleep 5", "final: true")
+        write("late.schedule", "app processes cluster=" + file, "sleep 1",
+              "kill db at write late #1 for 1ms")
+        text = self.partita("logs", "late.schedule")
+        self.assertEqual(re.findall("SIGKILL\\)|all faults end", text)[:2],
+                         ["SIGKILL)", "all faults end"])
+
     def test_a_cluster_file_stands_for_its_trial_without_faults(self):
         write("oops.py", "print('hello')", "{}['key']")
         file = self.cluster("node: sleep 1000", "client: python3 oops.py", "forbid: ^Traceback")
