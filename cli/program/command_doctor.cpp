@@ -89,9 +89,7 @@ std::string subject_section(std::span<const call_support> rows) {
     return others.empty() ? text : text + "\n| call | level | note |\n|---|---|---|\n" + others;
 }
 
-std::string table_as_markdown() {
-    const std::vector<call_support> rows = supported_calls();
-    if (rows.empty()) throw failure("unchanged programs run only on x86-64 Linux");
+std::string table_as_markdown(const std::vector<call_support>& rows) {
     std::string text = table_introduction;
     for (auto first = rows.begin(); first != rows.end();) {
         const auto last = std::find_if(first, rows.end(), [&](const call_support& it) {
@@ -101,6 +99,21 @@ std::string table_as_markdown() {
         first = last;
     }
     return text;
+}
+
+struct row_report : call_support {
+    bool gap = !is_harmless;
+};
+PARTITA_PARTIAL_MESSAGE(row_report, subject, name, level, gap, error, note)
+
+void print_table(bool is_json) {
+    const std::vector<call_support> rows = supported_calls();
+    if (rows.empty()) throw failure("unchanged programs run only on x86-64 Linux");
+    if (!is_json) return print(table_as_markdown(rows));
+    std::vector<row_report> reports;
+    reports.reserve(rows.size());
+    for (const call_support& each : rows) reports.push_back({each});
+    print_json(reports);
 }
 
 // ---- one program -------------------------------------------------------------------------------
@@ -283,9 +296,9 @@ void print_report(const doctor_report& report) {
 
 int examine(const session& invocation, const doctor_arguments& args) {
     if (args.table) {
-        if (!args.command.empty() || !args.set.empty() || !args.input.empty() || args.json)
-            throw failure("--table: expected no other argument");
-        print(table_as_markdown());
+        if (!args.command.empty() || !args.set.empty() || !args.input.empty())
+            throw failure("--table: expected no other argument than --json");
+        print_table(args.json);
         return exit_code::holds;
     }
     if (args.command.empty())
@@ -330,7 +343,8 @@ void add_doctor(declaration& parser, session& invocation) {
     command.words({"--set", "NAME=VALUE", "A parameter of the cluster; may be repeated"}, args.set);
     command.duration({"--for", "DURATION", "Virtual time to run it for (default: 5s)"}, {1ms, 1h},
                      args.time);
-    command.toggle("--table", "Print the table of all simulated calls as Markdown", args.table);
+    command.toggle("--table", "Print the table of all simulated calls, by default as Markdown",
+                   args.table);
     declare(command, args.workers, false);
     command.toggle("--json", "Print JSON", args.json);
 }

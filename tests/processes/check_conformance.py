@@ -63,6 +63,10 @@ class Table(Case):
         report = json.loads(self.partita("doctor", "--json", "--for=1h", "--", CALLS))
         self.assertEqual(sorted(supported - set(report["rows"])), [])
         self.assertEqual(report["gaps"], [])
+        rows = json.loads(self.partita("doctor", "--table", "--json"))
+        self.assertEqual({row["name"] for row in rows if row["level"] != "refused"}, supported)
+        gaps = re.findall(r"^\| `(.*?)` \| \w+, \*\*gap", table, re.MULTILINE)
+        self.assertEqual([row["name"] for row in rows if row["gap"]], gaps)
 
 
 if __name__ == "__main__":
