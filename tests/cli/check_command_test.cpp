@@ -125,9 +125,10 @@ TEST(check_command, names_a_difference_from_knossos_and_can_give_its_verdict) {
     const std::string nil_read = done(0, "write", value("4")) + done(1, "read", "");
     const auto strict = check({}, "--model cas-register", nil_read);
     EXPECT_EQ(strict.code, 1);
-    EXPECT_TRUE(contains(unwrapped(strict.out),
-                         "Knossos accepts a read of nil in any state; with --as-jepsen, this "
-                         "history holds"))
+    EXPECT_TRUE(contains(
+        unwrapped(strict.out),
+        "Jepsen's checker Knossos accepts a read of nil even after a write; with --as-jepsen, this "
+        "history holds"))
         << strict;
     EXPECT_EQ(check({}, "--model cas-register --as-jepsen", nil_read).code, 0);
     EXPECT_FALSE(contains(check({}, "--model register", stale_read).out, "Knossos"));

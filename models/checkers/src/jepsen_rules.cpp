@@ -41,7 +41,8 @@ jepsen_rules apply_jepsen_rules(const history_checker& checker, client_history& 
         checker.consistency == "linearizable") {
         for (client_operation& each : history) {
             if (forget_nil(each, checker.model == "multi-register"))
-                rules.difference = "Knossos accepts a read of nil in any state";
+                rules.difference =
+                    "Jepsen's checker Knossos accepts a read of nil even after a write";
         }
     } else if (is_among(checker.model, {"list-append", "rw-register"})) {
         const bool has_lists = checker.model == "list-append";
@@ -51,8 +52,8 @@ jepsen_rules apply_jepsen_rules(const history_checker& checker, client_history& 
                 operations, has_lists ? stored_type::lists : stored_type::registers, level, bounds);
         };
         rules.difference =
-            std::string(has_lists ? "Elle"
-                                  : "Elle accepts a read of a value that was never written, and") +
+            std::string("Jepsen's checker ") +
+            (has_lists ? "Elle" : "Elle accepts a read of a value that was never written, and") +
             " does not search the orders of writes that the reads leave open";
     }
     return rules;

@@ -527,7 +527,9 @@ result<cluster_layout> cluster_file::build(const word_list& values) const {
     }
     cluster_layout layout = builder.take();
     if (!is_one_program_ && layout.nodes_with(host_role::server).empty())
-        return bad_input(path_ + ": expected a line `node NAME: COMMAND`");
+        return bad_input(path_ +
+                         ": expected a line `node NAME: COMMAND`; if clients need no server, add "
+                         "`node idle: sleep infinity`");
     return layout;
 }
 
