@@ -36,11 +36,11 @@ struct table_options {
 /// Formats the trace with one row per event and one column per node. Each row starts with the event
 /// number and the virtual time in milliseconds.
 ///
-///      #  time (ms) | n1                     | n2
-///     --------------+------------------------+------------------------
-///     >1      0.000 | > n1 broadcast 42      |
-///      5      0.000 | x prepare -> n2  OMITTED |
-///      9      1.000 |                        | <- n1 prepare{value: 42}
+///      #  time (ms) | n1                                 | n2
+///     --------------+------------------------------------+------------------------
+///     >1      0.000 | > n1 broadcast 42                  |
+///      5      0.000 | x prepare -> n2  OMITTED (event 6) |
+///      9      1.000 |                                    | <- n1 prepare{value: 42}
 ///
 /// `> ` begins a command and `< ` ends it. `! ` marks a node event such as a crash. Faults and
 /// failures span the line. The send of a lost message shows `x` and the reason; disk operations
