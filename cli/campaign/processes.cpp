@@ -6,8 +6,7 @@
 
 #include <cerrno>
 #include <exception>
-#include <map>
-#include <optional>
+#include <set>
 #include <system_error>
 
 #include <cli/report/failure.hpp>
@@ -30,11 +29,6 @@ namespace {
     }
 }
 
-struct process_end {
-    std::uint64_t number = 0;
-    bool has_succeeded = false;
-};
-
 /// The running child processes.
 class process_group {
    public:
@@ -42,7 +36,7 @@ class process_group {
     process_group(const process_group&) = delete;
     process_group& operator=(const process_group&) = delete;
     ~process_group() {
-        for (const auto& [process, number] : running_) ::kill(process, SIGTERM);
+        for (const pid_t each : running_) ::kill(each, SIGTERM);
         while (!running_.empty()) (void)wait_for_one();
     }
 
@@ -52,29 +46,29 @@ class process_group {
         const pid_t process = ::fork();
         if (process < 0) throw std::system_error(errno, std::generic_category(), "fork");
         if (process == 0) run_child(body, number);
-        running_.emplace(process, number);
+        running_.insert(process);
     }
 
-    /// Waits for a child. Returns nothing on a signal, or if the child is not of this group.
-    std::optional<process_end> wait_for_one() {
+    /// Waits for a child and returns whether it succeeded. Returns true early on a signal.
+    bool wait_for_one() {
         int status = 0;
         const pid_t child = ::waitpid(-1, &status, 0);
-        if (child < 0 && errno == ECHILD) running_.clear();  // reaped elsewhere
-        const auto entry = running_.extract(child);
-        if (!entry) return std::nullopt;
-        return process_end{entry.mapped(),
-                           WIFEXITED(status) && WEXITSTATUS(status) == exit_code::holds};
+        if (child < 0) {
+            if (errno == ECHILD) running_.clear();  // reaped elsewhere
+            return true;
+        }
+        running_.erase(child);
+        return WIFEXITED(status) && WEXITSTATUS(status) == exit_code::holds;
     }
 
    private:
-    std::map<pid_t, std::uint64_t> running_;  // their numbers
+    std::set<pid_t> running_;
 };
 
 }  // namespace
 
 std::uint64_t run_in_processes(std::uint64_t count, std::uint64_t jobs,
-                               const std::function<void(std::uint64_t)>& body,
-                               const std::function<void(std::uint64_t)>& on_end) {
+                               const std::function<void(std::uint64_t)>& body) {
     finish_output();  // otherwise each child would print the buffered output
     process_group processes;
     std::uint64_t failed = 0;
@@ -82,9 +76,8 @@ std::uint64_t run_in_processes(std::uint64_t count, std::uint64_t jobs,
         if (interruptions::came() != 0) throw interrupted{};
         if (next < count && processes.size() < jobs) {
             processes.start(body, next++);
-        } else if (const auto end = processes.wait_for_one()) {
-            failed += end->has_succeeded ? 0 : 1;
-            if (on_end) on_end(end->number);
+        } else {
+            failed += processes.wait_for_one() ? 0 : 1;
         }
     }
     return failed;

@@ -121,10 +121,11 @@ std::vector<stored_schedule> inputs_of(const std::vector<regression>& entries) {
     return inputs;
 }
 
-/// Returns the text of publish_failure(), or nothing for a replay that does not fail.
+/// Returns the text of publish_failure(), or nothing if the replay does not fail or a signal came.
 std::string page_of(const session& invocation, const regression& entry,
                     const regress_arguments& args) try {
     if (entry.replay.is_stale() || exit_code_of(entry.replay) == exit_code::holds) return "";
+    if (interruptions::came() != 0) return "";
     return publish_failure(entry.input.name, replayed_subject(invocation, entry.input, entry.replay,
                                                               args.corpus.value_or(corpus_usual),
                                                               isolation_of(args.workers)));
@@ -141,23 +142,26 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
     progress_bar bar(args.progress);
     progress status{.trials_total = entries.size()};
     std::vector<bool> is_replayed(entries.size());
-    const auto add = [&](std::size_t index, replayed replay, double seconds) {
-        is_replayed[index] = true;
-        regression& entry = all.emplace_back(std::move(entries[index]));
-        entry.replay = std::move(replay);
-        entry.seconds = seconds;
-        entry.page = page_of(invocation, entry, args);
-        ++status.trials;
-        status.failing += entry.replay.reproduces() ? 1 : 0;
+    std::size_t published = 0;  // in order, because the pages share one summary
+    const auto show_progress = [&] {
         bar.show(status);
         bar.log(grouped(status.trials) + " of " + counted(entries.size(), "counterexample") + ", " +
                 grouped(status.failing) + " failing");
     };
-    replay_in_parallel(invocation, inputs_of(entries), isolation, args.neighbours_max, add);
+    const auto add = [&](std::size_t index, replayed replay, double seconds) {
+        is_replayed[index] = true;
+        ++status.trials;
+        status.failing += replay.reproduces() ? 1 : 0;
+        entries[index].replay = std::move(replay);
+        entries[index].seconds = seconds;
+        for (; published < entries.size() && is_replayed[published]; ++published)
+            entries[published].page = page_of(invocation, entries[published], args);
+    };
+    replay_in_parallel(invocation, inputs_of(entries), isolation, args.neighbours_max,
+                       {.on_replay = add, .on_wait = show_progress});
     std::vector<regression> skipped;
-    for (std::size_t index = 0; index < entries.size(); ++index) {
-        if (!is_replayed[index]) skipped.push_back(std::move(entries[index]));
-    }
+    for (std::size_t index = 0; index < entries.size(); ++index)
+        (is_replayed[index] ? all : skipped).push_back(std::move(entries[index]));
     return skipped;
 }
 

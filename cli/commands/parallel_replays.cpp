@@ -1,26 +1,20 @@
 #include "parallel_replays.hpp"
 
-#include <fcntl.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <unistd.h>
+#include <poll.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <chrono>
-#include <csignal>
 #include <cstdint>
-#include <map>
+#include <deque>
+#include <functional>
 #include <string>
-#include <system_error>
 #include <utility>
 
-#include <cli/campaign/processes.hpp>
 #include <cli/report/failure.hpp>
 #include <partita/workers/frame.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/messages.hpp>
+#include <partita/workers/worker.hpp>
 
 namespace partita::cli {
 namespace {
@@ -39,55 +33,6 @@ struct replay_answer {
     double seconds = 0;
 };
 PARTITA_MESSAGE(replay_answer, error, outcome, note, fails_differently, notices, seconds)
-
-/// A file in memory to which all processes append their answers. Unlike a pipe, it takes an answer
-/// of any size in one write, and no process waits for the reader.
-class answer_file {
-   public:
-    answer_file() : descriptor_(::memfd_create("replays", MFD_CLOEXEC)) {
-        if (descriptor_ < 0 || ::fcntl(descriptor_, F_SETFL, O_APPEND) != 0) refuse();
-    }
-    ~answer_file() { ::close(descriptor_); }
-    answer_file(const answer_file&) = delete;
-    answer_file& operator=(const answer_file&) = delete;
-    answer_file(answer_file&&) = delete;
-    answer_file& operator=(answer_file&&) = delete;
-
-    void append(std::uint64_t index, const replay_answer& answer) const {
-        payload frame;
-        put_frame(frame, index, answer);
-        if (std::cmp_not_equal(::write(descriptor_, frame.bytes().data(), frame.size()),
-                               frame.size()))
-            refuse();
-    }
-
-    /// Adds the answers that have arrived since the last call.
-    void read_into(std::map<std::uint64_t, replay_answer>& answers) {
-        constexpr std::size_t block_bytes = 1 << 16;
-        std::array<std::byte, block_bytes> block{};
-        std::vector<std::byte>& bytes = frames_.incoming();
-        for (;;) {
-            const ssize_t count = ::pread(descriptor_, block.data(), block.size(), offset_);
-            if (count < 0) refuse();
-            if (count == 0) break;
-            bytes.insert(bytes.end(), block.begin(), block.begin() + count);
-            offset_ += count;
-        }
-        while (const auto frame = frames_.next()) {
-            frame_reader reader(*frame);
-            reader.take(answers[reader.take<std::uint64_t>()]);
-        }
-    }
-
-   private:
-    [[noreturn]] static void refuse() {
-        throw failure("cannot collect the replays: " + std::generic_category().message(errno));
-    }
-
-    int descriptor_;
-    off_t offset_ = 0;
-    frame_buffer frames_;
-};
 
 /// Loads each application once, and refuses a bad file before any replay has taken time.
 void load_applications(const session& invocation, std::vector<stored_schedule>& inputs) {
@@ -120,7 +65,6 @@ replay_answer answer_for(const session& invocation, const stored_schedule& input
 }
 
 replayed replay_from(const stored_schedule& input, const replay_answer& answer) {
-    if (answer.error) throw failure(*answer.error);
     replayed replay = input.app != nullptr ? prepare_replay(*input.app, input) : replayed{};
     replay.outcome = answer.outcome;
     replay.note = answer.note;
@@ -129,39 +73,105 @@ replayed replay_from(const stored_schedule& input, const replay_answer& answer) 
     return replay;
 }
 
+using answer_function = std::function<replay_answer(std::size_t index)>;
+
+/// A process that answers one index at a time. It serves many, because a fork takes longer the more
+/// results its parent holds.
+class replay_worker {
+   public:
+    explicit replay_worker(const answer_function& answer)
+        : process_([&](pipe_end& pipe, heartbeat&) { serve(pipe, answer); }) {}
+
+    [[nodiscard]] std::optional<std::size_t> index() const { return index_; }
+    [[nodiscard]] int descriptor() const { return process_.pipe().descriptor(); }
+
+    void start(std::size_t index) {
+        index_ = index;
+        payload request;
+        put_frame(request, std::uint64_t{index});
+        (void)process_.pipe().write_all(request.bytes());  // receive() notices a closed pipe
+    }
+
+    /// Does not wait. Returns the answer once it is complete, or an error if the process has ended.
+    [[nodiscard]] std::optional<replay_answer> receive(const std::string& name) {
+        using enum pipe_end::passage;
+        auto status = some;
+        while (status == some) status = process_.pipe().read_some(incoming_.incoming());
+        const auto frame = incoming_.next();
+        if (!frame && status != closed) return std::nullopt;
+        index_.reset();
+        if (frame) return frame_reader(*frame).take<replay_answer>();
+        replay_answer answer;
+        answer.error = name + ": its replay has ended without a result";
+        return answer;
+    }
+
+   private:
+    static void serve(const pipe_end& pipe, const answer_function& answer) {
+        frame_buffer requests;
+        while (pipe.read_more(requests.incoming())) {
+            while (const auto frame = requests.next()) {
+                payload reply;
+                put_frame(reply, answer(frame_reader(*frame).take<std::uint64_t>()));
+                if (!pipe.write_all(reply.bytes())) return;
+            }
+        }
+    }
+
+    worker process_;
+    frame_buffer incoming_;
+    std::optional<std::size_t> index_;  // of the replay in progress
+};
+
+/// Waits briefly for an answer to an index below `end`. Returns false if none is expected.
+bool await_answer(const std::deque<replay_worker>& workers, std::size_t end) {
+    constexpr int wait_ms = 200;
+    std::vector<pollfd> pipes;
+    for (const replay_worker& each : workers) {
+        if (each.index().value_or(end) < end) pipes.push_back({each.descriptor(), POLLIN, 0});
+    }
+    if (pipes.empty()) return false;
+    (void)::poll(pipes.data(), pipes.size(), wait_ms);
+    return true;
+}
+
 }  // namespace
 
 void replay_in_parallel(const session& invocation, std::vector<stored_schedule> inputs,
                         const isolation_options& isolation,
-                        std::optional<std::size_t> neighbours_max, const replay_sink& done) {
+                        std::optional<std::size_t> neighbours_max,
+                        const replay_listener& listener) {
     if (inputs.empty()) return;
     load_applications(invocation, inputs);
     isolation_options share = isolation;
     share.jobs = std::max<std::size_t>(1, isolation.jobs / inputs.size());
-    answer_file file;
-    const auto replay_one = [&](std::uint64_t index) {
-        ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-        file.append(index, answer_for(invocation, inputs[index], share, neighbours_max));
+    const answer_function answer_at = [&](std::size_t index) {
+        return answer_for(invocation, inputs[index], share, neighbours_max);
     };
-    std::map<std::uint64_t, replay_answer> waiting;  // for the answers of earlier inputs
-    std::uint64_t next = 0;
-    const auto pass_first = [&] {
-        const auto first = waiting.extract(waiting.begin());
-        const replay_answer& answer = first.mapped();
-        done(first.key(), replay_from(inputs[first.key()], answer), answer.seconds);
-    };
-    const auto on_end = [&](std::uint64_t index) {
-        file.read_into(waiting);
-        if (index >= next && !waiting.contains(index) && interruptions::came() == 0)
-            throw failure(inputs[index].name + ": its replay has ended without a result");
-        for (; waiting.contains(next); ++next) pass_first();
-    };
-    try {
-        (void)run_in_processes(inputs.size(), isolation.jobs, replay_one, on_end);
-    } catch (const interrupted&) {
-        // The inputs without an answer stay without one.
+    std::deque<replay_worker> workers;
+    std::size_t next = 0;
+    std::size_t end = inputs.size();  // or the index of the first error so far
+    std::optional<std::string> error;
+    while (next < std::min(end, isolation.jobs)) workers.emplace_back(answer_at).start(next++);
+    for (bool is_stopped = false; !is_stopped && await_answer(workers, end);) {
+        // After a signal, one more round collects the answers that have arrived.
+        is_stopped = interruptions::came() != 0;
+        for (replay_worker& each : workers) {
+            const std::size_t index = each.index().value_or(end);
+            const auto answer = index < end ? each.receive(inputs[index].name) : std::nullopt;
+            if (!answer) continue;
+            if (answer->error) {
+                end = index;
+                error = answer->error;
+                continue;
+            }
+            if (next < end && !is_stopped) each.start(next++);
+            listener.on_replay(index, replay_from(inputs[index], *answer), answer->seconds);
+        }
+        listener.on_wait();
     }
-    while (!waiting.empty()) pass_first();
+    // A signal to the process group also ends the workers.
+    if (error && interruptions::came() == 0) throw failure(*error);
 }
 
 }  // namespace partita::cli

@@ -76,6 +76,21 @@ TEST(parallel_regress, refuses_a_bad_file_before_any_replay) {
     EXPECT_FALSE(std::filesystem::exists(here / "second"));
 }
 
+TEST(parallel_regress, reports_a_later_replay_that_ended_before_a_signal) {
+    const test_directory here;
+    write_stories(here, {3, 2});
+    background_program suite(here, "suite", [] {
+        (void)std::signal(SIGCHLD, SIG_IGN);  // as some supervisors leave it
+        return run_waiting("--jobs 2 --progress json");
+    });
+    ASSERT_TRUE(becomes_true([&] { return contains(suite.err(), "{\"trials\":1,"); }))
+        << suite.err();
+    suite.signal(SIGTERM);
+    const auto done = suite.end();
+    EXPECT_EQ(done.code, 4) << done;
+    EXPECT_TRUE(contains(done.out, "2.schedule  exact, fixed")) << done;
+}
+
 TEST(parallel_regress, a_replay_that_is_killed_does_not_pass) {
     const test_directory here;
     write_stories(here, {3});
