@@ -11,6 +11,7 @@
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/requests.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
 namespace {
@@ -111,7 +112,11 @@ class finding_replay {
         if (stall_count(outcome.replayed) != 0 && !search_near_stalls(outcome)) return;
         neighbourhood_outcome found = search_neighbourhood(
             app_, by_packets(outcome.replayed), finding_.violation,
-            [&](const schedule& it) { return run_isolated(app_, it, isolation_); }, nearby_);
+            [&](const schedule& it) {
+                if (interruptions::came() != 0) throw interrupted{};
+                return run_isolated(app_, it, isolation_);
+            },
+            nearby_);
         outcome.trials += found.trials;
         outcome.neighbours = found.failing ? 0 : outcome.neighbours + found.neighbours;
         outcome.undecided = found.failing ? 0 : outcome.undecided + found.undecided;
