@@ -55,7 +55,9 @@ std::vector<log_entry> entries_of(const timeline& run) {
         // The faults also end after the last step, which can be before any has begun.
         const bool is_end = each.reason == "resolve_all";
         if (is_end && !std::exchange(has_fault, false)) continue;
-        has_fault = has_fault || (is_fault && !is_end);
+        const bool ends_fault = is_one_of(each.kind, restart, resume) || each.reason == "heal" ||
+                                each.reason.starts_with("resolve_all");
+        has_fault = has_fault || (is_fault && !ends_fault);
         const bool is_note = each.kind == note && !each.clause.empty();
         if (!is_operation[each.number] &&
             ((!is_fault && !is_note) || each.minor || each.restarts_at_once))

@@ -91,6 +91,9 @@ class Explanations(ServiceCase):
         text = self.partita("logs", "late.schedule")
         self.assertEqual(re.findall("SIGKILL\\)|all faults end", text)[:2],
                          ["SIGKILL)", "all faults end"])
+        write("once.schedule", "app processes cluster=" + file, "fault crash db", "sleep 1",
+              "fault resolve_all", "sleep 1")
+        self.assertEqual(self.partita("logs", "once.schedule").count("all faults end"), 1)
 
     def test_a_cluster_file_stands_for_its_trial_without_faults(self):
         write("oops.py", "print('hello')", "{}['key']")
