@@ -297,7 +297,7 @@ void print_report(const doctor_report& report) {
 int examine(const session& invocation, const doctor_arguments& args) {
     if (args.table) {
         if (!args.command.empty() || !args.set.empty() || !args.input.empty())
-            throw failure("--table: expected no other argument than --json");
+            throw failure("--table: expected no program, --set or --input");
         print_table(args.json);
         return exit_code::holds;
     }
