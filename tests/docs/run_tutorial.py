@@ -22,6 +22,8 @@ import sys
 
 BLOCK = re.compile(r"^```(?P<info>[^\n`]*)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
 LANGUAGES = {"cpp", "cmake", "go", "python", "text"}
+# How many of these lines a command prints depends on the speed of the machine.
+PROGRESS = re.compile(r"^\d+ (s|min): [\d,]+ (trials?, .* faults?|of .* failing)\n", re.MULTILINE)
 
 
 class Disagreement(Exception):
@@ -74,7 +76,7 @@ def run_console(body, folder, environment):
         wanted = int(command.rpartition("# exit ")[2]) if "# exit " in command else 0
         if done.returncode != wanted:
             raise Disagreement(f"$ {command}\nexit {done.returncode}\n{done.stdout}")
-        if expected and not pattern_of(expected).fullmatch(done.stdout):
+        if expected and not pattern_of(expected).fullmatch(PROGRESS.sub("", done.stdout)):
             raise Disagreement(f"$ {command}\nexpected:\n" + "\n".join(expected) +
                                f"\nbut it prints:\n{done.stdout}")
 

@@ -17,7 +17,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[1] / "examples" / "processes"
 IMPORTS = "import ctypes, os, socket, sys, time\n"
 # A search prints this after ten seconds, so it depends on the speed of the computer.
-PROGRESS = re.compile(r"^.*: [\d,]+ trials?, .* faults?\n", re.MULTILINE)
+PROGRESS = re.compile(r"^.*: [\d,]+ (trials?, .* faults?|of .* failing)\n", re.MULTILINE)
 os.environ["PATH"] = "/usr/bin:/bin"
 
 
