@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <set>
 #include <span>
 #include <utility>
@@ -164,11 +165,11 @@ quantity one_less(const quantity& value) { return {value.negative, value.count -
 
 /// Holds the smallest schedule known to fail and tries smaller ones.
 ///
-/// Invariant: no schedule is tried that has more elements than the smallest, and only a smaller
-/// number leads back to a schedule that was the smallest before. Removing lowers the element count;
-/// shortening keeps it and moves one number nearer to zero; rounding up leads to a new schedule;
-/// weakening is well-founded by the contract of reduction_function. If a function violates it,
-/// tried_ and trials_max still ensure termination.
+/// Invariant: no schedule is tried twice, none is tried that has more elements than the smallest,
+/// and a schedule becomes the smallest only by being tried. So the shrink walks through distinct
+/// schedules whose element count never grows. Removing lowers that count; shortening keeps it and
+/// moves one number nearer to zero; weakening is well-founded by the contract of
+/// reduction_function. If a function violates it, tried_ and trials_max still ensure termination.
 class shrinker {
    public:
     shrinker(const schedule& failing, runner& trials, const shrink_options& options)
@@ -218,12 +219,12 @@ class shrinker {
         return true;
     }
 
-    /// Records that the schedule fails with `report_`. Reports can be large, so few are kept.
+    /// Records that the smallest schedule, with this text, fails with `report_`. Reports can be
+    /// large, so those of schedules with more elements are dropped: no step leads back to them.
     void remember(std::string text) {
-        constexpr std::size_t reports_max = 4;
-        if (recent_.size() == reports_max) recent_.erase(recent_.begin());
-        recent_.emplace_back(text, report_);
-        failing_.insert(std::move(text));
+        const std::size_t count = element_count(smallest_);
+        if (std::exchange(failing_size_, count) != count) failing_.clear();
+        failing_.emplace(std::move(text), report_);
     }
 
     [[nodiscard]] bool has_same_failure(const schedule& candidate,
@@ -328,14 +329,9 @@ class shrinker {
     bool attempt_at(word_position position, const quantity& smaller) {
         if (is_ambiguous(position, smaller)) return false;
         schedule candidate = with_word(smallest_, position, text_of(smaller));
-        const std::string text = to_text(candidate);
-        const auto recent = std::ranges::find(recent_, text, &failed_trial::first);
-        if (recent == recent_.end()) {
-            // Its report was not kept, so it takes another trial, within the bounds.
-            if (failing_.erase(text) != 0) tried_.erase(text);
-            return attempt(std::move(candidate));
-        }
-        report_ = recent->second;
+        const auto match = failing_.find(to_text(candidate));
+        if (match == failing_.end()) return attempt(std::move(candidate));
+        report_ = match->second;
         smallest_ = std::move(candidate);
         return true;
     }
@@ -494,9 +490,8 @@ class shrinker {
     trial_report report_;
     violation failure_;
     std::set<std::string> tried_;
-    std::set<std::string> failing_;  // subset of tried_
-    using failed_trial = std::pair<std::string, trial_report>;
-    std::vector<failed_trial> recent_;  // the last of failing_
+    std::map<std::string, trial_report> failing_;  // subset of tried_
+    std::size_t failing_size_ = 0;                 // elements of each of them
     std::size_t trials_ = 0;
     std::uint64_t work_ = 0;
     std::size_t last_resort_size_ = SIZE_MAX;  // elements

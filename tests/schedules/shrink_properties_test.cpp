@@ -166,15 +166,9 @@ trial_report judged(const predicate& fails, const schedule& input) {
 void check_shrink(const schedule& failing, const predicate& fails) {
     std::set<std::string> tried;
     std::size_t trials = 0;
-    schedule last_failing = failing;
     const auto trial = [&](const schedule& input) {
         ++trials;
-        if (!tried.insert(to_text(input)).second) {
-            // Only a return from a duration that was rounded up may repeat a trial.
-            RC_ASSERT(fails(input));
-            RC_ASSERT(size_of(input) == size_of(last_failing));
-        }
-        if (fails(input)) last_failing = input;
+        RC_ASSERT(tried.insert(to_text(input)).second);
         return judged(fails, input);
     };
     const auto outcome = shrink(failing, trial, {.weaken = weaken});

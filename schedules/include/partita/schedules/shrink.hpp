@@ -44,8 +44,7 @@ struct shrink_outcome {
 /// site is not met. Then removes deviations and fault steps (ddmin, Zeller and Hildebrandt, TSE
 /// 2002), commands and waits; moves commands to the foreground; merges waits; weakens faults; and
 /// reduces waits and numeric arguments (in commands, never to 0 or to the value of another such
-/// command). No schedule is tried twice, except to return to a failing one after a duration was
-/// rounded up.
+/// command). No schedule is tried twice.
 ///
 /// The result is 1-minimal. A single step removes one element, takes one candidate of `weaken`, or
 /// halves or decrements a number in its unit (3s, 1s, 500ms). Unless `failing` is violated, or
