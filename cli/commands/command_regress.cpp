@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include <partita/corpus/corpus.hpp>
@@ -123,12 +122,12 @@ std::vector<stored_schedule> inputs_of(const std::vector<regression>& entries) {
 
 /// Returns the text of publish_failure(), or nothing if the replay does not fail or a signal came.
 std::string page_of(const session& invocation, const regression& entry,
-                    const regress_arguments& args) try {
+                    const regress_arguments& args, const isolation_options& isolation) try {
     if (entry.replay.is_stale() || exit_code_of(entry.replay) == exit_code::holds) return "";
     if (interruptions::came() != 0) return "";
-    return publish_failure(entry.input.name, replayed_subject(invocation, entry.input, entry.replay,
-                                                              args.corpus.value_or(corpus_usual),
-                                                              isolation_of(args.workers)));
+    return publish_failure(entry.input.name,
+                           replayed_subject(invocation, entry.input, entry.replay,
+                                            args.corpus.value_or(corpus_usual), isolation));
 } catch (const interrupted&) {
     return "";
 }
@@ -155,13 +154,15 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
         entries[index].replay = std::move(replay);
         entries[index].seconds = seconds;
         for (; published < entries.size() && is_replayed[published]; ++published)
-            entries[published].page = page_of(invocation, entries[published], args);
+            entries[published].page = page_of(invocation, entries[published], args, isolation);
     };
     replay_in_parallel(invocation, inputs_of(entries), isolation, args.neighbours_max,
                        {.on_replay = add, .on_wait = show_progress});
     std::vector<regression> skipped;
-    for (std::size_t index = 0; index < entries.size(); ++index)
-        (is_replayed[index] ? all : skipped).push_back(std::move(entries[index]));
+    for (std::size_t index = 0; index < entries.size(); ++index) {
+        std::vector<regression>& list = is_replayed[index] ? all : skipped;
+        list.push_back(std::move(entries[index]));
+    }
     return skipped;
 }
 
@@ -307,10 +308,8 @@ void add_regress(declaration& parser, session& invocation) {
     command.output({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
     command.number({"--neighbours", "N", "Nearby times and events to try if a trace has changed"},
                    {1, UINT32_MAX}, args.neighbours_max);
-    command.number(
-        {"--jobs", "J",
-         "Replays at a time, 1 to 256 (default: one per processor); does not affect results"},
-        {1, jobs_limit}, args.jobs);
+    command.number({"--jobs", "J", "Replays at a time, 1 to 256 (default: one per processor)"},
+                   {1, jobs_limit}, args.jobs);
     declare(command, args.workers, false);
     declare_progress(command, args.progress);
     command.toggle("--json", "Print JSON", args.json);

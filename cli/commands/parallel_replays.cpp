@@ -25,7 +25,7 @@ PARTITA_PARTIAL_MESSAGE(sent_outcome, fit, replayed, edits, report, trials, neig
 
 /// The parts of a replay that its process has computed.
 struct replay_answer {
-    std::optional<std::string> error;  ///< the text of a failure; then nothing else is set
+    std::optional<std::string> error;  ///< why there is no outcome
     sent_outcome outcome;
     std::string note;
     bool fails_differently = false;
@@ -58,6 +58,8 @@ replay_answer answer_for(const session& invocation, const stored_schedule& input
         answer.notices = std::move(replay.notices);
     } catch (const failure& error) {
         answer.error = error.what();
+    } catch (const interrupted&) {
+        answer.error = "interrupted";  // the signal came before the fork, so the parent has it too
     }
     answer.seconds =
         std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();

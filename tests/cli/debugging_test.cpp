@@ -6,6 +6,16 @@
 
 namespace partita::test::debugging_test {
 
+TEST(debugging, the_table_and_why_give_a_fault_the_same_number) {
+    const test_directory here;
+    here.write("lost.schedule",
+               "app lampson-2pc nodes=3\nn1 broadcast 42\nomit n1 -> n2 commit #1\n");
+    const auto why = here.call(words("why lost.schedule"));
+    EXPECT_TRUE(contains(why.out, "! 24 n1 -> n2 lost")) << why;
+    const auto run = here.call(words("run lost.schedule --trace"));
+    EXPECT_TRUE(contains(run.out, "x commit -> n2  OMITTED (event 24)")) << run;
+}
+
 TEST(debugging, without_a_debugger_the_table_ends_at_the_event) {
     const test_directory here;
     here.write("lost.schedule", lost_commit);
