@@ -1,5 +1,5 @@
-# partita_add_library(NAME [INTERNAL] [COLD] [PRECOMPILED trials] [PUBLIC target...]
-#                     [PRIVATE target...] [PRIVATE_HEADERS target...])
+# partita_add_library(NAME [INTERNAL] [COLD] [PRECOMPILED trials] [PART folder]
+#                     [PUBLIC target...] [PRIVATE target...] [PRIVATE_HEADERS target...])
 #
 # Builds the current folder as the static library partita::NAME, from include/**/*.hpp and
 # src/**/*.cpp. The folder can include only the headers of the targets that it links.
@@ -7,10 +7,11 @@
 #     INTERNAL            the headers are not installed
 #     COLD                not in the inner loop of a search: compiled with PARTITA_COLD_OPTIMIZATION
 #     PRECOMPILED trials  precompile the application API as well as the standard headers
+#     PART folder         further sources and private headers
 #     PRIVATE_HEADERS     header-only libraries that users of the installed package do not need
 function(partita_add_library name)
     cmake_parse_arguments(
-        PARSE_ARGV 1 arg "INTERNAL;COLD" "PRECOMPILED" "PUBLIC;PRIVATE;PRIVATE_HEADERS")
+        PARSE_ARGV 1 arg "INTERNAL;COLD" "PRECOMPILED;PART" "PUBLIC;PRIVATE;PRIVATE_HEADERS")
     set(include_root ${CMAKE_CURRENT_SOURCE_DIR}/include)
     if(arg_INTERNAL AND NOT EXISTS ${include_root})
         # Headers are next to the sources, and are included by their path: <cli/options/files.hpp>.
@@ -24,6 +25,12 @@ function(partita_add_library name)
     if(sources)
         add_library(${target} STATIC ${sources})
         target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/src)
+        if(arg_PART)
+            cmake_path(ABSOLUTE_PATH arg_PART NORMALIZE)
+            file(GLOB_RECURSE part_sources CONFIGURE_DEPENDS ${arg_PART}/*.cpp)
+            target_sources(${target} PRIVATE ${part_sources})
+            target_include_directories(${target} PRIVATE ${arg_PART})
+        endif()
         target_link_libraries(${target} PRIVATE ${arg_PRIVATE})
         foreach(header_only IN LISTS arg_PRIVATE_HEADERS)
             target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:${header_only}>)

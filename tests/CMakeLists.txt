@@ -38,6 +38,13 @@ function(partita_add_tests name)
         # These tests use private headers of the library for programs.
         target_link_libraries(${target} PRIVATE partita::processes partita::process_cluster)
         target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/runtime/processes/src)
+    elseif(name STREQUAL programs)
+        # These tests use the private headers of all that searches and judges programs.
+        target_link_libraries(${target} PRIVATE partita::process_cluster)
+        foreach(folder IN ITEMS runtime/processes/src models/exploration/src models/programs/search
+                                models/programs/cluster/src)
+            target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/${folder})
+        endforeach()
     elseif(name STREQUAL cli OR NOT TARGET partita::${name})
         target_link_libraries(
             ${target} PRIVATE partita::cli partita::cluster partita::nodes partita::options
@@ -50,7 +57,7 @@ function(partita_add_tests name)
         target_link_libraries(${target} PRIVATE partita::libraft)
     endif()
     # Only these may run the program; the others build without it.
-    if(TARGET partita_program AND NOT name MATCHES "^(tcp|closure)$"
+    if(TARGET partita_program AND NOT name MATCHES "^(tcp|closure|programs)$"
        AND (name STREQUAL cli OR NOT TARGET partita::${name}))
         add_dependencies(${target} partita_program)
     endif()

@@ -4,8 +4,8 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/workers/messages.hpp>
 
-#include <cli/cluster/cluster_venue.hpp>
-#include <cli/cluster/recording.hpp>
+#include <cli/real_cluster/cluster_venue.hpp>
+#include <cli/real_cluster/recording.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/site_check.hpp>

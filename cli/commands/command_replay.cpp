@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include <cli/cluster/recording_replay.hpp>
+#include <cli/real_cluster/recording_replay.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>

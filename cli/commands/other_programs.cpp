@@ -3,8 +3,8 @@
 #include <cstdio>
 #include <memory>
 
-#include <cli/cluster/cluster_directory.hpp>
-#include <cli/cluster/recording.hpp>
+#include <cli/real_cluster/cluster_directory.hpp>
+#include <cli/real_cluster/recording.hpp>
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <partita/text/json.hpp>

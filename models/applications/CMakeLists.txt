@@ -4,4 +4,3 @@ partita_add_library(applications PRECOMPILED trials
                     PUBLIC partita::trials partita::checkers partita::commit
                     PRIVATE partita::sqlite SQLite::SQLite3)
 add_subdirectory(libraft)
-add_subdirectory(maelstrom)

@@ -11,7 +11,7 @@
 #include <partita/runtime/overlay.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include <cli/cluster/recording.hpp>
+#include <cli/real_cluster/recording.hpp>
 #include <cli/options/schedule_source.hpp>
 
 namespace partita::test::recording_test {

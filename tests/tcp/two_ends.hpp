@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "tcp_connection.hpp"
+#include "network/tcp_connection.hpp"
 
 namespace partita::detail::tcp {
 

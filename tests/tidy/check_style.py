@@ -42,7 +42,8 @@ USES = {
     "models/histories": TRIALS,
     "models/exploration": TRIALS,
     "models/asking": TRIALS,
-    "models/applications": TRIALS | {"sqlite", "processes"},
+    "models/applications": TRIALS | {"sqlite"},
+    "models/programs": TRIALS | {"applications", "processes"},
     "cli/workers": TRIALS,
     "cli/report": TRIALS | {"corpus", "workers"},
     "cli/options": TRIALS | {"corpus", "workers", "report"},
@@ -50,16 +51,17 @@ USES = {
     "cli/campaign": TRIALS | {"corpus", "workers", "report", "options", "searches"},
     "cli/why": TRIALS | {"corpus", "workers", "report", "options"},
     "cli/debug": TRIALS | {"processes", "report"},
-    "cli/cluster": TRIALS | {"corpus", "workers", "report", "options", "why"},
+    "cli/real_cluster": TRIALS | {"corpus", "workers", "report", "options", "why"},
     "cli/nodes": TRIALS | {"workers", "report", "options"},
     "cli/testing": TRIALS | {"corpus", "workers", "report", "options", "why"},
     "cli/commands": TRIALS
-    | {"corpus", "workers", "report", "options", "searches", "campaign", "cluster", "nodes", "why"},
+    | {"corpus", "workers", "report", "options", "searches", "campaign", "real_cluster", "nodes",
+       "why"},
     "cli/main": TRIALS | {"commands", "cli", "applications"},
     "cli/full": TRIALS
     | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",
        "applications", "studies"},
-    "cli/program": TRIALS
+    "cli/executable": TRIALS
     | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"}
     | {"searches", "debug", "why"},
 }
@@ -77,8 +79,10 @@ def library_of(path):
 
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
-           "runtime/processes/src/guest_process.cpp", "runtime/processes/src/launch.cpp",
-           "runtime/processes/src/cycle_counter.cpp", "runtime/processes/src/surroundings.cpp",
+           "runtime/processes/src/machine/guest_process.cpp",
+           "runtime/processes/src/machine/launch.cpp",
+           "runtime/processes/src/machine/cycle_counter.cpp",
+           "runtime/processes/src/machine/surroundings.cpp",
            "examples/threads/")
 
 # The folders of the guest kernel. Each may include only earlier ones.

@@ -6,8 +6,8 @@
 
 #include <partita/trials/explore.hpp>
 
-#include "generate.hpp"
-#include "programs/program_generator.hpp"
+#include "actors/generate.hpp"
+#include "program_generator.hpp"
 #include "stalls/stall_generator.hpp"
 
 namespace partita::detail {

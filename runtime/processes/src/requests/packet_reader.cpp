@@ -5,7 +5,7 @@
 
 #include <partita/processes/process_actor.hpp>
 
-#include "../packets.hpp"
+#include "network/packets.hpp"
 #include "connection_reader.hpp"
 
 namespace partita {

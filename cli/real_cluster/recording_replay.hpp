@@ -1,0 +1,34 @@
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <cli/real_cluster/recording.hpp>
+#include <cli/report/session.hpp>
+#include <cli/why/diagnosis.hpp>
+
+namespace partita::cli {
+
+struct recording_replay_options {
+    std::chrono::milliseconds watchdog{10'000};
+    bool trace = false;
+    bool json = false;
+    bool no_color = false;
+};
+
+/// Implements `partita replay FILE` for a recording: replays it in a worker and prints the result.
+/// Returns the verdict's exit code, or 3 if the replay diverged. Throws failure.
+[[nodiscard]] int replay_recording(const session&, const std::string& text,
+                                   const std::string& source, const recording_replay_options&);
+
+/// Returns the text of the file if it is a recording.
+[[nodiscard]] std::optional<std::string> recording_in(const std::string& target);
+
+/// Returns the recorded trial for `partita why`, and the exit code of its replay. Throws failure.
+[[nodiscard]] std::pair<why_subject, int> recorded_subject(const session&, const std::string& text,
+                                                           const std::string& source,
+                                                           const isolation_options&);
+
+}  // namespace partita::cli

@@ -1,0 +1,441 @@
+#include "program_generator.hpp"
+
+#include <algorithm>
+#include <span>
+
+#include <partita/trials/programs.hpp>
+#include <partita/trials/stalls.hpp>
+
+#include "actors/generate.hpp"
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A new world must run from its beginning twice before trials share it.
+constexpr std::uint64_t draws_per_world = 96;
+/// Few users rank a failure in the very first start among their bugs, and it would hide the others.
+constexpr std::uint64_t draws_before_first_start = 1'024;
+/// If the steps start the clients, each of these turns tries other steps.
+constexpr std::uint64_t turns_per_workload = 4;
+constexpr std::size_t origins_max = 16;
+constexpr std::size_t faults_max = 5;
+
+/// TCP undoes these, or turns them into a short delay.
+bool affects_single_packets(fault_kind kind) {
+    return kind == fault_kind::omission || kind == fault_kind::reordering ||
+           kind == fault_kind::duplication || kind == fault_kind::late_copy ||
+           kind == fault_kind::corruption || kind == fault_kind::order;
+}
+
+template <typename Item>
+void keep(std::deque<Item>& items, Item item) {
+    items.push_back(std::move(item));
+    if (items.size() > origins_max) items.pop_front();
+}
+
+/// Faults just after the last reply find what only final clients notice.
+duration last_moment_of(const measured_trial& trial) { return trial.work_end + 100ms; }
+
+}  // namespace
+
+program_generator::program_generator(const application& app, const schedule& base, fault_plan plan,
+                                     std::uint64_t seed)
+    : application_(app),
+      base_(base),
+      plan_(std::move(plan)),
+      nodes_(nodes_of(settings_of(app, base.application).value())),
+      random_(mix_bits(seed ^ name_hash("programs"))),
+      placer_(plan_, nodes_, random_) {
+    for (const fault_kind kind : all_fault_kinds()) {
+        if (!check_fault_kind(app, kind)) (void)plan_.allow(kind, 0);
+    }
+}
+
+// ---- learning ----
+
+void program_generator::learn_kinds(const measured_trial& world) {
+    has_syncs_ = std::ranges::any_of(world.moments, [&](const moment& it) {
+        return it.kind == moment_kind::sync && it.time >= world.work_begin && plan_.covers(it.node);
+    });
+    for (const placement_rule& rule : placement_rules()) {
+        const auto can_act = [&](const moment& it) {
+            return it.time >= world.work_begin && plan_.covers(it.node) && suits(rule, it);
+        };
+        const bool is_tolerated = plan_.tolerance > 0 || !row_of(rule.kind).makes_faulty;
+        if (plan_.allows(rule.kind) && nodes_.size() >= rule.nodes_min && is_tolerated &&
+            std::ranges::any_of(world.moments, can_act))
+            usable_rules_.push_back(&rule);
+    }
+    for (const fault_kind kind : all_fault_kinds()) {
+        const bool has_rule =
+            std::ranges::count(placement_rules(), kind, &placement_rule::kind) != 0;
+        const bool is_drawn_elsewhere = kind == fault_kind::stall ||
+                                        kind == fault_kind::writeback || kind == fault_kind::heal ||
+                                        (has_rule && kind != fault_kind::omission &&
+                                         (kind != fault_kind::disk || plan_.has_only_slow_disks));
+        if (!plan_.allows(kind) || is_drawn_elsewhere) continue;
+        if (affects_single_packets(kind) && nodes_.size() == 1) {
+            skips_packets_ = true;
+            continue;
+        }
+        const bool has_better_kinds = std::ranges::any_of(
+            usable_rules_,
+            [](const placement_rule* it) { return it->kind != fault_kind::omission; });
+        if (affects_single_packets(kind) && !world.has_datagrams && has_better_kinds) {
+            skips_packets_ = true;
+        } else {
+            other_kinds_.push_back(kind);
+        }
+    }
+}
+
+bool program_generator::is_progress(const assertion_status& status) {
+    const bool is_first = status.was_true && true_assertions_.insert(status.name).second;
+    if (!status.score) return is_first;
+    const auto [best, is_new] = best_scores_.emplace(status.name, *status.score);
+    const bool is_closer = is_new || *status.score > best->second;
+    best->second = std::max(best->second, *status.score);
+    return is_first || is_closer;
+}
+
+void program_generator::learn(const schedule& input, const trial_report& report) {
+    std::vector<duration> news;
+    for (const output_mark& each : report.tally.timeline.lines) {
+        if (wordings_.insert(each.wording).second) news.push_back(each.time);
+    }
+    for (const assertion_status& each : report.assertions) {
+        if (is_progress(each)) news.push_back(each.time);
+    }
+    const bool is_first = worlds_.empty();
+    if (!is_first && (report.verdict != verdict::holds || stall_count(input) != 0 ||
+                      !report.tally.places.empty()))
+        return;
+    if (fault_count(input) == 0) {
+        if (worlds_.size() == 2) worlds_.pop_back();
+        worlds_.emplace_back(input, report, nodes_);
+        if (is_first) learn_kinds(worlds_.front());
+        // Another workload has come closer to an assertion.
+        if (!is_first && application_.draw_workload && !news.empty() && can_place_any())
+            keep(new_output_, {worlds_.back(), std::move(news)});
+        return;
+    }
+    const bool has_restart = report.tally.effects[trial_tally::restarted] != 0;
+    if (!can_place_any() || (!has_restart && news.empty())) return;
+    measured_trial trial(input, report, nodes_);
+    const timed_faults faults(application_, trial);
+    if (faults.size() >= faults_max) return;
+    std::erase_if(news, [&](duration it) { return it < faults.last_begin(); });
+    if (!news.empty()) keep(new_output_, {trial, std::move(news)});
+    if (!faults.restarts().empty()) keep(recoveries_, std::move(trial));
+}
+
+// ---- when the shapes apply ----
+
+bool program_generator::needs_world() {
+    if (application_.draw_workload && ++turns_ % turns_per_workload == 0) return true;
+    return can_place_any() && draws_ - draws_at_last_world_ >= draws_per_world &&
+           !base_.application.parameters.contains("seed");
+}
+
+program_generator::rule_list program_generator::rules_for(
+    std::initializer_list<fault_kind> kinds) const {
+    rule_list rules = usable_rules_;
+    std::erase_if(rules, [&](const auto* it) { return std::ranges::count(kinds, it->kind) == 0; });
+    return rules;
+}
+
+bool program_generator::can_place(std::initializer_list<fault_kind> kinds) const {
+    return !rules_for(kinds).empty();
+}
+
+bool program_generator::can_tear_write() const {
+    return has_syncs_ && plan_.allows(fault_kind::writeback) && can_place({fault_kind::crash});
+}
+
+bool program_generator::can_fail_together() const {
+    return plan_.tolerance > 1 && (plan_.nodes.empty() ? nodes_ : plan_.nodes).size() > 1 &&
+           can_place({fault_kind::kill, fault_kind::crash, fault_kind::freeze, fault_kind::pause});
+}
+
+bool program_generator::is_turn_of_first_start() const {
+    return can_place_any() && worlds_.front().work_begin > duration{0} &&
+           draws_ >= draws_before_first_start;
+}
+
+std::vector<std::string> program_generator::left_out() const {
+    std::vector<std::string> lines;
+    for (const placement_rule& rule : placement_rules()) {
+        const bool is_drawn =
+            can_place({rule.kind}) || std::ranges::count(other_kinds_, rule.kind) != 0;
+        if (plan_.allows(rule.kind) && !is_drawn && rule.kind != fault_kind::omission)
+            lines.push_back(std::string(row_of(rule.kind).plural) + ", which have no place here");
+    }
+    if (skips_packets_)
+        lines.emplace_back(nodes_.size() == 1 ? "faults of single packets, which need two servers"
+                                              : "faults of single packets, which TCP hides");
+    if (can_place_any() && worlds_.front().work_begin > duration{0} && !is_turn_of_first_start()) {
+        lines.push_back("faults before the first request of a client, which begin after " +
+                        std::to_string(draws_before_first_start) + " trials");
+    }
+    return lines;
+}
+
+// ---- placing one fault ----
+
+const measured_trial& program_generator::draw_origin() {
+    return random_.chance(1, 3) ? worlds_.front() : worlds_.back();
+}
+
+/// Draws the kind of moment, then the series, then the moment, so that a rare event is as likely as
+/// a frequent one. Of two series or moments it takes the one that this kind has had less often.
+const moment* program_generator::draw_moment(const placement_rule& rule,
+                                             const measured_trial& trial,
+                                             const moment_filter& filter,
+                                             const timed_faults& faults) {
+    using series_list = std::map<std::uint64_t, std::vector<const moment*>>;
+    std::map<node_id, std::map<moment_kind, series_list>> by_node;
+    // Otherwise a node that clients never call would get few faults.
+    const bool is_node_first = random_.chance(1, 2);
+    for (const moment& each : trial.moments) {
+        if (each.time < filter.begin || each.time > filter.end || each.node == filter.except ||
+            (filter.only != node_id{} && each.node != filter.only) || !plan_.covers(each.node) ||
+            !suits(rule, each))
+            continue;
+        const std::set<node_id> faulty = faults.faulty_at(each.time);
+        if (faulty.contains(each.node) ||
+            (row_of(rule.kind).makes_faulty && faulty.size() >= plan_.tolerance))
+            continue;
+        by_node[is_node_first ? each.node : node_id{}][each.kind][each.series].push_back(&each);
+    }
+    if (by_node.empty()) return nullptr;
+    const auto& choices =
+        std::next(by_node.begin(), static_cast<std::ptrdiff_t>(random_.below(by_node.size())))
+            ->second;
+    const series_list& all_series =
+        pick_weighted(choices, random_, [&](const auto& it) {
+            return rule.at_moments.at(static_cast<std::size_t>(it.first));
+        }).second;
+    const auto less_used = [&](const auto& items, const auto& key_of) -> decltype(auto) {
+        const auto any = [&] {
+            return std::next(items.begin(),
+                             static_cast<std::ptrdiff_t>(random_.below(items.size())));
+        };
+        const auto one = any();
+        const auto other = any();
+        const auto chosen =
+            uses_[{rule.kind, key_of(*one)}] <= uses_[{rule.kind, key_of(*other)}] ? one : other;
+        ++uses_[{rule.kind, key_of(*chosen)}];
+        return *chosen;
+    };
+    const auto& series = less_used(all_series, [](const auto& it) { return it.first; }).second;
+    // The first of a series often differs from the rest, and leaves most of the workload to notice.
+    const std::size_t count = random_.chance(1, 2)
+                                  ? series.size()
+                                  : std::min(series.size(), std::size_t{1} << random_.below(3));
+    return less_used(std::span(series).first(count),
+                     [](const moment* it) { return name_hash(it->site); });
+}
+
+bool program_generator::add_fault(const rule_list& rules, const measured_trial& trial,
+                                  const moment_filter& filter, timed_faults& faults) {
+    constexpr int attempts = 4;
+    for (int attempt = 0; attempt < attempts && !rules.empty(); ++attempt) {
+        const placement_rule& rule =
+            *pick_weighted(rules, random_, [](const placement_rule* it) { return it->weight; });
+        const moment* const place = draw_moment(rule, trial, filter, faults);
+        if (place == nullptr) continue;
+        placer_.place(rule.kind, *place, trial, faults);
+        return true;
+    }
+    return false;
+}
+
+/// timed_faults knows when each fault lasts, so only the steps' groups are left for the tolerance.
+schedule program_generator::finish(const timed_faults& faults) {
+    ++draws_;
+    schedule draft = faults.to_schedule();
+    std::vector<deviation> deviations = std::exchange(draft.deviations, {});
+    draft = restrict_to_plan(application_, plan_, {}, std::move(draft));
+    draft.deviations = std::move(deviations);
+    fault_plan counts_only = plan_;
+    counts_only.tolerance = fault_plan::unbounded;
+    return restrict_to_plan(application_, counts_only, {}, std::move(draft));
+}
+
+schedule program_generator::with_one_fault(const rule_list& rules, const measured_trial& trial,
+                                           const moment_filter& filter) {
+    timed_faults faults(application_, trial);
+    (void)add_fault(rules, trial, filter, faults);
+    return finish(faults);
+}
+
+// ---- the shapes ----
+
+schedule program_generator::draw_world() {
+    constexpr std::uint64_t seeds = 1'000'000;
+    schedule draft = base_;
+    if (application_.draw_workload) {
+        application_.draw_workload(draft, random_);
+        // With the same seed, the trial shares the set-up.
+        if (draws_ - draws_at_last_world_ < draws_per_world && can_place_any()) return draft;
+    }
+    draws_at_last_world_ = draws_;
+    draft.application.parameters.try_emplace("seed", std::to_string(1 + random_.below(seeds)));
+    if (random_.chance(1, 2))
+        draft.application.parameters.try_emplace("latency", jittering_latency);
+    return draft;
+}
+
+schedule program_generator::draw_one(std::initializer_list<fault_kind> kinds) {
+    const measured_trial& world = draw_origin();
+    return with_one_fault(rules_for(kinds), world, {world.work_begin, last_moment_of(world)});
+}
+
+schedule program_generator::draw_torn_write() {
+    constexpr placement_rule at_syncs{fault_kind::crash, 1, {0, 0, 1, 0, 0, 0, 0, 0}};
+    constexpr int attempts = 8;
+    const measured_trial& world = draw_origin();
+    timed_faults faults(application_, world);
+    for (int attempt = 0; attempt < attempts; ++attempt) {
+        const moment* const place =
+            draw_moment(at_syncs, world, {world.work_begin, last_moment_of(world)}, faults);
+        if (place != nullptr && placer_.place_torn_write(*place, world, faults)) break;
+    }
+    return finish(faults);
+}
+
+schedule program_generator::draw_any() {
+    const measured_trial& world = draw_origin();
+    return with_one_fault(usable_rules_, world, {world.work_begin, last_moment_of(world)});
+}
+
+schedule program_generator::draw_in_first_start() {
+    const measured_trial& world = draw_origin();
+    return with_one_fault(usable_rules_, world, {duration{0}, world.work_begin});
+}
+
+schedule program_generator::draw_other_kind() {
+    const measured_trial& world = draw_origin();
+    timed_faults faults(application_, world);
+    const fault_kind kind = pick(other_kinds_, random_);
+    const std::vector<fault_step> custom = sample_custom_faults(application_);
+    std::vector<site_action> actions = actions_of({plan_, application_.rewrites, nodes_, custom});
+    std::erase_if(actions, [&](const site_action& it) { return it.kind != kind; });
+    // The site of a packet that leaves its node has no prefix.
+    const auto label_for = [](const site_form& form, const moment& place) {
+        constexpr std::string_view send = " at send ";
+        const std::size_t position = place.site.find(send);
+        if (form.at_node()) return place.site;
+        const bool is_inside =
+            place.kind == moment_kind::message || place.kind == moment_kind::heartbeat;
+        return is_inside && position != std::string::npos
+                   ? place.site.substr(position + send.size())
+                   : std::string();
+    };
+    const bool is_at_site = !actions.empty() && random_.chance(2, 3);
+    const site_action* const action = is_at_site ? &pick(actions, random_) : nullptr;
+    std::vector<const moment*> places;
+    for (const moment& each : world.moments) {
+        if (each.time < world.work_begin || each.time > last_moment_of(world) ||
+            !plan_.covers(each.node))
+            continue;
+        const std::string label = is_at_site ? label_for(*action->form, each) : "";
+        if (!is_at_site || (!label.empty() && is_site_of(action->form->place, label)))
+            places.push_back(&each);
+    }
+    if (places.empty()) return finish(faults);
+    const moment& place = *pick(places, random_);
+    if (is_at_site) {
+        faults.add_deviation(place.time,
+                             {std::string(action->form->verb),
+                              site_label(label_for(*action->form, place)), words_of(*action)},
+                             action->arguments.time);
+    } else if (const auto fault =
+                   row_of(kind).draw({place.node, static_cast<std::uint32_t>(random_.next()),
+                                      nodes_, plan_, custom})) {
+        faults.add_step(place.time, *fault, 1s * random_.between(1, 5));
+    }
+    return finish(faults);
+}
+
+schedule program_generator::draw_together() {
+    const measured_trial& world = draw_origin();
+    timed_faults faults(application_, world);
+    const placement_rule& rule = *pick_weighted(
+        rules_for({fault_kind::kill, fault_kind::crash, fault_kind::freeze, fault_kind::pause}),
+        random_, [](const placement_rule* it) { return it->weight; });
+    const moment* const place =
+        draw_moment(rule, world, {world.work_begin, last_moment_of(world)}, faults);
+    if (place == nullptr) return finish(faults);
+    std::vector<node_id> victims = plan_.nodes.empty() ? nodes_ : plan_.nodes;
+    std::erase(victims, place->node);
+    random_.shuffle(victims);
+    victims.insert(victims.begin(), place->node);
+    const std::size_t count_max = std::min<std::size_t>(victims.size(), plan_.tolerance);
+    victims.resize(random_.chance(1, 2) ? count_max : 2);
+    const bool ends_together = random_.chance(1, 2);
+    std::optional<duration> length = placer_.draw_length(rule.kind);
+    for (const node_id each : victims) {
+        placer_.place_step(rule.kind, each, place->time + 1us, length, faults);
+        if (!ends_together) length = placer_.draw_length(rule.kind);
+    }
+    return finish(faults);
+}
+
+/// The first fault moves all later events, so the others have only a time.
+schedule program_generator::draw_series() {
+    const measured_trial& world = draw_origin();
+    timed_faults faults(application_, world);
+    const duration span = last_moment_of(world) - world.work_begin;
+    (void)add_fault(usable_rules_, world, {world.work_begin, world.work_begin + span / 2}, faults);
+    rule_list timed_rules = usable_rules_;
+    std::erase_if(timed_rules, [](const placement_rule* it) { return !suits(*it, moment{}); });
+    if (timed_rules.empty()) return finish(faults);
+    for (std::uint64_t left = 1 + random_.below(faults_max - 1); left > 0; --left) {
+        const bool overlaps = plan_.tolerance > 1 && random_.chance(1, 2);
+        const duration pause = 1ms * random_.between(1, random_.chance(1, 2) ? 300 : 3'000);
+        const duration time = (overlaps ? faults.last_begin() : faults.last_end()) + pause;
+        if (time > last_moment_of(world) + span / 4) break;
+        const moment place{.time = time,
+                           .node = pick(plan_.nodes.empty() ? nodes_ : plan_.nodes, random_)};
+        const std::set<node_id> faulty = faults.faulty_at(time);
+        if (faulty.contains(place.node) || faulty.size() >= plan_.tolerance) continue;
+        const fault_kind kind =
+            pick_weighted(timed_rules, random_, [](const auto* it) { return it->weight; })->kind;
+        placer_.place(kind, place, measured_trial(), faults);
+    }
+    return finish(faults);
+}
+
+schedule program_generator::draw_in_recovery() {
+    const measured_trial& origin = pick(recoveries_, random_);
+    timed_faults faults(application_, origin);
+    const auto& [node, restart] =
+        *std::ranges::max_element(faults.restarts(), {}, [](const auto& it) { return it.second; });
+    constexpr std::array<duration, 3> reaches{20ms, 500ms, 4s};
+    moment_filter filter{std::max(restart, faults.last_begin()) + 1ns,
+                         restart + pick(reaches, random_)};
+    if (nodes_.size() > 1 && random_.chance(1, 2)) {
+        filter.except = node;
+    } else {
+        filter.only = node;
+    }
+    const rule_list ends = rules_for({fault_kind::kill, fault_kind::crash});
+    if (!add_fault(ends.empty() || random_.chance(1, 3) ? usable_rules_ : ends, origin, filter,
+                   faults))
+        return draw_any();
+    return finish(faults);
+}
+
+schedule program_generator::draw_after_new_output() {
+    const trial_with_news& origin = pick(new_output_, random_);
+    timed_faults faults(application_, origin.trial);
+    const duration time = std::max(pick(origin.times, random_), faults.last_begin() + 1ns);
+    const duration reach = random_.chance(1, 2) ? 10ms : 500ms;
+    if (!add_fault(usable_rules_, origin.trial, {time, time + reach}, faults)) return draw_any();
+    return finish(faults);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,111 @@
+#include "timed_faults.hpp"
+
+#include <algorithm>
+
+#include <partita/faults/fault.hpp>
+
+#include "actors/generate.hpp"
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// How long a permanent fault outlasts the undisturbed work of the clients.
+constexpr duration permanent_margin = 30s;
+
+std::optional<duration> length_of(const site_action& action) {
+    if (action.arguments.time > duration{0}) return action.arguments.time;
+    const bool is_instant = !row_of(action.kind).makes_faulty || action.form->verb == "restart";
+    return is_instant ? std::optional(duration{0}) : std::nullopt;
+}
+
+}  // namespace
+
+timed_faults::timed_faults(const application& app, const measured_trial& trial)
+    : application_(&app), reference_(trial.schedule.application), work_end_(trial.work_end) {
+    std::vector<std::pair<duration, fault_step>> steps;
+    duration now{0};
+    for (const step& each : trial.schedule.steps) {
+        if (const auto* const wait = std::get_if<wait_step>(&each)) now += wait->duration;
+        if (const auto* const fault = std::get_if<fault_step>(&each))
+            steps.emplace_back(now, *fault);
+        const auto* const request = std::get_if<command>(&each);
+        if (request != nullptr && request->name == "start") steps_.emplace(now, each);
+    }
+    for (auto first = steps.begin(); first != steps.end(); ++first) {
+        const auto fault = parse_fault(app, first->second);
+        if (!fault || fault->ends) continue;
+        const auto last = std::find_if(first + 1, steps.end(), [&](const auto& it) {
+            return it.second == fault->ending().words;
+        });
+        add_step(first->first, first->second,
+                 last == steps.end() ? std::nullopt : std::optional(last->first - first->first));
+    }
+    for (std::size_t index = 0; index < trial.deviation_times.size(); ++index) {
+        const deviation& line = trial.schedule.deviations[index];
+        const site_action action = parse_action(line).value();
+        if (action.kind == fault_kind::writeback) {
+            add_detail(line);
+        } else if (trial.deviation_times[index] != duration::max()) {
+            add_deviation(trial.deviation_times[index], line, length_of(action));
+        }
+    }
+}
+
+void timed_faults::note(fault_kind kind, duration time, std::optional<duration> length,
+                        std::vector<node_id> nodes) {
+    const bool restarts =
+        kind == fault_kind::crash || kind == fault_kind::kill || kind == fault_kind::stop;
+    if (restarts && length) restarts_[nodes.front()] = time + *length;
+    if (!row_of(kind).makes_faulty) nodes.clear();
+    faults_.push_back({time, length ? time + *length : duration::max(), std::move(nodes)});
+    last_begin_ = std::max(last_begin_, time);
+    last_end_ =
+        std::max(last_end_, length ? time + *length : std::max(time, work_end_) + permanent_margin);
+}
+
+void timed_faults::add_step(duration time, const fault_step& words,
+                            std::optional<duration> length) {
+    const read_fault fault = parse_fault(*application_, words).value();
+    const bool is_instant = fault.form != nullptr && fault.form->ended_by == fault.form->name;
+    steps_.emplace(time, words);
+    if (length && !is_instant) steps_.emplace(time + *length, fault.ending().words);
+    note(fault.kind, time, is_instant ? duration{0} : length, fault.faulty());
+}
+
+void timed_faults::add_deviation(duration time, deviation line, std::optional<duration> length) {
+    const std::string& site = line.site.text();
+    note(parse_action(line).value().kind, time, length, {node_id(site.substr(0, site.find(' ')))});
+    deviations_.push_back(std::move(line));
+}
+
+std::set<node_id> timed_faults::faulty_at(duration time) const {
+    std::set<node_id> nodes;
+    for (const timed_fault& each : faults_) {
+        if (each.begin <= time && time <= each.end)
+            nodes.insert(each.faulty.begin(), each.faulty.end());
+    }
+    return nodes;
+}
+
+schedule timed_faults::to_schedule() const {
+    schedule output{reference_, {}, deviations_};
+    duration now{0};
+    const auto wait_until = [&](duration time) {
+        // A random search abandons a trial that is busy during one long wait.
+        while (now < time) {
+            const duration part = std::min<duration>(time - now, long_wait / 2);
+            output.steps.emplace_back(wait_step{part});
+            now += part;
+        }
+    };
+    for (const auto& [time, each] : steps_) {
+        wait_until(time);
+        output.steps.push_back(each);
+    }
+    wait_until(last_end_ + 100ms);
+    return canonical(std::move(output));
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include <partita/runtime/thread_site_port.hpp>
+
+#include "../../protocol/thread_records.hpp"
+#include "code_file.hpp"
+
+/// Finds the instructions at which a stall can matter.
+namespace partita::detail {
+
+struct instruction_site {
+    protocol::code_point point;  ///< has the offset, the first byte and the operand
+    place_kind kind = place_kind::access;
+};
+
+/// The calls of lock functions, the atomic instructions, and the accesses to memory other than the
+/// thread's stack. A call into a library counts as an access. In ascending order.
+[[nodiscard]] std::vector<instruction_site> sites_in(const code_file&, const code_file::function&);
+/// The same for all functions, except those of the C and C++ libraries. Computed once per thread.
+[[nodiscard]] const std::vector<instruction_site>& sites_in(const code_file&);
+
+/// Returns nothing unless an instruction begins at the address and can have a breakpoint.
+[[nodiscard]] std::optional<instruction_site> site_at(const code_file&, std::uint64_t address);
+
+}  // namespace partita::detail

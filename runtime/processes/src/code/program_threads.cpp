@@ -1,0 +1,287 @@
+#include "program_threads.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include <partita/runtime/progress.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/hash.hpp>
+
+#include "machine/guest_process.hpp"
+#include "output/job_output.hpp"
+
+namespace partita::detail {
+namespace {
+
+constexpr std::string_view start_place = "start";
+constexpr std::string_view return_prefix = "return from ";
+
+std::string place_of_point(std::uint32_t point) {
+    if (point == protocol::start_point) return std::string(start_place);
+    const std::string call = system_call_name(point / 2);
+    if (point % 2 != 0) return std::string(return_prefix) + call;
+    return call == "sync" ? "sync()" : call;  // `NODE at sync` is a site of the disk
+}
+
+/// Returns nothing for the place of an instruction.
+std::optional<std::uint32_t> point_named(const std::string& place) {
+    static const std::map<std::string, std::uint32_t> points = [] {
+        std::map<std::string, std::uint32_t> all;
+        for (std::uint32_t each = 0; each <= protocol::start_point; ++each)
+            all.emplace(place_of_point(each), each);
+        return all;
+    }();
+    const auto it = points.find(place);
+    return it == points.end() ? std::nullopt : std::optional(it->second);
+}
+
+std::optional<protocol::code_point> generated_point(std::string_view place) {
+    constexpr int base = 16;
+    const auto parts = split_place(place);
+    if (!parts || !parts->first.starts_with(generated_prefix) || parts->second > UINT32_MAX)
+        return std::nullopt;
+    const std::string_view digits = parts->first.substr(generated_prefix.size());
+    std::uint32_t word = 0;
+    if (std::from_chars(digits.data(), digits.data() + digits.size(), word, base).ec != std::errc{})
+        return std::nullopt;
+    return protocol::code_point{.offset = static_cast<std::uint32_t>(parts->second),
+                                .displacement = static_cast<std::int32_t>(word),
+                                .first_byte = static_cast<std::uint8_t>(word)};
+}
+
+/// `file` is null for generated code.
+std::optional<protocol::code_point> point_in(const code_file* file, std::string_view place) {
+    if (file == nullptr) return generated_point(place);
+    const auto address = file->address_named(place);
+    const auto site = address ? site_at(*file, *address) : std::nullopt;
+    return site ? std::optional(site->point) : std::nullopt;
+}
+
+/// Adds the point unless the list has it, and returns the one in the list.
+protocol::code_point& merge(std::vector<protocol::code_point>& points,
+                            const protocol::code_point& point) {
+    const auto key = [](const protocol::code_point& it) {
+        return std::pair(it.offset, it.displacement);
+    };
+    const auto slot = std::ranges::lower_bound(points, key(point), {}, key);
+    return slot != points.end() && key(*slot) == key(point) ? *slot : *points.insert(slot, point);
+}
+
+thread_wait wait_in(const protocol::record& next, std::int64_t uptime) {
+    const auto header = next.as<protocol::thread_wait>();
+    std::string_view data = next.data;
+    return {
+        .program = take_text(data),
+        .thread = header.thread,
+        .name = take_text(data),
+        .call = header.call < 0 ? "" : system_call_name(header.call),
+        .subject = take_text(data),
+        .holder = header.holder,
+        .waited = duration(header.call < 0 ? 0 : std::max<std::int64_t>(uptime - header.since, 0)),
+        .has_timeout = header.has_timeout != 0,
+        .awaits_input = header.awaits_input != 0};
+}
+
+}  // namespace
+
+program_threads::program_threads(const program& target, node_id id, thread_site_port* sites)
+    : program_(target), node_(id), sites_(sites) {}
+
+void program_threads::take_records(std::string& records) {
+    if (!std::exchange(has_sent_loops_, true) && !program_.loops.empty())
+        protocol::append_record(records, protocol::watch_loops{});
+    if (const auto watch = sites_ == nullptr ? std::nullopt : sites_->watch(node_)) {
+        watcher_ = std::exchange(sites_, nullptr);
+        depth_ = watch->depth;
+        bool has_instructions = depth_ >= survey_depth::all;
+        for (const chosen_visit& each : watch->choices) {
+            const auto number = static_cast<std::uint32_t>(places_.size() + 1);
+            const std::uint32_t place = places_.emplace(each.place, number).first->second;
+            const auto point = point_named(each.place);
+            if (point) protocol::append_record(records, protocol::name_point{*point, place});
+            has_instructions = has_instructions || !point;
+            protocol::append_record(records,
+                                    protocol::choose_visit{place, each.thread, each.ordinal});
+        }
+        protocol::append_record(
+            records, protocol::watch_threads{.surveys_calls = depth_ != survey_depth::none,
+                                             .surveys_generated = depth_ >= survey_depth::all,
+                                             .asks = depth_ == survey_depth::offers,
+                                             .has_instructions = has_instructions});
+    }
+}
+
+// ---- code ----
+
+/// A visit costs two real signals, so a large file gets few for each access.
+program_threads::point_list program_threads::surveyed_points(const code_file& file) const {
+    constexpr std::size_t visits_max = 256;
+    constexpr std::size_t access_visits = 100'000;
+    constexpr std::size_t sampled_accesses = 32'768;
+    std::vector<instruction_site> nearby;
+    for (const auto& [place, number] : places_) {
+        const code_file::function* const owner = file.function_named(place);
+        if (depth_ == survey_depth::neighbours && owner != nullptr)
+            std::ranges::move(sites_in(file, *owner), std::back_inserter(nearby));
+    }
+    const auto offset_of = [](const instruction_site& it) { return it.point.offset; };
+    std::ranges::sort(nearby, {}, offset_of);
+    const auto is_same = [&](const auto& one, const auto& other) {
+        return offset_of(one) == offset_of(other);
+    };
+    nearby.erase(std::unique(nearby.begin(), nearby.end(), is_same), nearby.end());
+    const std::vector<instruction_site>& sites =
+        depth_ >= survey_depth::all ? sites_in(file) : nearby;
+    // Of a runtime such as the JVM, only a sample of the accesses is worth its cost.
+    const std::size_t stride = file.is_of_system() && sites.size() > 2 * sampled_accesses
+                                   ? sites.size() / sampled_accesses
+                                   : 1;
+    point_list points;
+    points.reserve(sites.size());
+    for (const auto& [point, kind] : sites) {
+        const bool is_access = kind == place_kind::access;
+        if (is_access && mix_bits(point.offset) % stride != 0) continue;
+        points.push_back(point);
+        points.back().survey_visits = static_cast<std::uint16_t>(
+            is_access ? std::clamp<std::size_t>(access_visits / sites.size(), 1, visits_max)
+                      : visits_max);
+        points.back().is_per_thread = !is_access && depth_ == survey_depth::all;
+    }
+    return points;
+}
+
+program_threads::point_list program_threads::points_of(const code_file* file) const {
+    point_list points = file == nullptr ? point_list{} : surveyed_points(*file);
+    for (const auto& [place, number] : places_) {
+        if (const auto point = point_in(file, place)) merge(points, *point).place = number;
+    }
+    for (const loop_site& each : program_.loops) {
+        const auto point = point_in(file, each.place);
+        if (!point) continue;
+        protocol::code_point& entry = merge(points, *point);
+        entry.loop_level = each.level;
+        entry.loop_counts = each.counts;
+    }
+    return points;
+}
+
+void program_threads::describe_code(const protocol::record& request, const record_sink& sink) {
+    constexpr std::size_t batch_points = protocol::data_bytes_max / sizeof(protocol::code_point);
+    const code_file* const file = code_file::open(std::string(request.data),
+                                                  request.as<protocol::describe_code>().file_bytes);
+    files_.push_back(file);
+    const point_list points =
+        file != nullptr || request.data.empty() ? points_of(file) : point_list{};
+    std::string records;
+    for (std::size_t first = 0; first < points.size(); first += batch_points) {
+        const std::size_t count = std::min(batch_points, points.size() - first);
+        protocol::append_record(
+            records, protocol::code_points{},
+            {reinterpret_cast<const char*>(&points[first]), count * sizeof points[first]});
+        sink(std::exchange(records, {}));
+    }
+    protocol::append_record(records, protocol::reply{std::ssize(files_)});
+    sink(records);
+}
+
+// ---- visits ----
+
+const program_threads::place_details& program_threads::details_of(
+    const protocol::point_visit& report) {
+    const auto [entry, is_new] =
+        details_.try_emplace({report.code, report.point, report.first_bytes});
+    place_details& details = entry->second;
+    if (!is_new) return details;
+    if (report.code == 0) return details = {place_of_point(report.point)};
+    const code_file* const file = files_.at(report.code - 1);
+    if (file == nullptr) {
+        return details = {generated_place(report.first_bytes, report.point), place_kind::atomic,
+                          name_hash(generated_prefix), true};
+    }
+    const std::uint64_t address = file->address_of(report.point).value();
+    details = {file->place_of(address), place_kind::access, file->group_of(address),
+               file->is_own_code(address)};
+    if (depth_ < survey_depth::all) return details;
+    const std::vector<instruction_site>& sites = sites_in(*file);
+    const auto site = std::ranges::lower_bound(sites, report.point, {},
+                                               [](const auto& it) { return it.point.offset; });
+    if (site != sites.end() && site->point.offset == report.point) details.kind = site->kind;
+    return details;
+}
+
+void program_threads::visit(const protocol::point_visit& report, const record_sink& sink) {
+    const place_details& details = details_of(report);
+    const duration time = watcher_->visit(node_, {.place = details.name,
+                                                  .kind = details.kind,
+                                                  .group = details.group,
+                                                  .is_own_code = details.is_own_code,
+                                                  .thread = report.thread,
+                                                  .is_concurrent = report.is_concurrent != 0,
+                                                  .is_last = report.is_last != 0});
+    if (report.asks == 0) return;
+    stall_ = {.place = details.name, .time = time};
+    std::string reply;
+    protocol::append_record(reply, protocol::reply{time.count()});
+    sink(reply);
+}
+
+std::vector<stack_frame> program_threads::take_stack() {
+    return call_stack(std::exchange(position_, {}));
+}
+
+void program_threads::end_at_loop(context& self, const protocol::loop_found& report) {
+    const std::string place = place_at(position_, report.first_bytes);
+    const std::string where = stack_text(take_stack());
+    const auto earlier = std::ranges::find(program_.loops, place, &loop_site::place);
+    const int level = earlier == program_.loops.end() ? 1 : earlier->level + 1;
+    if (report.is_hang == 0 && !place.empty() && level <= protocol::loop_levels) {
+        const bool counted = earlier != program_.loops.end() && earlier->counts;
+        self.note(
+            loop_site{place, static_cast<std::uint8_t>(level), counted || report.counts != 0});
+        cannot_simulate("loop bound: a thread loops without system calls" + where);
+    }
+    const std::string thread =
+        report.thread == 0 ? "a thread" : "thread " + std::to_string(report.thread);
+    if (report.is_hang == 0)
+        cannot_simulate("loop bound: " + thread + " loops in code that can have no site" + where);
+    if (report.is_waiting != 0)
+        cannot_simulate("hang: " + thread + " loops indefinitely" + where +
+                        ", and no other thread ends the loop");
+    cannot_simulate("hang: " + thread + " made no system call for " +
+                    to_text(duration(program_hang_time)) + " of real time" + where);
+}
+
+void program_threads::apply(context& self, const protocol::record& next, std::int64_t uptime,
+                            const record_sink& sink) {
+    if (next.is<protocol::point_visit>()) {
+        visit(next.as<protocol::point_visit>(), sink);
+    } else if (next.is<protocol::describe_code>()) {
+        describe_code(next, sink);
+    } else if (next.is<protocol::code_range>()) {
+        position_.ranges.push_back({next.as<protocol::code_range>(), std::string(next.data)});
+    } else if (next.is<protocol::thread_position>()) {
+        position_.header = next.as<protocol::thread_position>();
+        position_.stack = next.data;
+    } else if (next.is<protocol::thread_stalled>()) {
+        stall_.thread = next.as<protocol::thread_stalled>().thread;
+        stall_.splits_access = next.as<protocol::thread_stalled>().splits_access != 0;
+        stall_.name = next.data;
+        stall_.stack = take_stack();
+        self.note(stall_);
+    } else if (next.is<protocol::thread_wait>()) {
+        waits_.push_back(wait_in(next, uptime));
+        waits_.back().stack = take_stack();
+    } else if (next.is<protocol::thread_crashed>()) {
+        self.note(crash_backtrace{std::string(next.data),
+                                  signal_name(next.as<protocol::thread_crashed>().signal),
+                                  take_stack()});
+    } else if (next.is<protocol::mutex_cycle>()) {
+        self.note(program_deadlock{waits_text(take_waits())});
+    } else if (next.is<protocol::loop_found>()) {
+        end_at_loop(self, next.as<protocol::loop_found>());
+    } else {
+        cannot_simulate("defect of Partita: the guest kernel sent an unknown record of a thread");
+    }
+}
+
+}  // namespace partita::detail

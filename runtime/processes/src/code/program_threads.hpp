@@ -1,0 +1,62 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include <partita/processes/process_actor.hpp>
+#include <partita/runtime/thread_site_port.hpp>
+
+#include "call_stack.hpp"
+#include "instructions.hpp"
+#include "disk/program_disk.hpp"
+
+namespace partita::detail {
+
+/// Translates between the guest kernel's records about threads and the node's thread_site_port. It
+/// lasts for one boot.
+class program_threads {
+   public:
+    /// `sites` may be null. All arguments must outlive this.
+    program_threads(const program&, node_id, thread_site_port* sites);
+
+    /// Adds the records that tell the guest kernel what to watch, once that is known.
+    void take_records(std::string& records);
+    /// Handles any record of subject::threads. Emits the reply, if it has one. `uptime` is the
+    /// machine's monotonic clock.
+    void apply(context&, const protocol::record&, std::int64_t uptime, const record_sink&);
+    /// The answers to `list_waits` so far.
+    [[nodiscard]] std::vector<thread_wait> take_waits() { return std::exchange(waits_, {}); }
+
+   private:
+    struct place_details {
+        std::string name;
+        place_kind kind = place_kind::call;
+        std::uint64_t group = 0;
+        bool is_own_code = false;
+    };
+    using point_list = std::vector<protocol::code_point>;
+
+    [[nodiscard]] point_list surveyed_points(const code_file&) const;
+    [[nodiscard]] point_list points_of(const code_file*) const;
+    void describe_code(const protocol::record&, const record_sink&);
+    [[nodiscard]] const place_details& details_of(const protocol::point_visit&);
+    void visit(const protocol::point_visit&, const record_sink&);
+    [[noreturn]] void end_at_loop(context&, const protocol::loop_found&);
+    [[nodiscard]] std::vector<stack_frame> take_stack();
+
+    const program& program_;
+    node_id node_;
+    thread_site_port* sites_;  // null once it has answered
+    thread_site_port* watcher_ = nullptr;
+    bool has_sent_loops_ = false;
+    survey_depth depth_ = survey_depth::none;
+    std::map<std::string, std::uint32_t> places_;  // the chosen ones, with their numbers
+    std::vector<const code_file*> files_;          // by their number less 1; null: generated code
+    std::map<std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>, place_details> details_;
+    thread_position position_;  // for the next record of a thread
+    thread_stall stall_;        // the last one
+    std::vector<thread_wait> waits_;
+};
+
+}  // namespace partita::detail

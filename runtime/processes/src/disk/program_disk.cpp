@@ -1,0 +1,213 @@
+#include "program_disk.hpp"
+
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <optional>
+#include <stdexcept>
+#include <utility>
+
+#include "../../protocol/disk_records.hpp"
+
+namespace partita::detail {
+namespace {
+
+static_assert(protocol::root_inode == volume_root);
+
+/// Passes records on in batches, so that a large file is never encoded as a whole.
+class record_batches {
+   public:
+    explicit record_batches(const record_sink& sink) : sink_(sink) {}
+
+    template <protocol::record_body Body>
+    void add(const Body& body, std::string_view data = {}) {
+        constexpr std::size_t batch_bytes = 128 << 10;
+        protocol::append_record(buffer_, body, data);
+        if (buffer_.size() >= batch_bytes) flush();
+    }
+    void flush() {
+        if (!buffer_.empty()) sink_(buffer_);
+        buffer_.clear();
+    }
+
+   private:
+    const record_sink& sink_;
+    std::string buffer_;
+};
+
+/// Converts between file_attributes and protocol::inode_attributes.
+template <typename Target, typename Source>
+Target attributes_as(const Source& source) {
+    return {.mode = source.mode,
+            .user = source.user,
+            .group = source.group,
+            .device = source.device,
+            .access_time = source.access_time,
+            .modify_time = source.modify_time,
+            .change_time = source.change_time};
+}
+
+/// The parts before and after a null byte. The second is empty if there is none.
+std::pair<std::string, std::string> split_at_null(std::string_view data) {
+    const std::size_t null = data.find('\0');
+    if (null == std::string_view::npos) return {std::string(data), {}};
+    return {std::string(data.substr(0, null)), std::string(data.substr(null + 1))};
+}
+
+inode_description describe_inode(const protocol::inode_attributes& attributes, std::string target) {
+    return {.is_directory = S_ISDIR(attributes.mode),
+            .attributes = attributes_as<file_attributes>(attributes),
+            .target = std::move(target)};
+}
+
+/// Translates a record that has no reply.
+std::optional<volume_request::any> disk_notification_of(const protocol::record& record) {
+    if (record.is<protocol::file_content>()) {
+        const auto body = record.as<protocol::file_content>();
+        return volume_request::fill{body.inode, body.offset, record.data};
+    }
+    if (record.is<protocol::set_attributes>()) {
+        const auto body = record.as<protocol::set_attributes>();
+        return volume_request::set_attributes{body.inode,
+                                              attributes_as<file_attributes>(body.attributes)};
+    }
+    if (record.is<protocol::set_extended>())
+        return volume_request::set_extended{record.as<protocol::set_extended>().inode, record.data};
+    if (record.is<protocol::finish_sync>())
+        return volume_request::finish_sync{record.as<protocol::finish_sync>().sync};
+    if (record.is<protocol::close_file>())
+        return volume_request::close{record.as<protocol::close_file>().inode};
+    if (record.is<protocol::release_inode>())
+        return volume_request::release{record.as<protocol::release_inode>().inode};
+    return std::nullopt;
+}
+
+std::optional<volume_request::any> name_request_of(const protocol::record& record) {
+    if (record.is<protocol::adopt>()) {
+        const auto body = record.as<protocol::adopt>();
+        const auto [origin, target] = split_at_null(record.data);
+        return volume_request::adopt{
+            .entry = {body.directory, origin.substr(origin.rfind('/') + 1)},
+            .description =
+                describe_inode(body.attributes, S_ISDIR(body.attributes.mode) ? origin : target),
+            .size = body.size,
+            .origin = origin};
+    }
+    if (record.is<protocol::create_entry>()) {
+        const auto body = record.as<protocol::create_entry>();
+        const auto [name, target] = split_at_null(record.data);
+        return volume_request::create{
+            {body.directory, name}, describe_inode(body.attributes, target), name.empty()};
+    }
+    if (record.is<protocol::link_entry>()) {
+        const auto body = record.as<protocol::link_entry>();
+        return volume_request::link{
+            {body.directory, std::string(record.data)}, body.inode, body.time};
+    }
+    if (record.is<protocol::remove_entry>()) {
+        const auto body = record.as<protocol::remove_entry>();
+        return volume_request::remove{{body.directory, std::string(record.data)}, body.time};
+    }
+    if (record.is<protocol::rename_entry>()) {
+        const auto body = record.as<protocol::rename_entry>();
+        const auto [old_name, new_name] = split_at_null(record.data);
+        return volume_request::rename{.from = {body.old_directory, old_name},
+                                      .to = {body.new_directory, new_name},
+                                      .time = body.time,
+                                      .exchanges = body.exchanges != 0};
+    }
+    return std::nullopt;
+}
+
+/// Translates a record that has a reply.
+volume_request::any disk_request_of(const protocol::record& record) {
+    if (record.is<protocol::write_file>()) {
+        const auto body = record.as<protocol::write_file>();
+        return volume_request::write{
+            .file = body.inode, .offset = body.offset, .bytes = record.data, .time = body.time};
+    }
+    if (record.is<protocol::resize_file>()) {
+        const auto body = record.as<protocol::resize_file>();
+        return volume_request::resize{.file = body.inode,
+                                      .size = body.size,
+                                      .time = body.time,
+                                      .allocates = body.allocates != 0};
+    }
+    if (record.is<protocol::punch_file>()) {
+        const auto body = record.as<protocol::punch_file>();
+        return volume_request::punch{
+            .file = body.inode, .offset = body.offset, .bytes = body.bytes, .time = body.time};
+    }
+    if (record.is<protocol::sync_inode>()) {
+        const auto body = record.as<protocol::sync_inode>();
+        return volume_request::sync{
+            .inode = body.inode, .is_data_only = body.data_only != 0, .is_deferred = true};
+    }
+    if (record.is<protocol::sync_disk>()) return volume_request::sync_all{.is_deferred = true};
+    std::optional<volume_request::any> request = name_request_of(record);
+    if (!request) throw std::logic_error("the guest kernel sent an unknown disk record");
+    return std::move(*request);
+}
+
+}  // namespace
+
+program_disk::program_disk(volume_port& volume, clock_port& real_clock, const program& target,
+                           const std::string& home, std::function<bool()> is_killed)
+    : volume_(volume), sync_time_(target.sync_time), is_killed_(std::move(is_killed)) {
+    volume_.mount(target.disk == disk_model::ext4 ? volume_rules::ext4 : volume_rules::posix,
+                  real_clock, home);
+}
+
+void program_disk::restore(const record_sink& sink) {
+    const volume_listing listing = volume_.list();
+    record_batches records(sink);
+    for (const auto& [number, size, description] : listing.inodes) {
+        const auto attributes = attributes_as<protocol::inode_attributes>(description.attributes);
+        records.add(protocol::restore_inode{number, size, attributes}, description.target);
+        if (!description.extended.empty())
+            records.add(protocol::restore_extended{number}, description.extended);
+    }
+    for (const auto& [place, inode] : listing.entries)
+        records.add(protocol::restore_entry{place.directory, inode}, place.name);
+    for (const std::string& origin : listing.origins)
+        records.add(protocol::restore_adoption{}, origin);
+    records.flush();
+}
+
+void program_disk::apply(const protocol::record& record, const record_sink& sink) {
+    if (record.is<protocol::load_file>()) return load(record.as<protocol::load_file>().inode, sink);
+    if (const auto notification = disk_notification_of(record)) {
+        submit(*notification);
+        return;
+    }
+    std::int64_t result = is_killed_() ? -EINTR : submit(disk_request_of(record));
+    protocol::disk_time wait{volume_.take_delay().count()};
+    if ((record.is<protocol::sync_inode>() || record.is<protocol::sync_disk>()) && result > 0) {
+        wait.nanoseconds += sync_time_.count();
+        wait.sync = static_cast<std::uint64_t>(std::exchange(result, 0));
+        if (wait.nanoseconds == 0) submit(volume_request::finish_sync{wait.sync});
+    }
+    std::string reply;
+    if (wait.nanoseconds != 0) protocol::append_record(reply, wait);
+    protocol::append_record(reply, protocol::reply{result});
+    sink(reply);
+}
+
+void program_disk::sync_all() { submit(volume_request::sync_all{.is_site = false}); }
+
+std::int64_t program_disk::submit(const volume_request::any& request) {
+    const disk_result<inode_number> result = volume_.submit(request);
+    if (result) return static_cast<std::int64_t>(*result);
+    return result.error() == disk_error::full ? -ENOSPC : -EIO;
+}
+
+void program_disk::load(inode_number file, const record_sink& sink) {
+    record_batches records(sink);
+    volume_.read(file, [&](std::uint64_t offset, std::string_view bytes) {
+        records.add(protocol::file_content{file, offset}, bytes);
+    });
+    records.add(protocol::reply{});
+    records.flush();
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include <partita/processes/process_actor.hpp>
+#include <partita/runtime/volume_port.hpp>
+
+#include "../../protocol/records.hpp"
+
+namespace partita::detail {
+
+using record_sink = std::function<void(std::string_view encoded_records)>;
+
+/// Translates between the guest kernel's disk records and the node's volume.
+class program_disk {
+   public:
+    /// `home` is the absolute working directory. While `is_killed` returns true, the program has
+    /// not yet received its SIGKILL: its operations are not done, and the reply is -EINTR.
+    /// The clock must exist until the node crashes.
+    program_disk(volume_port&, clock_port& real_clock, const program&, const std::string& home,
+                 std::function<bool()> is_killed);
+
+    [[nodiscard]] const volume_port& volume() const { return volume_; }
+    /// Whether nothing was ever stored.
+    [[nodiscard]] bool is_blank() const { return volume_.is_blank(); }
+    /// Emits the restore_* records of a boot.
+    void restore(const record_sink&);
+    /// Handles any record of subject::disk. Emits file_content and the reply, if it has one.
+    void apply(const protocol::record&, const record_sink&);
+    /// Makes all changes durable. This is not a site.
+    void sync_all();
+
+   private:
+    /// Returns the result for a reply.
+    std::int64_t submit(const volume_request::any&);
+    void load(inode_number file, const record_sink&);
+
+    volume_port& volume_;
+    duration sync_time_;
+    std::function<bool()> is_killed_;
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,50 @@
+#include <partita/processes/call_support.hpp>
+
+#include <cstring>
+#include <map>
+
+#include "../../protocol/call_table.hpp"
+#include "guest_process.hpp"
+
+namespace partita {
+namespace {
+
+void for_each_row([[maybe_unused]] const auto& visit) {
+#ifdef __x86_64__
+    for (const protocol::table_section* const section : protocol::call_table) {
+        for (const protocol::table_row& row : section->rows) visit(section->title, row);
+    }
+#endif
+}
+
+}  // namespace
+
+std::vector<call_support> supported_calls() {
+    using protocol::support;
+    constexpr std::array<std::string_view, 4> levels{"complete", "partial", "ignored", "refused"};
+    std::vector<call_support> all;
+    for_each_row([&](std::string_view subject, const protocol::table_row& row) {
+        all.push_back({.subject = subject,
+                       .name = row.name,
+                       .level = levels.at(static_cast<std::size_t>(row.level)),
+                       .note = row.note,
+                       .error = row.error == 0 ? "" : strerrorname_np(row.error),
+                       .is_harmless = row.level == support::complete ||
+                                      row.level == support::ignored || row.is_optional});
+    });
+    return all;
+}
+
+std::string detail::system_call_name(long number) {
+    static const auto names = [] {
+        std::map<long, std::string_view> all;
+        for_each_row([&](std::string_view, const protocol::table_row& row) {
+            if (row.family == protocol::row_family::call) all[row.key] = row.name;
+        });
+        return all;
+    }();
+    const auto it = names.find(number);
+    return it == names.end() ? "system call " + std::to_string(number) : std::string(it->second);
+}
+
+}  // namespace partita

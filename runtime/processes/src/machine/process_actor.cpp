@@ -1,0 +1,565 @@
+#include <partita/processes/process_actor.hpp>
+
+#include <algorithm>
+#include <csignal>
+#include <map>
+#include <optional>
+#include <set>
+
+#include <partita/runtime/context_access.hpp>
+#include <partita/runtime/inputs.hpp>
+#include <partita/runtime/machine_port.hpp>
+#include <partita/runtime/node.hpp>
+#include <partita/runtime/ports.hpp>
+
+#include "sharing/conversation.hpp"
+#include "inspection.hpp"
+#include "output/job_output.hpp"
+#include "launch.hpp"
+#include "disk/program_disk.hpp"
+#include "network/program_network.hpp"
+#include "output/program_reports.hpp"
+#include "code/program_threads.hpp"
+
+namespace partita {
+namespace detail {
+
+/// The timer for the guest kernel's first deadline.
+struct program_timeout {};
+/// Lets the guest kernel run after a fault has asked for something outside the actor's events.
+struct machine_request {};
+/// The grace period of the fault `stop` has ended.
+struct grace_timeout {
+    job_id job = 0;
+};
+PARTITA_MESSAGE(program_timeout)
+PARTITA_MESSAGE(machine_request)
+PARTITA_MESSAGE(grace_timeout, job)
+
+/// The machine's monotonic clock. It counts from the boot, and drifts with a clock fault.
+class uptime_clock {
+   public:
+    uptime_clock(clock_port& real, duration uptime)
+        : real_(real), since_(real.now()), base_(uptime) {}
+
+    [[nodiscard]] std::int64_t read() const {
+        constexpr std::int64_t unit = machine_port::right_rate;
+        const std::int64_t elapsed = (real_.now() - since_).count();
+        return base_.count() + elapsed / unit * rate_ + elapsed % unit * rate_ / unit;
+    }
+    void set_rate(std::int64_t rate) {
+        base_ = duration(read());
+        since_ = real_.now();
+        rate_ = rate;
+    }
+
+   private:
+    clock_port& real_;
+    time_point since_;
+    duration base_;
+    std::int64_t rate_ = machine_port::right_rate;
+};
+
+}  // namespace detail
+
+/// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
+class process_actor::session final : public machine_port, public inspected_machine {
+   public:
+    session(process_actor& owner, program target) : owner_(owner), program_(std::move(target)) {}
+    session(const session&) = delete;
+    session& operator=(const session&) = delete;
+    ~session() {
+        if (inspector_ != nullptr) inspector_->on_shutdown(*this);
+        if (node_ != nullptr && node_->machine() == this) node_->set_machine(nullptr);
+    }
+
+    void boot(context& self) {
+        using namespace std::chrono_literals;
+        context_.emplace(self);
+        node_ = &detail::context_access::node_of(self);
+        node_->set_machine(this);
+        volume_port* const volume = self.storage().volume();
+        if (volume == nullptr)
+            detail::cannot_simulate("no disk: programs run only in the simulator");
+        const std::uint64_t identity =
+            mix_bits(name_hash(self.node().name()) + node_->incarnation());
+        // Many runtimes seed their generator early in the start, so each node has several.
+        constexpr std::uint64_t starts_per_node = 3;
+        const std::uint64_t variant = mix_bits(identity ^ self.random().below(starts_per_node));
+        start_seed_ = {variant, variant};
+        seed_ = {mix_bits(identity ^ self.random().next()), self.random().next()};
+        if (program_.has_fresh_start) start_seed_ = {mix_bits(~seed_.random), seed_.listing};
+        // Machines have been up for different times when a trial begins, and boot in seconds.
+        const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
+        clock_.emplace(node_->real_clock(), node_->incarnation() > 1
+                                                ? 5s + 1ms * static_cast<int>(seed_.random % 5000)
+                                                : 1000s + 100s * (host - program_.hosts.begin()));
+        const auto is_killed = [this] { return is_kill_pending_; };
+        network_.emplace(program_.hosts, mix_bits(seed_.random), is_killed);
+        disk_.emplace(*volume, node_->real_clock(), program_,
+                      std::string(protocol::working_directory), is_killed);
+        threads_.emplace(program_, self.node(), node_->thread_sites());
+        if (!program_.search_path)
+            program_.search_path = directories_for({program_.command}, program_.directory);
+        const trial_resources* const resources = node_->resources();
+        if (resources == nullptr || resources->inspector == nullptr ||
+            resources->inspector->inspected_node() != self.node())
+            return;
+        inspector_ = resources->inspector;
+        inspector_->on_boot(*this);
+    }
+
+    void start_program(context& self) {
+        if (program_job_ != 0) return;
+        ending_ = ending::none;
+        program_job_ = last_job_ + 1;
+        start_job(self, program_.command, {.is_workload = true});
+    }
+
+    job_id start_job(context& self, const std::vector<std::string>& command,
+                     const job_options& options) {
+        const job_id job = ++last_job_;
+        request_job(job, command, options);
+        run(self);
+        return job;
+    }
+
+    [[nodiscard]] job_id next_job() const { return last_job_ + 1; }
+    [[nodiscard]] job_id program_job() const { return program_job_; }
+
+    void kill_job(context& self, job_id job) {
+        request_signal(job, SIGKILL);
+        run(self);
+    }
+
+    void sync_disk() {
+        if (disk_) disk_->sync_all();
+    }
+
+    void write_input(context& self, std::string_view bytes) {
+        if (program_job_ == 0) return;
+        request_input(program_job_, bytes);
+        run(self);
+    }
+
+    program_status inspect_job(context& self, job_id job) {
+        if (!jobs_.contains(job)) return {};
+        protocol::append_record(requests_, protocol::list_waits{job});
+        std::string last_errors = jobs_.at(job).last_errors();
+        run(self);
+        return {threads_->take_waits(), std::move(last_errors)};
+    }
+
+    handling receive(context& self, const envelope& message) {
+        if (!network_) return message.is_timer ? handling::not_accepted : handling::handled;
+        const auto is_timer = [&](const message_type& type) {
+            return message.is_timer && *message.type == type;
+        };
+        if (is_timer(message_type_of<detail::program_timeout>)) {
+            deadline_ = protocol::never;
+            must_run_ = true;
+        } else if (is_timer(message_type_of<detail::grace_timeout>)) {
+            detail::grace_timeout timeout;
+            if (decode(message.payload, timeout)) request_signal(timeout.job, SIGKILL);
+        } else if (!is_timer(message_type_of<detail::machine_request>)) {
+            if (const handling status = network_->receive(self, message);
+                status != handling::handled)
+                return status;
+        }
+        run(self);
+        return handling::handled;
+    }
+
+   private:
+    /// Which fault is ending the program, or has ended it.
+    enum class ending : std::uint8_t { none, stopped, killed };
+    /// The job of run_command(), which the actor does not know.
+    static constexpr job_id inspecting_job = UINT32_MAX;
+
+    // ---- machine_port ----
+
+    void control(program_action action, duration grace) override {
+        switch (action) {
+            case program_action::kill:
+                if (program_job_ == 0) return;
+                ending_ = ending::killed;
+                is_kill_pending_ = true;
+                restarts_ = false;
+                request_signal(program_job_, SIGKILL);
+                break;
+            case program_action::stop:
+                if (!is_running()) return;
+                ending_ = ending::stopped;
+                protocol::append_record(requests_, protocol::signal_job{program_job_, SIGTERM, 0});
+                context_->send_after(grace, detail::grace_timeout{program_job_});
+                break;
+            case program_action::start:
+                if (ending_ == ending::none || !program_.restarts) return;
+                restarts_ = true;
+                break;
+            case program_action::freeze:
+            case program_action::thaw:
+                request_signal(program_job_, action == program_action::freeze ? SIGSTOP : SIGCONT);
+                break;
+        }
+        wake();
+    }
+    [[nodiscard]] bool is_running() const override {
+        return program_job_ != 0 && ending_ == ending::none;
+    }
+    [[nodiscard]] bool fits(stream_action action, const envelope& packet) const override {
+        return network_->fits(action, packet);
+    }
+    void alter_stream(stream_action action, const envelope& packet, std::uint64_t bytes) override {
+        network_->alter_stream(action, packet, bytes);
+        if (action == stream_action::reset) wake();
+    }
+    void reset_connection(node_id peer) override {
+        network_->reset_connection(peer);
+        wake();
+    }
+    void clock_changed(std::int64_t rate) override {
+        clock_->set_rate(rate);
+        set_timer(*context_, protocol::never);  // it has the old rate
+        must_run_ = true;
+        wake();
+    }
+
+    // ---- inspected_machine ----
+
+    [[nodiscard]] bool is_halted() const override { return !is_in_run_ || is_stopped_; }
+
+    [[nodiscard]] std::vector<inspected_process> processes() override {
+        return process_ ? detail::list_processes(*process_) : std::vector<inspected_process>{};
+    }
+
+    // Not a request, because that would let the guest kernel run at another time than usual.
+    void set_stops(const stop_conditions& stops) override {
+        first_stops_ = detail::stop_record(stops);
+        if (process_) process_->send_encoded(first_stops_);
+    }
+
+    [[nodiscard]] const volume_port& disk() const override { return disk_->volume(); }
+
+    void run_command(inspecting_command command) override {
+        request_job(inspecting_job, command.words, {.input = ""});
+        command_ = std::move(command);
+        wake();
+    }
+
+    // ---- requests ----
+
+    void request_job(job_id job, const std::vector<std::string>& command,
+                     const job_options& options) {
+        jobs_[job];
+        if (options.is_workload) workload_jobs_.insert(job);
+        if (options.seed)
+            protocol::append_record(
+                requests_,
+                protocol::set_seed{mix_bits(seed_.random + *options.seed), seed_.listing});
+        requests_ += detail::job_record(program_, command, job, job == program_job_);
+        if (!options.input) return;
+        request_input(job, *options.input);
+        protocol::append_record(requests_, protocol::job_input{job});
+    }
+
+    void request_input(job_id job, std::string_view bytes) {
+        for (std::size_t done = 0; done < bytes.size(); done += protocol::data_bytes_max) {
+            protocol::append_record(requests_, protocol::job_input{job},
+                                    bytes.substr(done, protocol::data_bytes_max));
+        }
+    }
+
+    void request_signal(job_id job, std::uint16_t signal) {
+        if (jobs_.contains(job))
+            protocol::append_record(requests_, protocol::signal_job{job, signal, 1});
+    }
+
+    void wake() {
+        if (!is_in_run_) context_->send_after(duration{0}, detail::machine_request{});
+    }
+
+    // ---- running the guest kernel ----
+
+    [[nodiscard]] protocol::run run_record(context& self) const {
+        constexpr std::int64_t first_date = 1'700'000'000'000'000'000;  // 2023-11-14 22:13:20 UTC
+        return {clock_->read(),
+                first_date + (self.now().time_since_epoch() + program_.clock_offset).count()};
+    }
+
+    void start_kernel(context& self) {
+        // A later start differs from trial to trial, in its time and its files.
+        const bool is_first = node_->incarnation() == 1 &&
+                              node_->real_clock().now() == time_point{} && disk_->is_blank();
+        process_.emplace(node_->resources() != nullptr ? node_->resources()->cache : nullptr);
+        std::string setup = detail::configuration_records(
+                                program_, self.node(),
+                                {.is_first = is_first, .is_debugged = inspector_ != nullptr}) +
+                            first_stops_;
+        if (is_first) {
+            threads_->take_records(setup);  // this trial's sites may lie inside the start
+            protocol::append_record(setup, start_seed_);
+            protocol::append_record(setup += std::exchange(requests_, {}), run_record(self));
+            process_->send_encoded(setup);
+            for (auto next = receive_record(); !next.is<protocol::start_ended>();
+                 next = receive_record())
+                apply(self, next);
+        } else {
+            process_->send_encoded(setup);
+            disk_->restore([this](std::string_view records) { process_->send_encoded(records); });
+        }
+        process_->send(seed_);
+    }
+
+    [[nodiscard]] protocol::record receive_record() {
+        constexpr std::uint64_t record_work = 16;
+        // A program that opens a file of the real machine usually loads code.
+        constexpr std::uint64_t file_work = 256;
+        const protocol::record next = process_->receive();
+        if (trial_resources* const resources = node_->resources()) {
+            resources->work += next.is<protocol::input_used>() ? file_work : record_work;
+            if (next.is<protocol::idle>()) resources->work += next.as<protocol::idle>().calls;
+        }
+        return next;
+    }
+
+    void send_requests() {
+        process_->send_encoded(requests_);
+        requests_.clear();
+        is_kill_pending_ = false;
+    }
+
+    [[nodiscard]] bool has_work() const {
+        return !requests_.empty() || (process_ && (must_run_ || network_->needs_guest()));
+    }
+
+    /// Runs the guest kernel until it has nothing to do at this time. During a run, this only
+    /// returns, because the outer call sees the new work.
+    void run(context& self) {
+        if (std::exchange(is_in_run_, true)) return;
+        const std::unique_ptr<bool, void (*)(bool*)> reset(&is_in_run_,
+                                                           [](bool* it) { *it = false; });
+        do {
+            restart_if_due(self);
+            while (has_work()) {
+                run_once(self);
+                restart_if_due(self);
+            }
+            network_->flush(self);
+        } while (has_work());
+        if (inspector_ == nullptr) return;
+        is_in_run_ = false;
+        inspector_->on_idle();
+    }
+
+    void restart_if_due(context& self) {
+        if (program_job_ != 0 || !std::exchange(restarts_, false)) return;
+        owner_.on_restart(self);
+        start_program(self);
+    }
+
+    void run_once(context& self) {
+        if (!process_) start_kernel(self);
+        must_run_ = false;
+        threads_->take_records(requests_);
+        network_->take_records(requests_);
+        send_requests();
+        process_->send(run_record(self));
+        for (;;) {
+            const protocol::record next = receive_record();
+            if (next.is<protocol::idle>())
+                return set_timer(self, next.as<protocol::idle>().deadline);
+            apply(self, next);
+        }
+    }
+
+    void apply(context& self, const protocol::record& next) {
+        switch (next.kind.subject) {
+            case protocol::subject::network:
+                return network_->apply(self, next);
+            case protocol::subject::disk:
+                return apply_to_disk(self, next);
+            case protocol::subject::threads:
+                return threads_->apply(
+                    self, next, clock_->read(),
+                    [this](std::string_view records) { process_->send_encoded(records); });
+            case protocol::subject::machine:
+                return apply_to_machine(self, next);
+            case protocol::subject::debugger:
+                is_stopped_ = true;
+                inspector_->on_stop(detail::stop_in(next));
+                is_stopped_ = false;
+                return process_->send(protocol::reply{});
+        }
+    }
+
+    void apply_to_disk(context& self, const protocol::record& request) {
+        network_->send_held(self);
+        // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
+        disk_->apply(request, [this](std::string_view records) {
+            send_requests();
+            process_->send_encoded(records);
+        });
+    }
+
+    void apply_to_machine(context& self, const protocol::record& next) {
+        if (next.is<protocol::job_output>()) {
+            const auto [job, stream] = next.as<protocol::job_output>();
+            if (is_kill_pending_ && job == program_job_) return;
+            jobs_.at(job).add(
+                stream == 2 ? output_stream::standard_error : output_stream::standard_output,
+                next.data, line_sink_of(self, job));
+        } else if (next.is<protocol::job_ended>()) {
+            finish_job(self, next.as<protocol::job_ended>());
+        } else if (next.is<protocol::call_ended>()) {
+            const auto call = next.as<protocol::call_ended>();
+            self.note(system_call{.thread = call.thread,
+                                  .name = detail::system_call_name(call.number),
+                                  .path = std::string(next.data),
+                                  .result = call.result,
+                                  .digest = call.digest,
+                                  .thread_number = static_cast<std::uint32_t>(call.thread_number)});
+        } else if (next.is<protocol::program_message>()) {
+            if (!is_kill_pending_ || next.as<protocol::program_message>().job != program_job_)
+                reports_.add(self, next.data, node_->resources());
+        } else if (next.is<protocol::memory_exceeded>()) {
+            self.note(memory_excess{std::string(next.data)});
+        } else if (next.is<protocol::input_used>()) {
+            report_input(next.data);
+        } else if (next.is<protocol::row_used>()) {
+            self.note(row_use{std::string(next.data)});
+        } else if (next.is<protocol::gap>()) {
+            note_gap(self, next);
+        } else if (next.is<protocol::process_crashed>()) {
+            const auto [id, signal] = next.as<protocol::process_crashed>();
+            if (!is_kill_pending_)
+                self.note(child_crash{std::string(next.data), id, detail::signal_name(signal)});
+        } else {
+            detail::cannot_simulate(
+                next.is<protocol::limit_reached>()
+                    ? std::string(next.data)
+                    : "defect of Partita: the guest kernel sent an unknown record");
+        }
+    }
+
+    static void note_gap(context& self, const protocol::record& next) {
+        std::string_view data = next.data;
+        program_gap gap;
+        for (std::string* const text : {&gap.program, &gap.call, &gap.text})
+            *text = detail::take_text(data);
+        if (next.as<protocol::gap>().is_harmless != 0) {
+            self.note(program_limit{gap.call + ": " + gap.text});
+        } else {
+            self.note(gap);
+        }
+    }
+
+    detail::job_output::line_sink line_sink_of(context& self, job_id job) {
+        return [this, &self, job](output_stream stream, std::string_view line) {
+            if (job == inspecting_job) return command_.on_line(stream, line);
+            if (const trial_resources* const resources = node_->resources();
+                resources != nullptr && resources->output != nullptr)
+                resources->output->on_line(self.node(), line, workload_jobs_.contains(job));
+            if (job != program_job_) return owner_.on_job_line(self, job, stream, line);
+            owner_.on_line(self, stream, line);
+        };
+    }
+
+    void finish_job(context& self, const protocol::job_ended& record) {
+        auto job = jobs_.extract(record.job);
+        // Half a line of a client's history would be bad input.
+        if (record.job == program_job_ && ending_ != ending::none && !program_.restarts)
+            job.mapped().drop_incomplete_output();
+        const program_end end = job.mapped().finish(record, line_sink_of(self, record.job));
+        workload_jobs_.erase(record.job);
+        if (record.job == inspecting_job) return command_.on_end(end);
+        if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
+        program_job_ = 0;
+        if (ending_ != ending::none) return owner_.on_killed(self, end);
+        if (end.status == 0 && record.left_children != 0)
+            self.note(program_orphans{record.left_children});
+        owner_.on_exit(self, end.status, end.description);
+    }
+
+    void set_timer(context& self, std::int64_t deadline) {
+        if (deadline == deadline_) return;
+        if (std::exchange(deadline_, deadline) != protocol::never) self.cancel(timer_);
+        if (deadline == protocol::never) return;
+        constexpr std::int64_t delay_min = 1000;
+        timer_ = self.send_after(duration(std::max(deadline - clock_->read(), delay_min)),
+                                 detail::program_timeout{});
+    }
+
+    process_actor& owner_;
+    program program_;
+    // These are set by boot().
+    node* node_ = nullptr;
+    std::optional<context> context_;  // for faults, which call from outside the actor's events
+    std::optional<detail::uptime_clock> clock_;
+    std::optional<detail::program_network> network_;
+    std::optional<detail::program_disk> disk_;
+    std::optional<detail::program_threads> threads_;
+    protocol::set_seed start_seed_;
+    protocol::set_seed seed_;
+
+    std::optional<detail::conversation> process_;  // from the first job on
+    std::string requests_;                         // records that the guest kernel has not got
+    bool must_run_ = false;                        // even without a record
+    bool is_in_run_ = false;
+    std::int64_t deadline_ = protocol::never;
+    timer_id timer_;
+
+    std::map<job_id, detail::job_output> jobs_;  // that have not ended
+    std::set<job_id> workload_jobs_;
+    detail::program_reports reports_;
+    job_id last_job_ = 0;
+    job_id program_job_ = 0;  // 0 unless the program has processes
+    ending ending_ = ending::none;
+    bool is_kill_pending_ = false;  // `requests_` has the signal
+    bool restarts_ = false;         // as soon as the program has ended
+
+    machine_inspector* inspector_ = nullptr;
+    std::string first_stops_;  // a record for a guest kernel that has yet to start
+    bool is_stopped_ = false;  // within machine_inspector::on_stop()
+    inspecting_command command_;
+};
+
+process_actor::process_actor(program target)
+    : session_(std::make_unique<session>(*this, std::move(target))) {}
+process_actor::~process_actor() = default;
+
+void process_actor::on_start(context& self) {
+    boot(self);
+    start_program(self);
+}
+
+handling process_actor::on_envelope(context& self, const envelope& message) {
+    return session_->receive(self, message);
+}
+
+void process_actor::boot(context& self) { session_->boot(self); }
+void process_actor::start_program(context& self) { session_->start_program(self); }
+job_id process_actor::start_job(context& self, const std::vector<std::string>& command) {
+    return session_->start_job(self, command, {});
+}
+
+job_id process_actor::start_job(context& self, const std::vector<std::string>& command,
+                                const job_options& options) {
+    return session_->start_job(self, command, options);
+}
+
+job_id process_actor::next_job() const { return session_->next_job(); }
+void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
+void process_actor::sync_disk(context&) { session_->sync_disk(); }
+program_status process_actor::inspect_program(context& self) {
+    return session_->inspect_job(self, session_->program_job());
+}
+
+program_status process_actor::inspect_job(context& self, job_id job) {
+    return session_->inspect_job(self, job);
+}
+void process_actor::write_input(context& self, std::string_view bytes) {
+    session_->write_input(self, bytes);
+}
+
+}  // namespace partita
