@@ -93,7 +93,7 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
     const auto& undecided = summary.outcome.first_inconclusive;
     if (!summary.outcome.found && undecided && undecided->second.violation &&
         (summary.outcome.inconclusive == summary.outcome.trials ||
-         (app.runs_programs && fault_count(undecided->first) == 0)))
+         (!app.bounds_are_findings && fault_count(undecided->first) == 0)))
         record_empty_search(*undecided->second.violation, result);
     record_nondeterminism(leak_in(app, summary, isolation), result);
     return result;

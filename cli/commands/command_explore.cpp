@@ -15,14 +15,12 @@
 #include <cli/why/page.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {
 namespace {
-
-/// For a search of programs, unless the options set a limit.
-constexpr std::chrono::minutes program_budget(3);
 
 struct explore_arguments {
     trial_options trial;
@@ -48,7 +46,7 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
     explore_options options = args.options;
     options.seed = *args.seed;
     // The usual number would end a search of programs long before its budget.
-    if (args.trials || (args.budget && target.app.runs_programs))
+    if (args.trials || (args.budget && detail::system_of(target.app).budgets.search_time))
         options.trials_max = args.trials.value_or(UINT64_MAX);
     if (target.has_schedule) options.base = target.base;
     // Store it before shrinking, which may take long.
@@ -193,11 +191,12 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
                         out_of_time, shrink_seconds, assertions)
 
-std::string workload_of(const subject& target, std::size_t commands_max) {
+std::string workload_of(const subject& target, const explore_outcome& outcome,
+                        std::size_t commands_max) {
     if (target.has_schedule) return "the given schedule";
     if (target.app.script) return "the commands of its script";
     if (target.app.commands.empty()) return "no commands";
-    if (has_own_clients(target.app)) return "the workload of the clients";
+    if (!outcome.draws_commands) return "the workload of the clients";
     return "up to " +
            counted(commands_max != 0 ? commands_max : target.app.commands_most, "command");
 }
@@ -271,7 +270,7 @@ std::string format_search(const explore_report& report) {
                 (report.args.keeps_going || !report.result.outcome.found)
             ? "until the budget of " + to_text(*report.args.budget) + " was used up (--budget)"
             : "";
-    const bool draws_sizes = has_own_clients(report.target.app) && !report.target.has_schedule;
+    const bool draws_sizes = report.result.outcome.draws_lengths;
     const std::string scope = "at random: " + format_scope(report.bounds) +
                               (report.bounds.membership ? "" : ", except by lasting faults");
     return fields("searched", {counts, limit, scope,
@@ -323,7 +322,8 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
-    if (target.app.runs_programs && !args.budget && !args.trials) args.budget = program_budget;
+    if (!args.budget && !args.trials)
+        args.budget = detail::system_of(target.app).budgets.search_time;
     if (args.options.commands_max != 0 && (args.trial.file || !args.trial.lines.empty()))
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     const isolation_options isolation = isolation_of(args.workers);
@@ -344,7 +344,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     }
     flattened<extension_report> additions;
     if (extension != nullptr) additions.group = extension->conclude(result);
-    const std::string workload = workload_of(target, args.options.commands_max);
+    const std::string workload = workload_of(target, result.outcome, args.options.commands_max);
     const explore_report report{.invocation = invocation,
                                 .args = args,
                                 .target = target,

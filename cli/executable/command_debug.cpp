@@ -24,6 +24,7 @@
 #include <partita/text/number.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/live_trial.hpp>
+#include <partita/trials/system_kind.hpp>
 
 #include "program_commands.hpp"
 
@@ -230,7 +231,7 @@ int debug_trial(const session& invocation, const debug_arguments& args) {
     const stored_schedule input = find_schedule(args.target, args.corpus);
     const replayed replay = replay_stored(invocation, input, isolation, 0);
     why_subject trial = replayed_subject(invocation, input, replay, args.corpus, isolation);
-    if (!trial.app.has_slow_trials) {
+    if (!detail::system_of(trial.app).wording.is_debugged_remotely) {
         throw failure(trial.app.name + " consists of actors: use gdb --args " + invocation.program +
                       " replay " + args.target + " --until EVENT");
     }

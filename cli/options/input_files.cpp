@@ -21,6 +21,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/system_kind.hpp>
 
 namespace partita::cli {
 namespace {
@@ -131,7 +132,7 @@ std::optional<std::string> changed_input(const input_files& files,
 std::string system_identity(const application& app, const schedule& input,
                             const isolation_options& isolation) {
     const std::string description = app.file ? app.file->text : "";
-    if (!app.has_slow_trials) return description;
+    if (!detail::system_of(app).budgets.records_inputs) return description;
     input_recorder recorder(".");
     (void)run_isolated(app, input, isolation);
     // The directories differ between copies of a project.

@@ -12,6 +12,7 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/kind_list.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/system_kind.hpp>
 
 namespace partita::cli {
 namespace {
@@ -133,9 +134,7 @@ void declare(declaration& parser, plan_options& options) {
 }
 
 fault_plan random_plan_of(const plan_options& options, const subject& target) {
-    fault_plan usual;
-    allow_usual_kinds(usual, target.app);
-    if (target.app.runs_programs) usual.tolerance = 2;
+    const fault_plan usual = detail::system_of(target.app).faults->usual_plan(target.app);
     fault_plan plan = plan_of(options, target, usual);
     if (target.config().is("overlay", "none")) {
         exclude(plan, fault_kind::overlay_change, options,
@@ -145,18 +144,15 @@ fault_plan random_plan_of(const plan_options& options, const subject& target) {
 }
 
 bool has_default_program_faults(const plan_options& options, const subject& target) {
-    return target.app.runs_programs && !options.kinds && !options.omissions &&
-           declared_faults_of(target).kinds.empty();
+    return !detail::system_of(target.app).faults->exhaustive_plan().allows(fault_kind::omission) &&
+           !options.kinds && !options.omissions && declared_faults_of(target).kinds.empty();
 }
 
 fault_plan exhaustive_plan_of(const plan_options& options, const subject& target) {
-    fault_plan usual = fault_plan::of(fault_kind::omission);
-    if (has_default_program_faults(options, target)) {
-        using enum fault_kind;
-        usual = {};
-        for (const fault_kind kind : {partition, crash, kill, freeze, reset})
-            (void)usual.allow(kind, 1);
-    }
+    // A bound on omissions asks for those alone.
+    const fault_plan usual = options.omissions
+                                 ? fault_plan::of(fault_kind::omission)
+                                 : detail::system_of(target.app).faults->exhaustive_plan();
     fault_plan plan = plan_of(options, target, usual);
     plan.skips_unobservable = true;
     for (const fault_kind kind : kinds_of(plan)) {

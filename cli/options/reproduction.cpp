@@ -14,6 +14,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/requests.hpp>
+#include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -48,7 +49,8 @@ counterexample counterexample_of(const application& app, schedule input, const t
         make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
                             {std::move(strategy), std::move(seed), build_in_words(), now_in_utc()});
     if (app.file) finding.inputs[app.file_parameter] = app.file->text;
-    if (app.has_slow_trials && !may_kill_worker(report)) add_program_inputs(app, finding);
+    if (detail::system_of(app).budgets.records_inputs && !may_kill_worker(report))
+        add_program_inputs(app, finding);
     if (app.former_defaults.empty()) return finding;
     const settings parameters = value_or_throw(settings_of(app, finding.schedule.application));
     for (const auto& [name, former] : app.former_defaults)
@@ -162,7 +164,7 @@ std::optional<nondeterminism> find_nondeterminism(const application& app, const 
                                                   const isolation_options& isolation) {
     if (may_kill_worker(report)) return std::nullopt;
     std::optional<divergence> hashes;
-    if (app.has_slow_trials) {
+    if (detail::system_of(app).budgets.confirms_by_hash) {
         const outcome again = run_isolated(app, input, isolation);
         if (again.trace_hash == report.trace_hash || may_kill_worker(again)) return std::nullopt;
         hashes = {0, "trace hash " + to_hex(report.trace_hash),

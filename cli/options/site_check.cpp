@@ -8,20 +8,17 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/runtime/message.hpp>
-#include <partita/runtime/packet_types.hpp>
 #include <partita/schedules/codec.hpp>
 
 #include <partita/text/list.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/run.hpp>
+#include <partita/trials/system_kind.hpp>
 #include <partita/trials/worklist_notes.hpp>
 #include <partita/workers/worker.hpp>
 
 namespace partita::cli {
 namespace {
-
-/// Limit on probe trials, each of which omits one message.
-constexpr std::size_t probes_max = 256;
 
 /// Returns the message type of a label: the word before the ordinal.
 std::string type_in(std::string_view label) {
@@ -55,21 +52,20 @@ std::vector<std::string> nodes_in(const std::string& label) {
 
 std::set<std::string> types_sent(const application& application, const schedule& input,
                                  runner& trials) {
-    std::set<std::string> types;
-    if (application.runs_programs) {
-        for (const std::string_view each : packet_types) types.emplace(each);
-        return types;
-    }
+    const detail::system_kind system = detail::system_of(application);
+    std::set<std::string> types(system.wording.message_types.begin(),
+                                system.wording.message_types.end());
+    if (!types.empty()) return types;
     schedule probe = input;
     probe.deviations.clear();
     const auto sites_of = [&] { return trials.run_one({&probe, {}, wanted::sites}).sites; };
     const auto undisturbed = sites_of();
     add_types(undisturbed, types);
-    std::size_t probes = application.has_slow_trials ? probes_max : 0;
+    std::size_t probes = 0;
     for (const std::string_view label : undisturbed) {
         const bool at_node =
             label.find(" at ") != std::string::npos || label.find(" after ") != std::string::npos;
-        if (at_node || probes++ >= probes_max) continue;
+        if (at_node || probes++ >= system.budgets.type_probes_max) continue;
         probe.deviations = {{"omit", site_label(label), {}}};
         add_types(sites_of(), types);
     }
@@ -132,11 +128,11 @@ result<void> check_message_types(const application& application, const schedule&
         const std::string type = type_in(label);
         if (types->contains(type)) continue;
         const deviation line = with_host_names(application.host_names, input.deviations[index]);
-        constexpr std::size_t listed_bytes_max = 600;
+        const detail::system_wording wording = detail::system_of(application).wording;
         std::string sent = joined({types->begin(), types->end()});
-        if (application.runs_programs && sent.size() > listed_bytes_max)
-            sent = sent.substr(0, sent.rfind(", ", listed_bytes_max)) + ", ...";
-        const bool exists = !application.runs_programs && find_message_type(name_hash(type));
+        if (sent.size() > wording.listed_bytes_max)
+            sent = sent.substr(0, sent.rfind(", ", wording.listed_bytes_max)) + ", ...";
+        const bool exists = wording.message_types.empty() && find_message_type(name_hash(type));
         const std::string problem =
             exists ? "this workload sends no '" + type + "' between nodes" +
                          (sent.empty() ? "" : ", only " + sent)

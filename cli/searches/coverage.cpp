@@ -107,7 +107,7 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
                        " events in that wait, or at one of the limits; to try a whole wait, write "
                        "a line such as 'wait 1h' into a schedule and use run");
     // The clients of programs need no commands, and have no events of actors.
-    if (has_own_clients(application)) return gaps;
+    if (!result.draws_commands) return gaps;
     if (const std::string gap = overlap_gap(application, result); !gap.empty()) gaps.push_back(gap);
     for (std::size_t index = 0; index < result.commands.size(); ++index) {
         if (result.commands[index] == std::array<std::uint64_t, 3>{})
@@ -152,8 +152,9 @@ coverage_report coverage_of(const application& app, const fault_plan& plan,
         }
     }
     // The effects on programs come last.
-    const std::size_t effect_count =
-        app.runs_programs ? std::size(effects) : std::size_t{trial_tally::killed};
+    const std::size_t effect_count = check_fault_kind(app, fault_kind::kill)
+                                         ? std::size(effects)
+                                         : std::size_t{trial_tally::killed};
     for (std::size_t index = 0; index < effect_count; ++index)
         report.faults.emplace_back(effects[index].key, result.effects[index]);
     report.behaviours = result.behaviours;

@@ -24,7 +24,9 @@ const char* sentence_of(power_loss_role role) {
 
 flattened<power_loss_report> power_loss_of(const application& app, const schedule& failing,
                                            verdict result, runner& trials) {
-    if (!app.runs_programs || result != verdict::violated || interruptions::came() != 0) return {};
+    if (!check_fault_kind(app, fault_kind::kill) || result != verdict::violated ||
+        interruptions::came() != 0)
+        return {};
     try {
         return {power_loss_report{power_loss_in(failing, trials)}};
     } catch (const interrupted&) {

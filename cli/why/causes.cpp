@@ -341,7 +341,7 @@ run_difference difference_of(const timeline& original, const timeline& neighbour
         if ((each.kind != note && each.kind != respond) || sentences.contains(each.sentence()))
             continue;
         // The notes of programs without a clause are Partita's records, not the user's words.
-        if (each.kind == note && each.clause.empty() && neighbour.has_programs) continue;
+        if (each.kind == note && each.clause.empty() && neighbour.hides_details) continue;
         const auto score = shared_terms(terms, each.sentence());
         if (score > best) result = each.number;
         best = std::max(best, score);

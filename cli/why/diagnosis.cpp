@@ -10,6 +10,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/system_kind.hpp>
 
 namespace partita::cli {
 namespace {
@@ -68,7 +69,7 @@ std::string difference_sentence(const timeline& original, const neighbour_run& n
     const std::size_t right = neighbour.difference.neighbour;
     if (left == 0 && right == 0) return " All nodes behave the same.";
     // The timers and handshakes of a simulated machine mean nothing to the reader.
-    if (original.has_programs && (left == 0 ? neighbour.run[right] : original[left]).minor)
+    if (original.hides_details && (left == 0 ? neighbour.run[right] : original[left]).minor)
         return "";
     const auto quote = [](const timeline_event& event) {
         return in_prose(event, quote_bytes_max) + " at " + format_ms(event.at.time_since_epoch());
@@ -322,7 +323,8 @@ diagnosis describe_trial(why_subject input) {
 diagnosis diagnose(why_subject input) {
     diagnosis why = first_run_of(std::move(input));
     const why_subject& subject = why.subject;
-    const bool checks_later = subject.app.has_slow_trials && !subject.recorded;
+    const bool checks_later =
+        detail::system_of(subject.app).budgets.confirms_by_hash && !subject.recorded;
     why.is_deterministic = true;
     if (!checks_later) check_determinism(why);
     const bool hangs = why.result.violation && why.result.violation->kind == "hang";

@@ -14,6 +14,7 @@
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
 #include <partita/trials/printed_history.hpp>
+#include <partita/trials/system_kind.hpp>
 
 namespace partita::cli {
 namespace {
@@ -124,7 +125,7 @@ std::map<node_id, std::size_t> add_columns(timeline& run, const application& app
         if (each.kind != event_kind::spawn) active.insert({each.node, each.destination.node});
     }
     run.first_client = nodes.size();
-    run.has_programs = app.has_slow_trials;
+    run.hides_details = detail::system_of(app).wording.hides_details;
     if (app.outside_nodes) std::ranges::copy(app.outside_nodes(config), std::back_inserter(nodes));
     std::stable_partition(nodes.begin(), nodes.end(),
                           [&](node_id it) { return active.contains(it); });
@@ -380,7 +381,8 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
             each.kind == note ? note_text(app.told, log, each, app.host_names)
                               : clause_of(app, each, std::string(log.text(each)), event.content));
         if (each.kind == note && !event.clause.empty()) event.text = event.clause + ":";
-        if (each.kind == fault && app.runs_programs) describe_program_fault(run, event);
+        if (each.kind == fault && detail::system_of(app).wording.describes_processes)
+            describe_program_fault(run, event);
         if (each.kind == invoke || each.kind == respond) run.positions.push_back(each.id.value);
     }
     mark_minor(run, app, log);

@@ -91,7 +91,7 @@ struct timeline {
     std::vector<operation_events> operation_ends;  ///< by operation
     std::vector<timeline_line> lines;
     std::size_t first_client = 0;  ///< the column; those before it can fail
-    bool has_programs = false;
+    bool hides_details = false;    ///< see system_wording
 
     [[nodiscard]] timeline_event& operator[](std::size_t number) { return events.at(number - 1); }
     [[nodiscard]] const timeline_event& operator[](std::size_t number) const {

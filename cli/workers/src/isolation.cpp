@@ -9,6 +9,7 @@
 
 #include <partita/sim/event_groups.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/system_kind.hpp>
 #include <partita/workers/event_log.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
@@ -187,8 +188,9 @@ void run_each_isolated(const application& application, std::span<const schedule>
                        const std::function<bool(std::size_t, const outcome&)>& done) {
     std::size_t index = 0;
     const auto take = [&](const outcome& result) { return done(index++, result); };
-    // Actors gain nothing from it, and may damage the memory of their process.
-    if (application.has_slow_trials && !try_together(application, schedules, options, take)) return;
+    if (detail::system_of(application).budgets.shares_worker &&
+        !try_together(application, schedules, options, take))
+        return;
     while (index < schedules.size()) {
         if (!take(run_isolated(application, schedules[index], options))) return;
     }

@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/isolation.hpp>
 #include <partita/workers/twin.hpp>
@@ -328,8 +329,9 @@ struct process_runner::pool {
         // Searches end some trials early; those are inconclusive.
         if (!is_selected || !comparable || report_.verdict == verdict::inconclusive) return;
         if (sample_.empty()) first_sample_time_ = std::time(nullptr);
-        // Of slow trials, the first and the latest.
-        if (application_.has_slow_trials && sample_.size() > 1) sample_.pop_back();
+        // A full sample has the first trials and the latest.
+        if (sample_.size() == detail::system_of(application_).budgets.twin_samples_max)
+            sample_.pop_back();
         sample_.push_back({local_.describe(requests_[delivered_]), report_.trace_hash});
     }
 

@@ -5,10 +5,13 @@
 #include <stdexcept>
 #include <variant>
 
+#include <partita/faults/fault_row.hpp>
 #include <partita/text/digest_table.hpp>
 #include <partita/trials/printed_history.hpp>
 #include <partita/trials/run.hpp>
+#include <partita/trials/system_kind.hpp>
 
+#include "actors/generate.hpp"
 #include "shapes.hpp"
 
 namespace partita {
@@ -52,7 +55,7 @@ class random_search {
                   const fault_plan& plan, const explore_options& options, runner& trials,
                   const progress_function& progress)
         : bounds_are_findings_(application.bounds_are_findings),
-          reports_effort_(application.has_slow_trials),
+          reports_effort_(detail::system_of(application).wording.shows_effort),
           reference_(reference),
           options_(options),
           trials_(trials),
@@ -144,7 +147,8 @@ class random_search {
         outcome_.has_other_worlds = outcome_.has_other_worlds || is_other_world(input);
         if (reports_effort_) faults_ += faults_begun(input, report);
         for (const auto& [name, value] : report.amendments) amendments_[name] = value;
-        if (source_.learn(trial, report)) outcome_.last_fresh = outcome_.trials;
+        const detail::trial_worth worth = source_.learn(trial, report);
+        if (worth.is_fresh) outcome_.last_fresh = outcome_.trials;
         show_progress();
         const bool is_inconclusive = report.verdict == verdict::inconclusive;
         // A bound reached because of a long generated wait is not the application's fault.
@@ -153,7 +157,7 @@ class random_search {
             ++outcome_.abandoned;
             return;
         }
-        if (source_.is_discarded(report)) return;
+        if (worth.is_discarded) return;
         // Faults may outlast a short workload. That proves nothing, but leaves nothing open either.
         if (outcome_.trials > 1 && has_no_success(report) && fault_count(input) != 0) {
             ++outcome_.without_success;
@@ -182,7 +186,7 @@ class random_search {
         if (options_.is_known && options_.is_known(failing, report)) return;
         outcome_.found = std::move(failing);
         outcome_.report = report;
-        if (outcome_.found_by.empty()) outcome_.found_by = detail::shape_name(trial);
+        if (outcome_.found_by.empty()) outcome_.found_by = source_.shape_name(trial);
         // Report it now: the rest of the batch may be interrupted.
         if (options_.found) options_.found(*outcome_.found, *outcome_.report);
     }

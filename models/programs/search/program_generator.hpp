@@ -22,7 +22,7 @@ class program_generator {
 
     void learn(const schedule&, const trial_report&);
 
-    // When the shapes apply; see shapes.cpp.
+    // When the shapes apply; see program_shapes.cpp.
     /// Call once before each draw.
     [[nodiscard]] bool needs_world();
     [[nodiscard]] bool draws_workloads() const { return application_.draw_workload != nullptr; }

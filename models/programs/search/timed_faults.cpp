@@ -31,7 +31,8 @@ timed_faults::timed_faults(const application& app, const measured_trial& trial)
         if (const auto* const fault = std::get_if<fault_step>(&each))
             steps.emplace_back(now, *fault);
         const auto* const request = std::get_if<command>(&each);
-        if (request != nullptr && request->name == "start") steps_.emplace(now, each);
+        if (request != nullptr && app.find_command(request->name)->effect == command_effect::launch)
+            steps_.emplace(now, each);
     }
     for (auto first = steps.begin(); first != steps.end(); ++first) {
         const auto fault = parse_fault(app, first->second);

@@ -9,12 +9,11 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
 
+#include "trial_judge.hpp"
+
 namespace partita {
 namespace detail {
 namespace {
-
-/// The command with which the epilogue of a cluster of programs starts its final clients.
-constexpr std::string_view final_command_name = "final";
 
 /// Unwinds a script whose trial has its verdict.
 struct trial_decided {};
@@ -73,13 +72,8 @@ void driver::guard(const std::function<void()>& body) {
         set_verdict(verdict::inconclusive,
                     {std::string(output_property), "unusable history", error.what()});
     } catch (const bound_reached& bound) {
-        std::string_view kind = bound.which;
-        if (schedule_.application->runs_programs) {
-            // A wait also fails because the trial has ended, which is the better explanation.
-            if (ended()) return;
-            kind = kind.substr(0, kind.find(": "));  // the rest quotes a program
-        }
-        set_verdict(verdict::inconclusive, {"bounds", std::string(kind), std::string(bound.which)});
+        trial_end end = schedule_.system.judge->at_bound(bound.which, venue_);
+        set_verdict(end.verdict, std::move(end.violation));
     } catch (const std::exception& error) {
         set_verdict(verdict::violated, {"no failures", "exception", error.what()});
     } catch (...) {
@@ -102,8 +96,7 @@ void driver::run_epilogue() {
 /// Final clients must meet no fault, so a step that starts them runs the whole epilogue early.
 bool driver::take_written(const prepared_step& each) {
     const auto* const request = std::get_if<prepared_command>(&each);
-    if (request == nullptr || !schedule_.application->runs_programs ||
-        request->command.name != final_command_name)
+    if (request == nullptr || request->definition->effect != command_effect::epilogue)
         return execute(each);
     is_within_step_ = true;
     run_epilogue();
@@ -113,7 +106,8 @@ bool driver::take_written(const prepared_step& each) {
 }
 
 void driver::run() {
-    guard([this] {
+    const trial_judge& judge = *schedule_.system.judge;
+    guard([&] {
         set_up();
         for (step_ = 0; step_ < schedule_.steps.size(); ++step_) {
             if (ended() || !finish_background(false)) return;
@@ -126,14 +120,13 @@ void driver::run() {
         run_epilogue();
         if (!finish_background(true)) return;
         venue_.settle();
-        if (ended() || !check(app.properties, false) || !app.incomplete) return;
-        if (auto reason = app.incomplete(collect_evidence(), disturbed_))
+        if (ended() || !check(app.properties, false)) return;
+        if (auto reason = judge.incomplete(app, [this] { return collect_evidence(); }))
             set_verdict(verdict::inconclusive, std::move(*reason));
     });
     guard([this] { count_occurrences(); });
-    const auto& excuse = schedule_.application->excuse;
-    if (!excuse || !output.violation) return;
-    if (auto reason = excuse(venue_.trace(), *output.violation)) {
+    if (!output.violation) return;
+    if (auto reason = judge.excuse(*schedule_.application, venue_, *output.violation)) {
         output.verdict = verdict::inconclusive;
         output.violation = std::move(reason);
     }

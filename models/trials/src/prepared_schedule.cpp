@@ -33,21 +33,6 @@ tl::unexpected<error> unknown_node(const prepared_schedule& base, const std::str
                 name);
 }
 
-/// The error for a fault of a cluster of programs that names something other than a server.
-error not_a_server(const prepared_schedule& base, const std::string& word) {
-    const application& app = *base.application;
-    const auto name_of = [&](node_id id) { return host_name(app.host_names, id); };
-    const bool is_client = app.outside_nodes && std::ranges::count(app.outside_nodes(base.settings),
-                                                                   word, &node_id::name) != 0;
-    const std::string name = is_client ? name_of(node_id(word)) : word;
-    const std::string problem = is_client ? name + " is a client, and is not in a line `faulty:`"
-                                          : "unknown node '" + name + "'";
-    return {error_code::unknown_name,
-            problem + ": expected " + (base.nodes.size() == 1 ? "" : "one of ") +
-                joined_names(base.nodes, name_of),
-            name};
-}
-
 /// Whether the error says that its word is not a node.
 bool is_about_node(const error& cause) {
     return !cause.word.empty() &&
@@ -143,10 +128,9 @@ std::string node_of_site(const site_label& site) {
 result<void> resolve_action(const prepared_schedule& base, const site_label& site,
                             site_action& action) {
     const application& app = *base.application;
-    if (auto status = check_fault_kind(app, action.kind); !status) return status;
-    if (app.runs_programs && action.form->at_node() && node_of_site(site).starts_with('c') &&
-        action.form->place < site_place::received_packet)
-        return tl::unexpected(not_a_server(base, node_of_site(site)));
+    const fault_rules& rules = *base.system.faults;
+    if (auto status = rules.check_kind(app, action.kind); !status) return status;
+    if (auto status = rules.check_site(app, base.settings, action, site); !status) return status;
     if (action.form->verb == "rewrite" &&
         std::ranges::count(app.rewrites, action.arguments.text, &message_rewrite::name) == 0)
         return undeclared(app, "rewrite", action.arguments.text);
@@ -184,6 +168,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
     if (!config) return fail_in(schedule_part::app_line, 0, config.error());
     prepared_schedule output;
     output.application = &application;
+    output.system = system_of(application);
     output.settings = std::move(*config);
     output.nodes = nodes_of(output.settings);
     output.latency = *parse_latency(output.settings.value("latency"));
@@ -242,11 +227,16 @@ result<prepared_step> prepare(const prepared_schedule& base, const step& each) {
     auto prepared = std::move(fault).and_then(
         [&](read_fault it) { return prepare_fault(base, std::move(it)); });
     if (prepared) return prepared;
-    if (base.application->runs_programs && is_about_node(prepared.error())) {
+    const std::optional<error> wrong_target =
+        is_about_node(prepared.error())
+            ? base.system.faults->target_error(*base.application, base.settings,
+                                               prepared.error().word)
+            : std::nullopt;
+    if (wrong_target) {
         const schedule named =
             with_host_names(base.application->host_names, schedule{{}, {each}, {}});
-        return tl::unexpected(with_context("'" + to_text(named.steps.front()) + "'",
-                                           not_a_server(base, prepared.error().word)));
+        return tl::unexpected(
+            with_context("'" + to_text(named.steps.front()) + "'", *wrong_target));
     }
     return tl::unexpected(is_parsed ? name_step(prepared.error()) : prepared.error());
 }

@@ -10,6 +10,7 @@
 #include <partita/sim/latency.hpp>
 #include <partita/sim/link_model.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/system_kind.hpp>
 
 namespace partita::detail {
 
@@ -29,6 +30,7 @@ using prepared_step =
 /// application.
 struct prepared_schedule {
     const partita::application* application = nullptr;
+    system_kind system;
     partita::settings settings;
     std::vector<node_id> nodes;
     latency_model latency;

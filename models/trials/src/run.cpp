@@ -1,10 +1,14 @@
 #include <partita/trials/run.hpp>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
+#include <partita/schedules/codec.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/trials/sampling.hpp>
 #include <partita/trials/shaken_heap.hpp>
+#include <partita/trials/system_kind.hpp>
 
 #include "driver.hpp"
 #include "trial_run.hpp"
@@ -15,6 +19,7 @@ namespace {
 
 outcome run_with(const application& application, const schedule& schedule,
                  const run_options& options, workspace& space, bool uses_cache) {
+    const detail::defect_context context([&schedule] { return to_text(schedule); });
     const auto prepared = detail::prepare(application, schedule);
     if (!prepared) return detail::invalid_outcome(schedule, prepared.error());
     detail::trial_query query{.contents = options.record_sites ? wanted::sites : wanted::verdict};
@@ -61,9 +66,20 @@ struct local_runner::engine {
             alternatives.push_back(words.add_action(std::string(each.form->verb), words_of(each)));
     }
 
+    /// The base schedule with these decisions, unless only another process knows their labels.
+    [[nodiscard]] std::string text_with(std::span<const decision> decisions) const {
+        const auto has_label = [this](const decision& it) { return words.knows(it.site); };
+        if (!std::ranges::all_of(decisions, has_label))
+            return to_text(*base) + "# and further decisions of the search\n";
+        schedule whole = *base;
+        words.spell(decisions, whole.deviations);
+        return to_text(whole);
+    }
+
     // NOLINTBEGIN(cppcoreguidelines-slicing): a search needs only the report of an outcome
     trial_report run(std::span<const decision> decisions, detail::trial_query query,
                      observer* listener) {
+        const detail::defect_context context([this, &decisions] { return text_with(decisions); });
         if (!prepared) {
             trial_report report = detail::invalid_outcome(*base, prepared.error());
             report.met.resize(report.met.size() + decisions.size());
@@ -142,9 +158,7 @@ vocabulary& local_runner::words() { return engine_->words; }
 
 std::optional<divergence> check_determinism(const application& application,
                                             const schedule& schedule) {
-    // One rerun misses a comparison of two addresses with probability 1/2.
-    constexpr std::uint64_t shakes_usual = 12;
-    const std::uint64_t shakes = application.has_slow_trials ? 1 : shakes_usual;
+    const std::uint64_t shakes = detail::system_of(application).budgets.determinism_reruns;
     const outcome first = run(application, schedule, {.record_sites = false});
     for (std::uint64_t seed = 1; seed <= shakes; ++seed) {
         // Enough blocks that the first allocations of a trial do not consume all of them.

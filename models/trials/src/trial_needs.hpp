@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <span>
 
-#include "thread_visits.hpp"
 #include "trial_run.hpp"
 
 // What a trial must record, given its schedule and the question that it answers.
@@ -30,20 +29,6 @@ inline race_log* races_for(const trial_query& query) {
 
 inline bool skips_unobservable(const trial_query& query) {
     return query.contents == wanted::offers && query.plan->skips_unobservable;
-}
-
-/// A decision of a search has no label, so a trial with such a stall must ask at every site.
-inline survey_depth survey_for(const prepared_schedule& schedule,
-                               std::span<const decision> decisions, const trial_query& query) {
-    const auto is_stall = [&](const decision& it) {
-        const site_action* const action = schedule.actions.find(it.action);
-        return action != nullptr && action->kind == fault_kind::stall;
-    };
-    if (std::ranges::any_of(decisions, is_stall) ||
-        (query.contents == wanted::offers && query.plan->allows(fault_kind::stall)))
-        return survey_depth::offers;
-    if (query.contents == wanted::survey) return survey_depth::all;
-    return query.contents == wanted::sites ? survey_depth::neighbours : survey_depth::none;
 }
 
 inline bool needs_repetition(const prepared_schedule& schedule, const trial_query& query) {

@@ -10,15 +10,12 @@
 
 #include "behaviour.hpp"
 #include "driver.hpp"
-#include "fault_suspension.hpp"
 #include "gated_chooser.hpp"
 #include "joining.hpp"
-#include "program_records.hpp"
 #include "recording_player.hpp"
 #include "repetition.hpp"
-#include "request_sites.hpp"
-#include "thread_visits.hpp"
-#include "timeline_recorder.hpp"
+#include "trial_attachment.hpp"
+#include "trial_judge.hpp"
 #include "trial_needs.hpp"
 
 namespace partita::detail {
@@ -52,13 +49,19 @@ class trial_run final : private venue, private trial_control {
     trial_run(const prepared_schedule& schedule, std::span<const decision> decisions,
               const trial_query& query, const run_options& config, workspace& space)
         : schedule_(schedule),
-          is_survey_(query.contents == wanted::survey),
           resources_{query.uses_cache ? space.cache() : nullptr},
           driver_(schedule, *this, !schedule.decisions.empty() || !decisions.empty()),
-          requests_(schedule.names_requests
-                        ? std::make_unique<request_sites>(*schedule.application, config.listener)
-                        : nullptr),
-          listener_(requests_ ? requests_.get() : config.listener),
+          attachment_(schedule.system.attach({.schedule = schedule,
+                                              .decisions = decisions,
+                                              .query = query,
+                                              .options = config,
+                                              .resources = resources_,
+                                              .driver = driver_,
+                                              .world = world_,
+                                              .chooser = chooser_,
+                                              .gate = gate_,
+                                              .nemesis = nemesis_})),
+          listener_(attachment_ ? attachment_->listener : config.listener),
           meter_(query.contents >= wanted::tally ? std::make_unique<behaviour_meter>(listener_)
                                                  : nullptr),
           races_(races_for(query)),
@@ -75,14 +78,6 @@ class trial_run final : private venue, private trial_control {
           chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
           gate_(chooser_, !schedule.application->prologue),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
-        if (schedule.application->runs_programs) {
-            threads_.emplace(schedule.stalls, survey_for(schedule, decisions, query), nemesis_,
-                             gate_.is_open);
-            watch_programs();
-        }
-        if (config.detail == trace_detail::full && schedule.application->has_slow_trials)
-            records_.emplace(world_).next = std::exchange(resources_.output, nullptr);
-        if (records_) resources_.output = &*records_;
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
@@ -105,15 +100,13 @@ class trial_run final : private venue, private trial_control {
             // vocabulary.
             const bool varies = query.contents >= wanted::tally;
             chooser_.take_labels(varies ? nullptr : query.words);
-            // A program's start alone has many sites of each kind.
-            constexpr std::uint64_t program_sites = 512;
             if (varies) chooser_.thin_out(salt_of(schedule));
-            if (timeline_) chooser_.thin_out(salt_of(schedule), program_sites);
             sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
         }
+        if (attachment_) attachment_->connect();
         // Only a prologue or an epilogue closes the gate; other trials save a call per site.
         const bool has_phases = schedule.application->prologue || schedule.application->epilogue ||
-                                timeline_ || requests_;
+                                gate_.inner != &chooser_;
         nemesis_.ask(has_phases ? static_cast<chooser&>(gate_) : chooser_, sites);
     }
 
@@ -128,7 +121,7 @@ class trial_run final : private venue, private trial_control {
                 count_progress();
                 host.set_resources(&resources_);
                 if (!boundary_.is_outside(host.id())) nemesis_.attach(host);
-                if (threads_ && threads_->watches(host.id())) host.set_thread_sites(&*threads_);
+                if (attachment_) attachment_->attach(host);
                 if (!application.overlays.empty()) know_overlays(host, application.overlays);
                 if (application.start) application.start(host, schedule_.settings);
                 nemesis_.attach_machine(host);
@@ -150,9 +143,8 @@ class trial_run final : private venue, private trial_control {
         if (races_ != nullptr) races_->report(report);
         report.unobservable = nemesis_.unobservable();
         report.named_holds = nemesis_.waits().named();
-        if (records_) records_->move_into(report);
-        if (schedule_.application->assertions_in) add_assertions(report);
         if (meter_) fill_tally(report);
+        if (attachment_) attachment_->report(report, steps_start_);
         report.counters = {world_.trace().size(), world_.now().time_since_epoch()};
         report.virtual_time = report.counters.virtual_time;
         report.overlapping = overlapping_in(report.history);
@@ -216,7 +208,7 @@ class trial_run final : private venue, private trial_control {
         options.passes = [this](node_id from, node_id to) { return !nemesis_.is_cut(from, to); };
         options.disk = [this](node_id id, disk_operation& request) {
             if (!boundary_.is_outside(id)) nemesis_.at_disk(id, request);
-            if (request.unsynced && records_) records_->on_unsynced(id, request);
+            if (request.unsynced && attachment_) attachment_->on_unsynced(id, request);
         };
         return options;
     }
@@ -235,7 +227,7 @@ class trial_run final : private venue, private trial_control {
                                       : query.contents < wanted::sites;
         hooks.after_others = !player_ && (needs_others || schedule_.after_others);
         hooks.arrivals = races_;
-        hooks.has_programs = schedule_.application->runs_programs;
+        hooks.has_programs = attachment_ && attachment_->has_machines;
         hooks.control = &boundary_.around(world_.control());
         hooks.events = &world_.events();
         hooks.now = [this] { return world_.now(); };
@@ -251,47 +243,9 @@ class trial_run final : private venue, private trial_control {
         return hooks;
     }
 
-    void watch_programs() {
-        if (meter_) {
-            resources_.output = &timeline_.emplace(chooser_, world_);
-            gate_.inner = &*timeline_;
-        }
-        if (requests_) requests_->inner = std::exchange(gate_.inner, requests_.get());
-        resources_.suspend_faults = [this](duration time) { suspend_faults(time); };
-    }
-
-    void suspend_faults(duration time) {
-        suspension_.extend_to(later(world_.now(), time));
-        gate_.is_suspended = true;
-        if (requests_) requests_->end_omissions();
-        // The program that has asked is still running.
-        world_.after(duration{0}, [this] {
-            nemesis_.waits().end_all();
-            if (driver_.is_disturbed()) (void)nemesis_.inject(fault_step{"resolve_all", {}});
-        });
-        world_.after(time, [this] { gate_.is_suspended = suspension_.covers(world_.now()); });
-    }
-
-    void add_assertions(outcome& report) const {
-        report.assertions = schedule_.application->assertions_in(world_.trace());
-        for (assertion_status& each : report.assertions)
-            each.time = std::max(each.time - steps_start_.time_since_epoch(), duration{0});
-    }
-
     void fill_tally(outcome& report) {
         report.tally = meter_->take_tally(nemesis_.programs().counts());
-        if (timeline_) report.tally.timeline = timeline_->take(steps_start_);
-        for (const output_mark& each : report.tally.timeline.lines)
-            report.tally.behaviours.push_back(each.wording);
-        for (const assertion_status& each : report.assertions) {
-            if (each.is_evaluated)
-                report.tally.behaviours.push_back(
-                    static_cast<std::uint32_t>(name_hash(each.name) + (each.was_true ? 1 : 0)));
-        }
-        if (threads_ && is_survey_) report.tally.places = threads_->survey();
         report.tally.time = world_.now().time_since_epoch();
-        if (schedule_.application->operations_in)
-            report.tally.operations = schedule_.application->operations_in(world_.trace());
         const std::vector<command_definition>& commands = schedule_.application->commands;
         report.tally.commands.resize(commands.size());
         for (const operation& each : report.history) {
@@ -367,7 +321,7 @@ class trial_run final : private venue, private trial_control {
         if (allowed && !std::exchange(has_begun_steps_, true)) steps_start_ = world_.now();
         gate_.is_open = allowed;
         if (!allowed) nemesis_.waits().end_all();
-        if (!allowed && requests_) requests_->end_omissions();
+        if (!allowed && attachment_) attachment_->end_deviations();
     }
 
     // ---- venue ----
@@ -413,7 +367,7 @@ class trial_run final : private venue, private trial_control {
     result<void> inject(const read_fault& fault) override {
         begin_step();
         world_.deliver_released();
-        if (threads_ && !suspension_.admits(fault, world_.now())) return {};
+        if (attachment_ && !attachment_->admits(fault)) return {};
         return nemesis_.inject(fault);
     }
 
@@ -528,11 +482,10 @@ class trial_run final : private venue, private trial_control {
     }
 
     const prepared_schedule& schedule_;
-    bool is_survey_;
     trial_resources resources_;
     driver driver_;                                 // fibers of world_ refer to its steps
     std::vector<std::unique_ptr<client>> clients_;  // fibers of world_ refer to these
-    std::unique_ptr<request_sites> requests_;       // null: the schedule names none
+    std::unique_ptr<trial_attachment> attachment_;  // may be null; nodes of world_ refer to it
     observer* listener_;                            // may be null
     std::unique_ptr<behaviour_meter> meter_;        // null: no tally was requested
     race_log* races_;                               // null: no orders are searched
@@ -543,12 +496,8 @@ class trial_run final : private venue, private trial_control {
     scripted_chooser chooser_;
     gated_chooser gate_;
     partita::nemesis nemesis_;
-    std::optional<timeline_recorder> timeline_;  // only for the tally of programs
-    std::optional<program_records> records_;     // only for a full trace of programs
-    suspension_of_faults suspension_;
     time_point steps_start_{};
     bool has_begun_steps_ = !schedule_.application->prologue;
-    std::optional<thread_visits> threads_;  // only with programs
     std::optional<std::string> bad_argument_;
     bool only_repeats_ = false;   // quiescent except for periodic timers
     std::uint64_t position_ = 0;  // of the last invocation or response
@@ -559,11 +508,10 @@ class trial_run final : private venue, private trial_control {
 outcome run_trial(const prepared_schedule& schedule, std::span<const decision> decisions,
                   const trial_query& query, const run_options& config, workspace& space) {
     constexpr int amendments_max = 16;
-    const auto& amend = schedule.application->amend;
     std::optional<prepared_schedule> amended;
     std::map<std::string, std::string> amendments;
     for (int attempt = 0;; ++attempt) {
-        std::optional<std::pair<std::string, std::string>> change;
+        std::optional<trial_judge::amendment> change;
         {
             const prepared_schedule& current = amended ? *amended : schedule;
             trial_run trial(current, decisions, query, config, space);
@@ -573,8 +521,9 @@ outcome run_trial(const prepared_schedule& schedule, std::span<const decision> d
                 if (config.listener != nullptr) config.listener->discard_events();
                 continue;
             }
-            if (amend && report.verdict == verdict::inconclusive && attempt < amendments_max)
-                change = amend(trial.events(), current.settings);
+            if (report.verdict == verdict::inconclusive && attempt < amendments_max)
+                change = schedule.system.judge->amend(*schedule.application, trial.events(),
+                                                      current.settings);
             if (!change) {
                 if (query.with_trace) report.trace = trial.take_trace();
                 if (amended) report.amendments = std::move(amendments);

@@ -160,8 +160,7 @@ bool schedule_generator::can_cut() const {
     return has_commands() && nodes_.size() > 1 && plan_.allows(fault_kind::partition);
 }
 
-/// Trials of external programs are slow, so a search would rarely draw a long split by chance.
-bool schedule_generator::can_split() const { return application_.has_slow_trials && can_cut(); }
+bool schedule_generator::can_split() const { return system_.budgets.draws_splits && can_cut(); }
 
 std::size_t schedule_generator::draw_clients() {
     if (clients_max_ != 0) return clients_max_;
@@ -391,8 +390,7 @@ std::vector<step> schedule_generator::draw_act(const kind_list& kinds) {
     // commands.
     std::size_t from = 0;
     std::size_t to = act.size();
-    const bool is_instant =
-        fault->name == "crash" || (application_.runs_programs && fault->name == "kill");
+    const bool is_instant = fault->name == "crash" || fault->name == "kill";
     if (is_instant && random_.chance(2, 3)) {
         from = to = act.size() - random_.below(2);
     } else if (injects_late_) {

@@ -15,6 +15,7 @@
 #include <partita/trials/application.hpp>
 #include <partita/trials/explore.hpp>
 #include <partita/trials/sampling.hpp>
+#include <partita/trials/system_kind.hpp>
 
 namespace partita::detail {
 
@@ -82,7 +83,7 @@ class schedule_generator {
     /// then find more bugs than single deviations.
     [[nodiscard]] bool has_timeouts() const;
 
-    // When the shapes apply; see shapes.cpp.
+    // When the shapes apply; see actor_shapes.cpp.
     [[nodiscard]] bool draws_workloads() const { return base_ == nullptr; }
     [[nodiscard]] bool has_commands() const { return !commands_.empty(); }
     /// False while undeclared overlap of commands is tested, which must hold without faults first.
@@ -170,7 +171,6 @@ class schedule_generator {
         const tried_schedule&) const;
     void add_during(const std::optional<fault_step>&, std::vector<step> inner, schedule&) const;
     [[nodiscard]] kind_list allowed_of(kind_list) const;
-    [[nodiscard]] bool suits_programs(const site_action&, std::string_view label) const;
     /// Injects the fault before the step at `from` and ends it before the step at `to`.
     void insert_fault(std::vector<step>&, const fault_step&, std::size_t from,
                       std::size_t to) const;
@@ -198,6 +198,7 @@ class schedule_generator {
     void insert(schedule&, step);
 
     const application& application_;
+    system_kind system_ = system_of(application_);
     const application_reference& reference_;
     fault_plan plan_;  // without the kinds that do not apply to the application
     const schedule* base_;

@@ -296,23 +296,6 @@ bool schedule_generator::may_affect(std::string_view label) const {
     return plan_.membership || label.find(membership) == label.npos;
 }
 
-/// Whether a search may place the action at the site, as far as the label shows. The packets of
-/// clients are sites only for the faults of programs, and clients themselves only for segmentation.
-bool schedule_generator::suits_programs(const site_action& action, std::string_view label) const {
-    constexpr std::string_view stream_data = "tcp_data";
-    const auto is_inside = [this](std::string_view name) {
-        return std::ranges::count(nodes_, node_id(name)) != 0;
-    };
-    if (action.form->place != site_place::received_packet &&
-        !is_inside(label.substr(0, label.find(' '))))
-        return false;
-    if (!is_site_of(site_place::packet, label)) return true;
-    // NODE at send|receive SOURCE -> DESTINATION TYPE #N
-    const std::vector<std::string> words = words_in(label);
-    if (!row_of(action.kind).needs_program) return is_inside(words[3]) && is_inside(words[5]);
-    return action.form->place < site_place::packet || words[words.size() - 2] == stream_data;
-}
-
 void schedule_generator::add_deviation(const kind_list& kinds, const tried_schedule& origin,
                                        schedule& draft) {
     if (!kinds.empty()) add_deviation(pick(kinds, random_), origin.sites, origin, draft);
@@ -329,7 +312,7 @@ void schedule_generator::add_deviation(fault_kind kind, const label_list& sites,
     site_action action = *pick(actions, random_);
     const auto site = draw_label(sites, random_, [&](std::string_view label) {
         return is_site_of(action.form->place, label) && may_affect(label) &&
-               (!application_.runs_programs || suits_programs(action, label));
+               system_.faults->is_worth_drawing(action, label, nodes_);
     });
     if (!site) return;
     if (action.form->argument == fault_word::event) {

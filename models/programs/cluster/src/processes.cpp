@@ -108,7 +108,8 @@ command_definition final_command(const shared_file& file) {
     return {.usage = "final",
             .about = "ends the faults and runs the final clients; every trial ends with it",
             .run = start_finals,
-            .on_node = false};
+            .on_node = false,
+            .effect = command_effect::epilogue};
 }
 
 command_definition start_command_of(const test_template& tests) {
@@ -133,7 +134,8 @@ command_definition start_command_of(const test_template& tests) {
     return {.usage = "start COMMAND [SEED]",
             .about = "starts a command of the template; SEED selects its random numbers",
             .run = start,
-            .on_node = false};
+            .on_node = false,
+            .effect = command_effect::launch};
 }
 
 void add_template(application& app, const test_template& tests) {
@@ -177,7 +179,8 @@ application cluster_application(const shared_file& file) {
                       .about = "lets the clients work",
                       .run = pass_time,
                       .arguments = one_integer(1, 8),
-                      .on_node = false})
+                      .on_node = false,
+                      .effect = command_effect::time})
             .command(final_command(file))
             .workload({"sleep 5"})
             .commands_most(3)

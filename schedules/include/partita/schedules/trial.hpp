@@ -124,6 +124,10 @@ struct trial_tally {
     /// When the last wait ended, the last node that had reached another one unasked. In a system
     /// with a leader, that is usually the leader. Empty if there is none.
     std::string initiator{};
+    /// A bit for each fault_kind, by its number, of which a fault has acted.
+    std::uint64_t acting_kinds = 0;
+    /// Whether one of those faults began while the workload was running.
+    bool has_met_workload = false;
 };
 
 /// What one trial has shown about an assertion in a program.

@@ -80,7 +80,8 @@ PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, fir
 PARTITA_MESSAGE(output_mark, node, wording, time)
 PARTITA_MESSAGE(trial_timeline, site_times, lines)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
-                crashed_after, waited_for, operations, places, timeline, initiator)
+                crashed_after, waited_for, operations, places, timeline, initiator, acting_kinds,
+                has_met_workload)
 PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)

@@ -75,6 +75,10 @@ struct explore_outcome {
     std::string found_by{};               ///< the shape of the first failure that was not ignored
     std::vector<std::string> left_out{};  ///< faults that the plan allows, and why none was drawn
     assertion_counts assertions{};
+    /// False if the clients are programs, so that a workload needs no commands.
+    bool draws_commands = true;
+    /// Whether the lengths of faults were drawn from a range where the plan names no sizes.
+    bool draws_lengths = false;
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that

@@ -160,6 +160,14 @@ class command_function : public std::function<response(fiber_context&, const com
     std::function<response(fiber_context&, const command&, const settings&)> with_settings_;
 };
 
+/// What a command is for. Only operations are the work of a client.
+enum class command_effect : std::uint8_t {
+    operation,
+    time,      ///< lets the number of seconds in its first argument pass
+    launch,    ///< starts a client that is a program, and responds at once
+    epilogue,  ///< as a step of a schedule, runs application::epilogue at that point
+};
+
 /// A command of an application: its syntax, its implementation and its effect on the abstract
 /// model. The model state is the application's own type in a std::any; `when`, `then`, `must` and
 /// `shown_as` adapt typed functions to it.
@@ -188,6 +196,8 @@ struct command_definition {
     std::string name{};
     std::size_t arguments_least = 0;
     std::size_t arguments_most = 0;
+
+    command_effect effect = command_effect::operation;
 };
 
 /// Conditions over the application's own state type, for a command_definition:
@@ -363,6 +373,30 @@ struct application {
 
     /// Sets the nodes up, before the steps of every trial. Until it returns, there are no sites.
     std::function<void(live_trial&, const settings&)> prologue;
+    /// The default faults of a search. Null: the usual ones.
+    std::function<declared_faults(const settings&)> usual_faults;
+    /// Whether a random search ends at a trial that reaches a bound. If not, it counts the trial.
+    bool bounds_are_findings = true;
+    /// Other names of nodes, which schedules accept and reports use: `n1` to `db`.
+    std::map<std::string, std::string, std::less<>> host_names;
+    /// Types of messages that explanations hide, such as acknowledgements.
+    std::vector<std::string> minor_messages;
+    /// For an application that a file describes: the parameter that names the file, and a function
+    /// that returns the application of one file. A command calls it once, before any trial. The
+    /// file begins with the line `app NAME`.
+    std::string file_parameter;
+    std::function<result<application>(const application_file&)> load;
+    std::optional<application_file> file;  ///< set in the result of `load`
+    /// Converts each command for `why --format edn`. Null: as clients_of() does.
+    std::function<std::vector<jepsen_operation>(const history&)> for_jepsen;
+
+    // The remaining members serve only applications whose nodes are programs, and with_programs()
+    // or a cluster file sets them. They select and feed the parts in system_kind.hpp.
+
+    /// Whether each node is a machine_port, so that faults of programs and connections apply.
+    bool runs_programs = false;
+    /// Searches, shrinking and the check of determinism then run fewer trials.
+    bool has_slow_trials = false;
     /// Examines a trial that does not hold. If the failure may not be the fault of the system under
     /// test, returns the reason, and the trial is inconclusive.
     std::function<std::optional<violation>(const trace&, const violation&)> excuse;
@@ -377,18 +411,6 @@ struct application {
     std::function<std::optional<thread_step>(const trace&, const traced_event&)> thread_step_in;
     /// Counts the operations of clients that are not commands, for the summary of a search.
     std::function<std::vector<function_outcomes>(const trace&)> operations_in;
-    /// The default faults of a search. Null: the usual ones.
-    std::function<declared_faults(const settings&)> usual_faults;
-    /// Whether each node is a machine_port, so that faults of programs and connections apply.
-    bool runs_programs = false;
-    /// Searches, shrinking and the check of determinism then run fewer trials.
-    bool has_slow_trials = false;
-    /// Whether a random search ends at a trial that reaches a bound. If not, it counts the trial.
-    bool bounds_are_findings = true;
-    /// Other names of nodes, which schedules accept and reports use: `n1` to `db`.
-    std::map<std::string, std::string, std::less<>> host_names;
-    /// Types of messages that explanations hide, such as acknowledgements.
-    std::vector<std::string> minor_messages;
     /// Parameters with the values `off` and `on`; each may be empty. They add the output of the
     /// nodes to the trace, add details that locate nondeterminism, and print `uncontrolled`.
     std::string log_parameter;
@@ -397,17 +419,6 @@ struct application {
     /// Parameters whose default used to be a stricter model, with that value. It is tried for a
     /// counterexample that was stored under the former default.
     std::map<std::string, std::string> former_defaults;
-
-    /// For an application that a file describes: the parameter that names the file, and a function
-    /// that returns the application of one file. A command calls it once, before any trial. The
-    /// file begins with the line `app NAME`.
-    std::string file_parameter;
-    std::function<result<application>(const application_file&)> load;
-    std::optional<application_file> file;  ///< set in the result of `load`
-
-    /// Converts each command for `why --format edn`. Null: as clients_of() does.
-    std::function<std::vector<jepsen_operation>(const history&)> for_jepsen;
-
     /// For properties that only its programs know. Returns the one with this name, or nothing if
     /// none can have it.
     std::function<std::optional<property>(const std::string& name)> named_property;
@@ -422,6 +433,11 @@ struct application {
     /// What trials take from this machine apart from files, by name. A counterexample stores it. A
     /// name may be that of a parameter, which a replay then sets to the stored value.
     std::function<std::map<std::string, std::string>(const settings&)> surroundings;
+    /// The nodes that can fail although they are clients.
+    std::vector<node_id> faulty_clients;
+    /// From the start of the first client of a trial to the end of the last; nothing if none ran.
+    /// Null: the workload lasts for the whole trial.
+    std::function<std::optional<std::pair<time_point, time_point>>(const trace&)> workload_time;
 
     application();
     application(const application&);

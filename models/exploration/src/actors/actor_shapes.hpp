@@ -1,0 +1,32 @@
+#pragma once
+
+#include "generate.hpp"
+#include "shapes.hpp"
+
+namespace partita::detail {
+
+/// The shapes for workloads of commands: sequences of commands, faults and waits, and changes to
+/// earlier trials.
+class actor_shapes final : public shape_table {
+   public:
+    explicit actor_shapes(const search_setting&);
+
+    [[nodiscard]] std::vector<std::string_view> names() const override;
+    [[nodiscard]] std::optional<schedule> next_survey(const shape_counts&,
+                                                      const shape_counts&) override {
+        return std::nullopt;
+    }
+    void weigh(std::vector<std::uint32_t>& weights) override;
+    [[nodiscard]] schedule draw(std::optional<std::size_t> shape) override;
+    trial_worth learn(const drawn_trial&, const trial_report&) override;
+    void report(explore_outcome&) const override;
+
+    /// For a table that extends this one.
+    [[nodiscard]] schedule_generator& generator() { return generator_; }
+
+   private:
+    const schedule& undisturbed_;
+    schedule_generator generator_;
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,137 @@
+#include "program_attachment.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <partita/text/assert.hpp>
+
+#include "fault_suspension.hpp"
+#include "program_records.hpp"
+#include "request_sites.hpp"
+#include "thread_visits.hpp"
+#include "timeline_recorder.hpp"
+#include "trial_needs.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// A decision of a search has no label, so a trial with such a stall must ask at every site.
+survey_depth survey_for(const prepared_schedule& schedule, std::span<const decision> decisions,
+                        const trial_query& query) {
+    const auto is_stall = [&](const decision& it) {
+        const site_action* const action = schedule.actions.find(it.action);
+        return action != nullptr && action->kind == fault_kind::stall;
+    };
+    if (std::ranges::any_of(decisions, is_stall) ||
+        (query.contents == wanted::offers && query.plan->allows(fault_kind::stall)))
+        return survey_depth::offers;
+    if (query.contents == wanted::survey) return survey_depth::all;
+    return query.contents == wanted::sites ? survey_depth::neighbours : survey_depth::none;
+}
+
+class program_attachment final : public trial_attachment {
+   public:
+    explicit program_attachment(const trial_parts& parts)
+        : parts_(parts), app_(*parts.schedule.application), contents_(parts.query.contents) {
+        if (parts.schedule.names_requests) requests_.emplace(app_, parts.options.listener);
+        listener = requests_ ? &*requests_ : parts.options.listener;
+        has_machines = app_.runs_programs;
+    }
+
+    void connect() override {
+        if (has_machines) connect_machines();
+        if (parts_.options.detail == trace_detail::full && app_.has_slow_trials) {
+            records_.emplace(parts_.world).next = parts_.resources.output;
+            parts_.resources.output = &*records_;
+        }
+    }
+
+    void attach(node& host) override {
+        if (threads_ && threads_->watches(host.id())) host.set_thread_sites(&*threads_);
+    }
+
+    bool admits(const read_fault& fault) override {
+        return !has_machines || suspension_.admits(fault, parts_.world.now());
+    }
+
+    void on_unsynced(node_id id, const disk_operation& operation) override {
+        if (records_) records_->on_unsynced(id, operation);
+    }
+
+    void end_deviations() override {
+        if (requests_) requests_->end_omissions();
+    }
+
+    void report(outcome& result, time_point steps_start) override {
+        if (records_) records_->move_into(result);
+        if (app_.assertions_in) result.assertions = app_.assertions_in(parts_.world.trace());
+        for (assertion_status& each : result.assertions)
+            each.time = std::max(each.time - steps_start.time_since_epoch(), duration{0});
+        if (contents_ >= wanted::tally) add_to_tally(result, steps_start);
+    }
+
+   private:
+    void connect_machines() {
+        // A program's start alone has many sites of each kind.
+        constexpr std::uint64_t listed_sites = 512;
+        gated_chooser& gate = parts_.gate;
+        threads_.emplace(parts_.schedule.stalls,
+                         survey_for(parts_.schedule, parts_.decisions, parts_.query),
+                         parts_.nemesis, gate.is_open);
+        if (contents_ >= wanted::tally) {
+            parts_.resources.output = &timeline_.emplace(parts_.chooser, parts_.world);
+            gate.inner = &*timeline_;
+            parts_.chooser.thin_out(salt_of(parts_.schedule), listed_sites);
+        }
+        if (requests_) requests_->inner = std::exchange(gate.inner, &*requests_);
+        parts_.resources.suspend_faults = [this](duration time) { suspend_faults(time); };
+    }
+
+    void suspend_faults(duration time) {
+        PARTITA_ASSERT(time >= duration{0});
+        world& simulation = parts_.world;
+        suspension_.extend_to(later(simulation.now(), time));
+        parts_.gate.is_suspended = true;
+        end_deviations();
+        // The program that has asked is still running.
+        simulation.after(duration{0}, [this] {
+            parts_.nemesis.waits().end_all();
+            if (parts_.driver.is_disturbed())
+                (void)parts_.nemesis.inject(fault_step{"resolve_all", {}});
+        });
+        simulation.after(
+            time, [this] { parts_.gate.is_suspended = suspension_.covers(parts_.world.now()); });
+    }
+
+    void add_to_tally(outcome& result, time_point steps_start) {
+        trial_tally& tally = result.tally;
+        if (timeline_) tally.timeline = timeline_->take(steps_start);
+        for (const output_mark& each : tally.timeline.lines)
+            tally.behaviours.push_back(each.wording);
+        for (const assertion_status& each : result.assertions) {
+            if (each.is_evaluated)
+                tally.behaviours.push_back(
+                    static_cast<std::uint32_t>(name_hash(each.name) + (each.was_true ? 1 : 0)));
+        }
+        if (threads_ && contents_ == wanted::survey) tally.places = threads_->survey();
+        if (app_.operations_in) tally.operations = app_.operations_in(parts_.world.trace());
+    }
+
+    trial_parts parts_;
+    const application& app_;
+    wanted contents_;
+    std::optional<request_sites> requests_;      // only if the schedule names requests
+    std::optional<thread_visits> threads_;       // only with machines
+    std::optional<timeline_recorder> timeline_;  // only for the tally of machines
+    std::optional<program_records> records_;     // only for a full trace
+    suspension_of_faults suspension_;
+};
+
+}  // namespace
+
+std::unique_ptr<trial_attachment> attach_programs(const trial_parts& parts) {
+    return std::make_unique<program_attachment>(parts);
+}
+
+}  // namespace partita::detail
