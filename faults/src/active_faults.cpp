@@ -18,6 +18,11 @@ bool ended_by(const read_fault& fault, const read_fault& ending) {
            fault.name == ending.name && one.words == other.words;
 }
 
+bool has_effect(const disposition& change) {
+    return change.dropped || change.delay != duration{0} || change.copies != 0 || change.ticket ||
+           change.overtakable || change.rewritten;
+}
+
 }  // namespace
 
 void combine(disposition& sum, disposition&& change) {
@@ -75,6 +80,7 @@ disposition active_faults::effect_on(const passing& context) const {
         const auto* const effect = std::get_if<on_messages>(&each.form->effect);
         if (effect == nullptr) continue;
         disposition change = effect->alter(each.arguments, context);
+        if (has_effect(change)) acting_kinds_ |= kind_bit(each.kind);
         if (change.dropped) return change;
         combine(sum, std::move(change));
     }
@@ -84,8 +90,9 @@ disposition active_faults::effect_on(const passing& context) const {
 void active_faults::apply_to(node_id id, disk_operation& operation) const {
     for (const read_fault& each : faults_) {
         const auto* const effect = std::get_if<on_disk>(&each.form->effect);
-        if (effect != nullptr && each.arguments.node == id)
-            effect->alter(each.arguments, operation);
+        if (effect == nullptr || each.arguments.node != id) continue;
+        effect->alter(each.arguments, operation);
+        acting_kinds_ |= kind_bit(each.kind);
     }
 }
 
@@ -105,8 +112,11 @@ bool active_faults::is_cut(node_id from, node_id to) const {
     const std::vector<message_rewrite> no_rewrites;
     const passing context{from, direction::send, probe, {}, unused, no_rewrites, faults_};
     return std::ranges::any_of(faults_, [&](const read_fault& each) {
-        return each.kind == fault_kind::partition &&
-               std::get<on_messages>(each.form->effect).alter(each.arguments, context).dropped;
+        const bool cuts =
+            each.kind == fault_kind::partition &&
+            std::get<on_messages>(each.form->effect).alter(each.arguments, context).dropped;
+        if (cuts) acting_kinds_ |= kind_bit(each.kind);
+        return cuts;
     });
 }
 

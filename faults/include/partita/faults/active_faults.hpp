@@ -34,6 +34,8 @@ class active_faults {
     void apply_to(node&) const;
     /// Whether a partition blocks all messages from `from` to `to`.
     [[nodiscard]] bool is_cut(node_id from, node_id to) const;
+    /// The kind_bit() of each fault so far that has changed a message or met a disk operation.
+    [[nodiscard]] std::uint64_t acting_kinds() const { return acting_kinds_; }
 
    private:
     void set_ports(const read_fault&, bool enabled) const;
@@ -41,7 +43,14 @@ class active_faults {
 
     const nemesis_environment& environment_;
     std::vector<read_fault> faults_;
+    mutable std::uint64_t acting_kinds_ = 0;
 };
+
+/// The bit of a kind in a set of kinds.
+[[nodiscard]] constexpr std::uint64_t kind_bit(fault_kind kind) {
+    static_assert(fault_kinds <= 64);
+    return std::uint64_t{1} << static_cast<unsigned>(kind);
+}
 
 /// Adds the effect of one more fault to `sum`.
 void combine(disposition& sum, disposition&& change);

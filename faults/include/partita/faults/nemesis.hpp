@@ -113,6 +113,8 @@ class nemesis final {
 
     // Operations used by the rows of the fault table.
     [[nodiscard]] node_control_port& control() { return *environment_.control; }
+    /// See active_faults::acting_kinds().
+    [[nodiscard]] std::uint64_t acting_kinds() const { return active_.acting_kinds(); }
     [[nodiscard]] program_faults& programs() { return programs_; }
     void crash(node_id);
     /// Kills or stops the node's program. Returns false if the node is down or runs none.

@@ -24,6 +24,7 @@ struct heartbeat {
     std::atomic<std::uint64_t> beats{0};  ///< changes with each event, and between runs
     std::atomic<bool> busy{false};        ///< false between trials
     std::atomic<std::uint64_t> trace_hash{0};  ///< of the trial so far, if published
+    std::atomic<bool> has_defect{false};       ///< a PARTITA_ASSERT has failed
 
     void begin(std::uint64_t number) {
         trial.store(number, std::memory_order_relaxed);
@@ -41,6 +42,7 @@ static_assert(std::atomic<std::uint64_t>::is_always_lock_free);
 struct worker_end {
     std::string kind;           ///< "signal SIGSEGV", "exit 3", "hang", "garbled reply"
     bool from_outside = false;  ///< by an external signal, such as SIGKILL or SIGTERM
+    bool is_defect = false;     ///< of Partita, which the worker has described on standard error
 };
 
 /// A forked process that runs a function on its end of a pipe. It ends when the function returns,

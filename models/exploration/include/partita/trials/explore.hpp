@@ -32,6 +32,10 @@ struct explore_options {
     /// Called for each other failure, while the runner is idle. If it returns true, the search
     /// ignores the failure and continues.
     std::function<bool(const schedule&, const trial_report&)> keeps_going{};
+    /// Whether `base` ends in the application's usual workload, so that the user has chosen only
+    /// the steps before it. If the clients are programs, the search then treats that workload as it
+    /// does without `base`.
+    bool has_usual_workload = false;
 };
 
 /// What the trials of one shape of schedule have cost and shown.
@@ -79,6 +83,12 @@ struct explore_outcome {
     bool draws_commands = true;
     /// Whether the lengths of faults were drawn from a range where the plan names no sizes.
     bool draws_lengths = false;
+    /// The trials in which a fault met a running workload; see trial_tally::has_met_workload.
+    std::uint64_t disturbed = 0;
+    /// The kinds of the plan of which a fault has acted, in the order of the table.
+    std::vector<fault_kind> acting_kinds{};
+    /// The kinds for which `left_out` has the reason.
+    std::vector<fault_kind> left_out_kinds{};
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that

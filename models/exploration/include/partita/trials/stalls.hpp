@@ -18,6 +18,10 @@ inline constexpr std::string_view start_parameter = "start-bytes";
 /// The default of both.
 inline constexpr std::string_view automatic_value = "auto";
 
+/// The lengths of the stalls that a random search draws, unless its plan names sizes.
+inline constexpr duration drawn_stall_min = std::chrono::microseconds(200);
+inline constexpr duration drawn_stall_max = std::chrono::milliseconds(7'500);
+
 /// For one place_kind: the places that trials reached while a program had several threads, and
 /// those of them at which a thread stalled.
 struct stall_coverage {
