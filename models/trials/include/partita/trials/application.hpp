@@ -295,6 +295,9 @@ struct declared_faults {
 struct application_file {
     std::string path;
     std::string text;  ///< UTF-8
+    /// Lines that are refused only as likely mistakes get the meaning that they had before that, so
+    /// that a stored counterexample still replays.
+    bool tolerates_mistakes = false;
 };
 
 /// A command as Jepsen's checkers expect it. The values are EDN.
