@@ -24,7 +24,8 @@ std::string_view to_text(verdict value) {
 }
 
 bool same_failure(const violation& left, const violation& right) {
-    return left.property == right.property && left.kind == right.kind;
+    return left.property == right.property && left.kind == right.kind &&
+           (!left.identity || !right.identity || same_identity(*left.identity, *right.identity));
 }
 
 void runner::run_ahead(std::span<const trial_request> requests, std::size_t /*window*/,

@@ -127,6 +127,16 @@ void trace::clear(trace_detail detail) {
     events_.clear();
     texts_.clear();
     payloads_.clear();
+    failures_.clear();
+}
+
+void trace::attach_failure(std::shared_ptr<const program_failure> failure) {
+    failures_[count_] = std::move(failure);
+}
+
+const program_failure* trace::failure_at(const traced_event& event) const {
+    const auto entry = failures_.find(event.id.value);
+    return entry == failures_.end() ? nullptr : entry->second.get();
 }
 
 std::uint64_t trace::hash() const { return mix_bits(hash_ ^ count_); }

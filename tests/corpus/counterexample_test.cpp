@@ -42,7 +42,7 @@ TEST(counterexample, has_an_id_that_depends_only_on_schedule_property_and_kind) 
                                    std::move(origin))
             .id;
     };
-    const auto& [property, kind, explanation] = base.violation;
+    const auto& [property, kind, explanation, identity, failure, event] = base.violation;
     EXPECT_EQ(base.id, id_with({property, kind, "other words"}, 7, {"random", "9", "b", "d"}));
     EXPECT_NE(base.id,
               id_with({property, "deadlock", explanation}, base.trace_hash, base.provenance));

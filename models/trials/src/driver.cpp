@@ -269,8 +269,12 @@ bool driver::check(std::span<const property> properties, bool all) {
             output.decided = failure->decided;
             output.citation = failure->citation;
         }
-        set_verdict(verdict::violated, {failure->property.empty() ? each.name : failure->property,
-                                        failure->kind, failure->explanation});
+        violation problem{failure->property.empty() ? each.name : failure->property, failure->kind,
+                          failure->explanation};
+        if (failure->citation.event != 0) problem.event = failure->citation.event;
+        problem.failure = failure->failure;
+        if (problem.failure) problem.identity = identity_of(*problem.failure);
+        set_verdict(verdict::violated, std::move(problem));
         return false;
     }
     return true;

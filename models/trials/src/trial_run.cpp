@@ -78,6 +78,7 @@ class trial_run final : private venue, private trial_control {
           chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
           gate_(chooser_, !schedule.application->prologue),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
+        resources_.attach_failure = [this](auto it) { world_.attach_failure(std::move(it)); };
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better

@@ -10,6 +10,7 @@
 namespace partita {
 
 class machine_inspector;
+struct program_failure;
 
 /// What the machines of one trial keep for later trials. It changes only what a trial costs.
 struct trial_cache {
@@ -37,6 +38,8 @@ struct trial_resources {
     std::function<void(duration)> suspend_faults{};
     /// What their programs have done, in units of about one system call. The cache has no effect.
     std::uint64_t work = 0;
+    /// See trace::attach_failure. May be empty.
+    std::function<void(std::shared_ptr<const program_failure>)> attach_failure{};
 };
 
 }  // namespace partita

@@ -13,6 +13,7 @@
 #include <partita/schedules/chooser.hpp>
 #include <partita/schedules/label_list.hpp>
 #include <partita/schedules/schedule.hpp>
+#include <partita/text/program_failure.hpp>
 
 namespace partita {
 
@@ -28,10 +29,17 @@ struct violation {
     std::string property;
     std::string kind;
     std::string explanation;
+    /// What sets it apart from other failures of this property and kind. Only failures of programs
+    /// have one, and not those that earlier releases have stored.
+    std::optional<failure_identity> identity{};
+    std::optional<program_failure> failure{};  ///< from which `identity` derives; not stored
+    /// The event of the trace that shows it, if a single one does; not stored.
+    std::optional<std::uint64_t> event{};
     bool operator==(const violation&) const = default;
 };
 
-/// Whether property and kind are equal, as a shrink requires. The explanation may differ.
+/// Whether two violations show one bug: they have the same property and kind, and the same identity
+/// if both have one. The explanation may differ.
 [[nodiscard]] bool same_failure(const violation&, const violation&);
 
 /// What a trial reports in addition to its verdict.

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -11,6 +13,8 @@
 #include <partita/runtime/trace_event.hpp>
 
 namespace partita {
+
+struct program_failure;
 
 /// Which events a trace stores. The hash does not depend on this.
 enum class trace_detail : std::uint8_t {
@@ -55,6 +59,13 @@ class trace {
     event_id append(const trace_event&);
     void clear(trace_detail);
 
+    /// Attaches a failure to the last event. Unlike the content of a note, it is not part of the
+    /// hash, so it can improve from release to release. Its machine may still complete it. A trace
+    /// that comes from a worker process has none.
+    void attach_failure(std::shared_ptr<const program_failure>);
+    /// Null if the event has none.
+    [[nodiscard]] const program_failure* failure_at(const traced_event&) const;
+
     [[nodiscard]] std::uint64_t hash() const;
     /// How many events happened.
     [[nodiscard]] std::uint64_t size() const { return count_; }
@@ -98,6 +109,7 @@ class trace {
     std::vector<traced_event> events_;
     std::string texts_;
     std::vector<std::byte> payloads_;
+    std::map<std::uint64_t, std::shared_ptr<const program_failure>> failures_;  // by event
 };
 
 /// The first difference between two traces: the event number and both events as lines ("(nothing)"

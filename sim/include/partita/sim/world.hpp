@@ -135,6 +135,10 @@ class world final : private clock_port,
     [[nodiscard]] bool is_paused(node_id) const;
     [[nodiscard]] node_control_port& control() { return *this; }
     [[nodiscard]] observer& events() { return *this; }
+    /// See trace::attach_failure.
+    void attach_failure(std::shared_ptr<const program_failure> failure) {
+        trace_.attach_failure(std::move(failure));
+    }
     [[nodiscard]] std::uint64_t seed_of(std::string_view stream) override;
     /// Returns the messages in flight to the node, in arrival order.
     [[nodiscard]] std::vector<const envelope*> under_way_to(node_id) const;

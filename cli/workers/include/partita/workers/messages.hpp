@@ -74,7 +74,12 @@ PARTITA_MESSAGE(check_step, property)
 PARTITA_MESSAGE(deviation, action, site, arguments)
 PARTITA_MESSAGE(schedule, application, steps, deviations)
 
-PARTITA_MESSAGE(violation, property, kind, explanation)
+PARTITA_MESSAGE(source_place, function, file, line, statement)
+PARTITA_MESSAGE(reported_error, format, test, type, message, assertion, details, frames, is_cause)
+PARTITA_MESSAGE(program_failure, description, program, signal, exit_code, errors, lines,
+                omitted_digest)
+PARTITA_MESSAGE(failure_identity, text, statements, lines)
+PARTITA_MESSAGE(violation, property, kind, explanation, identity, failure, event)
 PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
 PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, first, last, has_more)
 PARTITA_MESSAGE(output_mark, node, wording, time)
@@ -94,7 +99,7 @@ PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost,
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)
-PARTITA_MESSAGE(citation, operations, edges, by_line, event, words)
+PARTITA_MESSAGE(citation, operations, edges, by_line, event, words, subject)
 PARTITA_MESSAGE(printed_line, node, at, events_before, text)
 PARTITA_MESSAGE(unsynced_file, node, at, file, bytes, changes, is_partly_kept)
 PARTITA_MESSAGE(trial_course, history, steps_taken, failed_check, counters, decided, step_starts,

@@ -15,6 +15,7 @@
 
 #include <partita/runtime/describe.hpp>
 #include <partita/schedules/schedule.hpp>
+#include <partita/text/program_failure.hpp>
 #include <partita/text/result.hpp>
 #include <partita/trials/arguments.hpp>
 #include <partita/trials/history.hpp>
@@ -99,6 +100,9 @@ struct citation {
     bool by_line = false;
     std::uint64_t event = 0;  ///< of the trace, which shows the failure; 0: no single one does
     std::string words{};      ///< what the user's own code has said about it
+    /// The operation::invoked_position of a command that the failure is about, if `operations` is
+    /// empty because the history alone does not show it; 0: none.
+    std::uint64_t subject = 0;
 };
 
 /// A property failure: a short fixed phrase that equal failures share, and the details.
@@ -111,6 +115,7 @@ struct finding {
     partita::citation citation{};
     /// The name of the property, if one check stands for many; see application::named_property.
     std::string property{};
+    std::optional<program_failure> failure{};  ///< gives the violation its identity
 };
 
 /// A condition that must hold in every trial.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -16,10 +17,10 @@ namespace partita {
 
 /// What the counterexamples of one bug usually share.
 struct failure_cause {
-    /// The property and the kind; for programs, also the wording of the explanation.
-    std::string symptom;
+    std::string symptom;  ///< the property and the kind
     /// The kinds of fault, each with its target: `kill etcd`. Replicas count as one target.
     std::set<std::string> faults;
+    std::optional<failure_identity> identity{};  ///< see violation::identity
 
     auto operator<=>(const failure_cause&) const = default;
 };

@@ -10,6 +10,7 @@
 #include <partita/processes/threads.hpp>
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/request_reader.hpp>
+#include <partita/text/program_failure.hpp>
 #include <partita/text/result.hpp>
 
 namespace partita {
@@ -140,8 +141,12 @@ struct job_options {
 /// How a program or a job has ended.
 struct program_end {
     int status = 0;  ///< the exit code, or 128 plus the signal
-    /// For example `exited with code 1`, followed by the last lines of standard error.
+    /// For example `exited with code 1`, followed by the last lines of standard error. Notes
+    /// contain it, so its wording is part of trace hashes.
     std::string description;
+    /// Its description has no subject, and `program` is empty; see attach_failure().
+    program_failure failure{};
+    bool quotes_output = false;  ///< `description` has lines of standard output
 };
 
 /// A program that has not ended.
@@ -149,6 +154,14 @@ struct program_status {
     std::vector<thread_wait> threads;  ///< by process, then by age
     std::string last_errors;           ///< `; standard error ends with: ...`, or empty
 };
+
+/// Attaches a failure to the note that the actor has just made; see trace::attach_failure.
+void attach_failure(context&, std::shared_ptr<const program_failure>);
+/// Attaches the end of `program`. Its description begins with `subject`.
+void attach_failure(context&, const program_end&, const std::string& program,
+                    const std::string& subject);
+/// The failure of threads that wait for each other. It has no description.
+[[nodiscard]] program_failure deadlock_of(const std::vector<thread_wait>&);
 
 /// An actor that is a Linux machine and runs a program on it in virtual time, with the node's
 /// clock, network and disk. Programs run only inside the calls below, each time until all their
@@ -187,10 +200,18 @@ class process_actor : public behaviour {
     [[nodiscard]] program_status inspect_program(context&);
     [[nodiscard]] program_status inspect_job(context&, job_id);
 
+    /// The failure that the current line shows. If the line belongs to a report such as a
+    /// traceback, the failure gets its errors as they are printed. Call from on_line() or
+    /// on_job_line().
+    [[nodiscard]] std::shared_ptr<const program_failure> failure_of_line();
+
     /// Receives each line that the program prints, without its end.
     virtual void on_line(context&, output_stream, std::string_view line) = 0;
-    /// The program has ended without a fault. The arguments are those of program_end.
-    virtual void on_exit(context&, int status, const std::string& description) = 0;
+    /// The program has ended without a fault. Override this or on_exit().
+    virtual void on_end(context& self, const program_end& end) {
+        on_exit(self, end.status, end.description);
+    }
+    virtual void on_exit(context&, int /*status*/, const std::string& /*description*/) {}
     /// The program has ended after the fault `kill` or `stop`.
     virtual void on_killed(context&, const program_end&) {}
     /// Called before the program starts again after that.
