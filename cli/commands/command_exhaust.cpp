@@ -2,6 +2,7 @@
 #include <chrono>
 #include <filesystem>
 
+#include <partita/faults/fault_row.hpp>
 #include <partita/faults/gaps.hpp>
 #include <partita/schedules/codec.hpp>
 
@@ -63,8 +64,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
     }
     if (kinds.empty()) throw failure("--kinds and its bounds leave no fault to inject");
     const bool bounded = std::ranges::any_of(kinds, [&](fault_kind kind) {
-        return plan.most_of(kind) != fault_plan::unbounded || kind == fault_kind::crash ||
-               kind == fault_kind::pause || kind == fault_kind::partition;
+        return plan.most_of(kind) != fault_plan::unbounded || row_of(kind).makes_faulty;
     });
     if (is_static && kinds.size() > 1 && bounded) {
         throw failure(

@@ -1,7 +1,6 @@
 #include <cli/options/plan_options.hpp>
 
 #include <algorithm>
-#include <array>
 #include <span>
 
 #include <cli/report/failure.hpp>
@@ -16,8 +15,6 @@
 
 namespace partita::cli {
 namespace {
-
-constexpr std::array kinds_that_end_nodes{fault_kind::crash, fault_kind::kill, fault_kind::stop};
 
 /// Calls allow_kinds(). Throws failure, in which `origin` names the list.
 void allow_or_refuse(fault_plan& plan, const std::string& list, const application& app,
@@ -82,8 +79,8 @@ fault_plan plan_of(const plan_options& options, const subject& target, const fau
     if (options.only) plan.nodes = nodes_named(*options.only, target);
     limit(plan, fault_kind::omission, options.omissions);
     limit(plan, fault_kind::crash, options.crashes);
-    for (const fault_kind kind : kinds_that_end_nodes) {
-        if (plan.most_of(kind) != fault_plan::unbounded)
+    for (const fault_kind kind : all_fault_kinds()) {
+        if (row_of(kind).impact == node_impact::ends && plan.most_of(kind) != fault_plan::unbounded)
             plan.tolerance = std::max(plan.tolerance, plan.most_of(kind));
     }
     plan.tolerance = declared.tolerance.value_or(plan.tolerance);
@@ -104,9 +101,7 @@ fault_plan with_usual_bounds(fault_plan plan) {
     const std::uint32_t most =
         plan.tolerance == fault_plan::unbounded ? few : std::max(few, plan.tolerance);
     for (const fault_kind kind : all_fault_kinds()) {
-        const bool needs_bound = kind == fault_kind::crash || kind == fault_kind::partition ||
-                                 kind == fault_kind::writeback || row_of(kind).needs_program;
-        if (needs_bound && plan.most_of(kind) == fault_plan::unbounded)
+        if (row_of(kind).needs_bound && plan.most_of(kind) == fault_plan::unbounded)
             (void)plan.allow(kind, most);
     }
     return plan;
@@ -240,7 +235,7 @@ std::vector<std::string> bound_lines(const fault_plan& plan, const std::string& 
         // The tolerance decides whether two crashes can be those of two nodes.
         const std::uint32_t most = plan.most_of(kind);
         const bool needs_nodes = qualifier.empty() && limits_nodes(plan) && plan.tolerance != 0 &&
-                                 std::ranges::count(kinds_that_end_nodes, kind) != 0 && most > 1 &&
+                                 row_of(kind).impact == node_impact::ends && most > 1 &&
                                  most != fault_plan::unbounded;
         const std::uint32_t nodes = std::min(plan.tolerance, most);
         const std::string spread =

@@ -20,32 +20,22 @@
 namespace partita::cli {
 namespace {
 
-/// Returns the message type of a label: the word before the ordinal.
-std::string type_in(std::string_view label) {
-    if (const auto message = message_in_label(label); message && message->is_quoted)
-        return std::string(message->name);
-    const auto words = words_in(label);
-    return words.size() < 2 ? std::string{} : words[words.size() - 2];
-}
-
 /// Adds the types of the messages that labels name.
 void add_types(const label_list& labels, std::set<std::string>& types) {
     for (const std::string_view label : labels) {
-        if (label.find(" -> ") != std::string_view::npos) types.insert(type_in(label));
+        const site_parts site(label);
+        if (site.names_message()) types.emplace(site.type());
     }
 }
 
 /// The words of `[NODE at send|receive] NODE -> NODE ...` that are nodes.
-std::vector<std::string> nodes_in(const std::string& label) {
-    const auto words = words_in(label);
+std::vector<std::string> nodes_in(const site_parts& site) {
     std::vector<std::string> nodes;
-    for (std::size_t index = 1; index + 1 < words.size(); ++index) {
-        if ((words[index] == "at" || words[index] == "thread") && index == 1)
-            nodes.push_back(words[0]);
-        if (words[index] != "->") continue;
-        nodes.push_back(words[index - 1]);
-        nodes.push_back(words[index + 1]);
-        break;
+    if (!site.place().empty()) nodes.emplace_back(site.node());
+    if (site.names_message()) {
+        const site_parts message(site.message_label());
+        nodes.emplace_back(message.node());
+        nodes.emplace_back(message.event_node());
     }
     return nodes;
 }
@@ -63,8 +53,7 @@ std::set<std::string> types_sent(const application& application, const schedule&
     add_types(undisturbed, types);
     std::size_t probes = 0;
     for (const std::string_view label : undisturbed) {
-        const bool at_node =
-            label.find(" at ") != std::string::npos || label.find(" after ") != std::string::npos;
+        const bool at_node = site_parts(label).relation() != site_relation::none;
         if (at_node || probes++ >= system.budgets.type_probes_max) continue;
         probe.deviations = {{"omit", site_label(label), {}}};
         add_types(sites_of(), types);
@@ -88,14 +77,16 @@ result<void> check_nodes(const application& application, const schedule& input) 
     for (const node_id node : nodes_of(*config)) names.push_back(node.name());
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
-        for (const std::string& node : nodes_in(each.site.text())) {
+        const site_parts site = each.site.parts();
+        for (const std::string& node : nodes_in(site)) {
             if (std::ranges::count(names, node) != 0) continue;
             const auto host_of = [&](const std::string& it) {
                 return host_name(application.host_names, node_id(it));
             };
-            const bool needs_server = each.site.text().starts_with(node + " at ") &&
-                                      each.action != "split" && each.action != "join" &&
-                                      each.action != "stall";
+            const auto action = parse_action(each);
+            const bool fits_clients = action && action->form->place >= site_place::received_packet;
+            const bool needs_server =
+                site.relation() == site_relation::at && site.node() == node && !fits_clients;
             if (needs_server) names.erase(names.begin(), names.begin() + client_count);
             const std::string line = to_text(with_host_names(application.host_names, each));
             const std::string expected = application.host_names.empty()
@@ -117,15 +108,14 @@ result<void> check_message_types(const application& application, const schedule&
     std::optional<std::set<std::string>> types;
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         if (index < report.met.size() && report.met[index]) continue;
-        if (input.deviations[index].action == "stall") continue;
         // File names cannot be validated, and a site at the end has no message.
-        const std::string& label = input.deviations[index].site.text();
-        if (label.find(" -> ") == std::string::npos) continue;
+        const site_parts site = input.deviations[index].site.parts();
+        if (!site.names_message()) continue;
         if (!types) {
             types = types_sent(application, input, trials);
             add_types(report.sites, *types);
         }
-        const std::string type = type_in(label);
+        const std::string type(site.type());
         if (types->contains(type)) continue;
         const deviation line = with_host_names(application.host_names, input.deviations[index]);
         const detail::system_wording wording = detail::system_of(application).wording;

@@ -104,9 +104,9 @@ std::string longest_trial(const certificate& result) {
 /// Returns `receive commit` for `n2 at receive n1 -> n2 commit #1` and `command` for `n1 at command
 /// #2`. Empty if the label is not a node event.
 std::string event_kind_of(const std::string& label) {
-    const std::vector<std::string> words = words_in(label);
-    if (words.size() < 4 || words[1] != "at") return "";
-    return words.size() == 4 ? words[2] : words[2] + " " + words[words.size() - 2];
+    const site_parts site(label);
+    if (site.relation() != site_relation::at) return "";
+    return std::string(site.verb()) + (site.object().empty() ? "" : " " + std::string(site.type()));
 }
 
 }  // namespace

@@ -33,11 +33,10 @@ std::uint64_t decisive_event(const outcome& outcome) {
 /// Lists the sites that differ from `label` only in the ordinal, or else in one word.
 std::string near_sites(const std::string& label, const label_list& sites, const name_map& hosts) {
     constexpr std::size_t shown_max = 4;
-    const auto stem_of = [](std::string_view site) { return site.substr(0, site.rfind(" #")); };
-    const std::vector<std::string> wanted = words_in(stem_of(label));
+    const std::vector<std::string> wanted = words_in(site_parts(label).stem());
     std::array<std::map<std::string, std::string>, 2> last;  // of each stem, by words that differ
     for (const std::string_view site : sites) {
-        const std::string stem(stem_of(site));
+        const std::string stem(site_parts(site).stem());
         const std::vector<std::string> words = words_in(stem);
         if (words.size() != wanted.size()) continue;
         const int same = std::inner_product(words.begin(), words.end(), wanted.begin(), 0,
@@ -51,7 +50,7 @@ std::string near_sites(const std::string& label, const label_list& sites, const 
         if (shown++ == shown_max) return text + ", ...";
         const deviation named = with_host_names(hosts, deviation{"", site_label(stem + " #1"), {}});
         text += (text.empty() ? "; similar sites: " : ", ") +
-                std::string(stem_of(named.site.text())) + (ordinal == " #1" ? "" : " #1 to") +
+                std::string(named.site.parts().stem()) + (ordinal == " #1" ? "" : " #1 to") +
                 ordinal;
     }
     return text;

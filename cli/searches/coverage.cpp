@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 
+#include <partita/faults/fault_row.hpp>
 #include <partita/runtime/trace_event.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/programs.hpp>
 
@@ -13,31 +15,35 @@
 namespace partita::cli {
 namespace {
 
-struct effect_names {
+/// The effects that are trace events, in the order of trial_tally::effect.
+constexpr fault_effect event_effects[] = {{"lost", "lost message", "lost messages"},
+                                          {"late", "delayed message", "delayed messages"},
+                                          {"doubled", "duplicated message", "duplicated messages"},
+                                          {"altered", "corrupted message", "corrupted messages"},
+                                          {"crashes", "crash", "crashes"},
+                                          {"restarts", "restart", "restarts"},
+                                          {"pauses", "pause", "pauses"},
+                                          {"disk_faults", "disk fault", "disk faults"}};
+static_assert(std::size(event_effects) == trial_tally::event_effect_count);
+
+/// Requires: an event or a row of the table of faults has this key.
+const fault_effect& effect_named(std::string_view key) {
+    for (const fault_kind kind : all_fault_kinds()) {
+        const fault_effect* const effect = row_of(kind).effect;
+        if (effect != nullptr && effect->key == key) return *effect;
+    }
+    const fault_effect* const match = std::ranges::find(event_effects, key, &fault_effect::key);
+    PARTITA_ASSERT(match != std::end(event_effects));
+    return *match;
+}
+
+struct place_kind_names {
     const char* key;
     const char* singular;
     const char* plural;
 };
-/// In the order of trial_tally::effect.
-constexpr effect_names effects[] = {
-    {"lost", "lost message", "lost messages"},
-    {"late", "delayed message", "delayed messages"},
-    {"doubled", "duplicated message", "duplicated messages"},
-    {"altered", "corrupted message", "corrupted messages"},
-    {"crashes", "crash", "crashes"},
-    {"restarts", "restart", "restarts"},
-    {"pauses", "pause", "pauses"},
-    {"disk_faults", "disk fault", "disk faults"},
-    {"kills", "kill", "kills"},
-    {"stops", "stop", "stops"},
-    {"freezes", "freeze", "freezes"},
-    {"resets", "reset", "resets"},
-    {"segmentations", "split or joined packet", "split or joined packets"},
-    {"stalls", "stall", "stalls"}};
-static_assert(std::size(effects) == trial_tally::effect_count);
-
 /// In the order of place_kind.
-constexpr effect_names place_names[place_kinds] = {
+constexpr place_kind_names place_names[place_kinds] = {
     {"calls", "place at a system call", "places at system calls"},
     {"locks", "lock operation", "lock operations"},
     {"atomics", "atomic instruction", "atomic instructions"},
@@ -151,12 +157,12 @@ coverage_report coverage_of(const application& app, const fault_plan& plan,
                 {place_names[kind].key, {{"used", used}, {"reached", reached}}});
         }
     }
-    // The effects on programs come last.
-    const std::size_t effect_count = check_fault_kind(app, fault_kind::kill)
-                                         ? std::size(effects)
-                                         : std::size_t{trial_tally::killed};
-    for (std::size_t index = 0; index < effect_count; ++index)
-        report.faults.emplace_back(effects[index].key, result.effects[index]);
+    for (std::size_t index = 0; index < std::size(event_effects); ++index)
+        report.faults.emplace_back(event_effects[index].key, result.effects[index]);
+    for (const fault_kind kind : all_fault_kinds(app)) {
+        if (const fault_effect* const effect = row_of(kind).effect)
+            report.faults.emplace_back(effect->key, result.effects.at(effect_index_of(kind)));
+    }
     report.behaviours = result.behaviours;
     report.work = result.work;
     for (const auto& [name, trials, work, fresh] : result.shapes)
@@ -182,9 +188,9 @@ std::string format_coverage(const coverage_report& report) {
     }
     if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
     std::vector<std::string> totals;  // a partition appears as the messages that it drops
-    for (std::size_t index = 0; index < report.faults.size(); ++index) {
-        const std::uint64_t count = report.faults[index].second;
-        const char* const noun = count == 1 ? effects[index].singular : effects[index].plural;
+    for (const auto& [key, count] : report.faults) {
+        const fault_effect& effect = effect_named(key);
+        const std::string noun(count == 1 ? effect.singular : effect.plural);
         if (count != 0) totals.push_back(grouped(count) + " " + noun);
     }
     if (totals.empty()) totals = {"no message, node or disk faults"};

@@ -7,6 +7,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/request_events.hpp>
+#include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/event_groups.hpp>
 #include <partita/text/legible.hpp>
@@ -28,22 +29,11 @@ bool is_for_runtime(const application& app, const traced_event& event) {
 
 /// Describes a fault of a program, which has no other event that shows its effect.
 void describe_program_fault(const timeline& run, timeline_event& event) {
-    struct wording {
-        std::string_view verb;
-        const char* before_node;
-        const char* after_node;
-    };
-    constexpr wording wordings[] = {{"kill", "the program of ", " is killed (SIGKILL)"},
-                                    {"stop", "the program of ", " is asked to stop (SIGTERM)"},
-                                    {"freeze", "the program of ", " is frozen (SIGSTOP)"},
-                                    {"thaw", "the program of ", " continues (SIGCONT)"},
-                                    {"reset", "a connection of ", " is reset"},
-                                    {"split", "", " receives the next packet in two parts"},
-                                    {"join", "", " receives the next two packets as one"}};
     if (event.reason == "resolve_all") event.clause = "all faults end";
-    const wording* const match = std::ranges::find(wordings, event.reason, &wording::verb);
-    if (match == std::end(wordings) || !event.subject) return;
-    event.text = match->before_node + run.columns[*event.subject].name + match->after_node;
+    const fault_sentence* const sentence = find_fault_sentence(event.reason);
+    if (sentence == nullptr || !event.subject) return;
+    event.text = std::string(sentence->before_node) + run.columns[*event.subject].name +
+                 std::string(sentence->after_node);
     event.affects_program = true;
 }
 

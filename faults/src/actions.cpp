@@ -12,34 +12,31 @@
 
 namespace partita {
 
-bool is_site_of(site_place place, std::string_view label) {
-    if (place == site_place::thread) return parse_thread_site(label).has_value();
-    const std::size_t node = std::min(label.find(' '), label.size());
-    if (label.substr(node).starts_with(" after "))
+bool is_site_of(site_place place, const site_parts& site) {
+    if (place == site_place::thread) return thread_site_of(site).has_value();
+    if (site.relation() == site_relation::after)
         return place >= site_place::node && place < site_place::disk;
-    if (place == site_place::local)
-        return label.substr(node).starts_with(" at timer ") ||
-               label.substr(node).starts_with(" at local ");
-    const bool at_node = label.substr(node, 4) == " at ";
-    if (at_node != (place >= site_place::node)) return false;
-    const auto names_message = [&] { return label.find(" -> ") != std::string_view::npos; };
-    if (!at_node) return names_message();
-    const std::string_view event = label.substr(node + 4);
-    const std::string_view verb = event.substr(0, event.find(' '));
-    const bool names_file = event.find(' ') != event.rfind(' ');
-    const bool of_disk =
-        names_file && std::find(disk_verbs.begin(), disk_verbs.end(), verb) != disk_verbs.end();
+    if (site.relation() != site_relation::at)
+        return place < site_place::local && site.names_message();
+    if (place < site_place::local) return false;
     if (place >= site_place::packet)
-        return names_message() &&
-               (verb == site_of(event_kind::deliver).verb ||
-                (verb == site_of(event_kind::send).verb && place == site_place::packet));
-    if (event.starts_with("end #") || event.starts_with("command #") ||
-        event.starts_with("sync batch #") || event.starts_with("sync #"))
-        return place == site_place::node_end || place == site_place::moment;
-    if (place < site_place::disk && verb == site_of(event_kind::fire).verb) return true;
-    if (place < site_place::disk) return of_disk || names_message();
+        return site.is_at_receive() || (place == site_place::packet && site.is_at_send());
+    const std::string_view verb = site.verb();
+    const bool is_timer = verb == site_of(event_kind::fire).verb;
+    if (place == site_place::local) return is_timer || verb == site_of(event_kind::local).verb;
+    const std::string_view file = site.object();
+    const bool is_sync = verb == to_text(disk_verb::sync);
+    const bool is_between_events =
+        file.empty() ? is_sync || verb == "end" || verb == "command" : is_sync && file == "batch";
+    if (is_between_events) return place == site_place::node_end || place == site_place::moment;
+    const bool of_disk = !file.empty() && std::ranges::count(disk_verbs, verb) != 0;
+    if (place < site_place::disk) return is_timer || of_disk || site.names_message();
     return of_disk && (place != site_place::writing || verb == to_text(disk_verb::write)) &&
-           (place != site_place::unsynced || verb != to_text(disk_verb::sync));
+           (place != site_place::unsynced || !is_sync);
+}
+
+bool is_site_of(site_place place, std::string_view label) {
+    return is_site_of(place, site_parts(label));
 }
 
 namespace {
@@ -183,7 +180,7 @@ result<site_action> parse_action(const deviation& words) {
             expected.push_back(form->verb);
         if (form->verb != words.action) continue;
         // Of the forms of one verb, prefer one for this site, and then one for these arguments.
-        const int rank = (is_site_of(form->place, words.site.text()) ? 2 : 0) +
+        const int rank = (is_site_of(form->place, words.site.parts()) ? 2 : 0) +
                          (takes(*form, words.arguments) ? 1 : 0);
         if (rank <= best_rank) continue;
         best_rank = rank;
@@ -194,7 +191,7 @@ result<site_action> parse_action(const deviation& words) {
                       "unknown action '" + words.action + "': expected one of " + joined(expected));
     }
     const site_form& form = *action.form;
-    if (!is_site_of(form.place, words.site.text())) {
+    if (!is_site_of(form.place, words.site.parts())) {
         return reject(words,
                       "expected a site such as " + std::string(words_for(form.place).examples));
     }

@@ -93,14 +93,11 @@ std::string to_text(const event_label& event) {
 }
 
 bool depends_on_other_node(const deviation& line) {
-    const auto node_of = [](std::span<const std::string> event) {
-        return event.size() > 2 && event[1] == "->" ? event[2] : event[0];
-    };
-    const std::vector<std::string> site = words_in(line.site.text());
-    if (site.size() > 2 && site[1] == "after")
-        return node_of(std::span(site).subspan(2)) != site[0];
-    return line.arguments.size() > 2 && line.arguments[0] == "until" &&
-           node_of(std::span(line.arguments).subspan(1)) != node_of(site);
+    const site_parts site = line.site.parts();
+    if (site.relation() == site_relation::after) return site.event_node() != site.node();
+    if (line.arguments.size() <= 2 || line.arguments[0] != "until") return false;
+    const std::string awaited = joined(std::span(line.arguments).subspan(1), " ");
+    return site_parts(awaited).event_node() != site.event_node();
 }
 
 site_id message_site(const envelope& message) { return id_of(label_of_original(message)); }

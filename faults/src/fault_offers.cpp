@@ -18,10 +18,7 @@ bool is_left_out(const fault_plan& plan, const envelope& message) {
 }
 
 /// Whether the fault halts or ends the program of its node.
-bool halts_program(fault_kind kind) {
-    return kind == fault_kind::crash || kind == fault_kind::pause || kind == fault_kind::kill ||
-           kind == fault_kind::stop || kind == fault_kind::freeze;
-}
+bool halts_program(fault_kind kind) { return row_of(kind).impact != node_impact::none; }
 
 /// Whether a search may add `second` at a site that has `first`. Each pair is offered in one order
 /// only, the order of a stored schedule.

@@ -146,7 +146,7 @@ duration fault_sites::at_thread(const thread_site& visit, bool is_offered) {
     decide(point, context, site_place::thread);
     if (time == duration{0}) return time;
     injector_.note("stall " + label + " for " + to_text(time), "stall", context.here);
-    injector_.programs().count_stall();
+    injector_.programs().count(fault_kind::stall);
     extend_faults(time);
     return time;
 }

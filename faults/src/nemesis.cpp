@@ -230,7 +230,7 @@ void nemesis::resolve(bool crash) {
     for (const node_id id : environment_.control->nodes()) resume(id);
     if (crash) {
         for (const read_fault& each : faults) {
-            if (each.kind != fault_kind::omission && each.kind != fault_kind::partition) continue;
+            if (!row_of(each.kind).loses_messages) continue;
             for (const node_id id : each.faulty()) this->crash(id);
         }
         return;

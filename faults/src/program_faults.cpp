@@ -2,6 +2,7 @@
 
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/text/assert.hpp>
 
 namespace partita {
 
@@ -14,7 +15,7 @@ bool program_faults::end(node_id id, program_action action, duration grace) {
     machine_port* const machine = machine_of(id);
     if (machine == nullptr) return false;
     const bool kills = action == program_action::kill;
-    if (machine->is_running()) ++(kills ? counts_.kills : counts_.stops);
+    if (machine->is_running()) count(kills ? fault_kind::kill : fault_kind::stop);
     // SIGKILL also ends a frozen program, but SIGTERM waits until it continues.
     if (kills) frozen_.erase(id);
     ended_.insert(id);
@@ -26,7 +27,7 @@ void program_faults::start(node_id id) {
     if (ended_.erase(id) == 0) return;
     machine_port* const machine = machine_of(id);
     if (machine == nullptr) return;
-    ++counts_.starts;
+    ++starts_;
     machine->control(program_action::start, {});
 }
 
@@ -38,7 +39,7 @@ void program_faults::start_all() {
 void program_faults::freeze(node_id id) {
     machine_port* const machine = machine_of(id);
     if (machine == nullptr) return;
-    if (frozen_.insert(id).second && machine->is_running()) ++counts_.freezes;
+    if (frozen_.insert(id).second && machine->is_running()) count(fault_kind::freeze);
     machine->control(program_action::freeze, {});
 }
 
@@ -55,14 +56,29 @@ void program_faults::forget(node_id id) {
 void program_faults::reset_connection(node_id id, node_id peer) {
     machine_port* const machine = machine_of(id);
     if (machine == nullptr) return;
-    ++counts_.resets;
+    count(fault_kind::reset);
     machine->reset_connection(peer);
 }
 
 void program_faults::alter_stream(node_id id, stream_action action, const envelope& packet,
                                   std::uint64_t bytes) {
-    ++(action == stream_action::reset ? counts_.resets : counts_.segmentations);
+    count(action == stream_action::reset ? fault_kind::reset : fault_kind::segmentation);
     machine_of(id)->alter_stream(action, packet, bytes);
+}
+
+void program_faults::count(fault_kind kind) {
+    PARTITA_ASSERT(row_of(kind).effect != nullptr);
+    ++counts_.at(static_cast<std::size_t>(kind));
+}
+
+program_fault_counts program_faults::counts() const {
+    return {.kills = count_of(fault_kind::kill),
+            .stops = count_of(fault_kind::stop),
+            .starts = starts_,
+            .freezes = count_of(fault_kind::freeze),
+            .resets = count_of(fault_kind::reset),
+            .segmentations = count_of(fault_kind::segmentation),
+            .stalls = count_of(fault_kind::stall)};
 }
 
 }  // namespace partita

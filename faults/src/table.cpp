@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/schedules/trial.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -203,6 +205,30 @@ const std::vector<fault_kind>& usual_fault_kinds() {
 
 const fault_row& row_of(fault_kind kind) { return *rows[static_cast<std::size_t>(kind)]; }
 
+bool includes_kind(fault_kind kind, fault_kind other) {
+    return kind == other || std::ranges::count(row_of(kind).includes, other) != 0;
+}
+
+std::size_t effect_index_of(fault_kind kind) {
+    PARTITA_ASSERT(row_of(kind).effect != nullptr);
+    // New rows are added at the end, so the enumerators of trial_tally::effect stay valid.
+    std::size_t index = trial_tally::event_effect_count;
+    for (const fault_row* const each : std::span(rows).first(static_cast<std::size_t>(kind)))
+        index += each->effect != nullptr ? 1 : 0;
+    PARTITA_ASSERT(index < trial_tally::effects_max);
+    return index;
+}
+
+const fault_sentence* find_fault_sentence(std::string_view reason) {
+    for (const fault_row* const row : rows) {
+        const auto match = std::ranges::find(row->sentences, reason, &fault_sentence::reason);
+        if (match != row->sentences.end()) return &*match;
+    }
+    return nullptr;
+}
+
+bool in_every_plan(const fault_plan&) { return true; }
+bool in_no_plan(const fault_plan&) { return false; }
 std::vector<fault_step> nothing_weaker(const fault_arguments&, const std::vector<node_id>&) {
     return {};
 }

@@ -1,24 +1,22 @@
 #include <partita/faults/thread_site.hpp>
 
-#include <span>
-
-#include <partita/text/list.hpp>
-#include <partita/text/number.hpp>
-
 namespace partita {
 
+std::optional<thread_site> thread_site_of(const site_parts& site) {
+    constexpr std::string_view return_prefix = "return from ";
+    std::string_view name = site.place();
+    if (name.starts_with(return_prefix)) name.remove_prefix(return_prefix.size());
+    const bool is_one_word = !name.empty() && name.find(' ') == name.npos;
+    const bool has_bad_thread = site.relation() == site_relation::in_thread && site.thread() == 0;
+    if (!is_one_word || has_bad_thread || site.ordinal() == 0) return std::nullopt;
+    return thread_site{.node = std::string(site.node()),
+                       .thread = site.thread(),
+                       .place = std::string(site.place()),
+                       .ordinal = site.ordinal()};
+}
+
 std::optional<thread_site> parse_thread_site(std::string_view label) {
-    const std::vector<std::string> all = words_in(label);
-    if (all.size() < 4 || !all.back().starts_with('#')) return std::nullopt;
-    std::span words = std::span(all).subspan(1, all.size() - 2);
-    const bool names_thread = words.front() == "thread";
-    const auto thread = names_thread ? parse_number<std::uint32_t>(words[1], 1, UINT32_MAX) : 0U;
-    const auto ordinal = parse_number(all.back().substr(1));
-    if (names_thread) words = words.subspan(2);
-    const bool is_return = words.size() == 4 && words[1] == "return" && words[2] == "from";
-    if (!thread || !ordinal || (words.size() != 2 && !is_return) || words.front() != "at")
-        return std::nullopt;
-    return thread_site{all.front(), *thread, joined(words.subspan(1), " "), *ordinal};
+    return thread_site_of(site_label(label).parts());
 }
 
 std::string to_text(const thread_site& site) {

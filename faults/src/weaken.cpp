@@ -4,6 +4,7 @@
 #include <optional>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 
@@ -12,12 +13,8 @@ namespace {
 
 /// The message of a node's site: `n1 -> n2 commit #1` of `n2 at receive n1 -> n2 commit #1`.
 site_label message_of(const site_label& site) {
-    for (const std::string_view marker : {" at receive ", " at send "}) {
-        const std::size_t index = site.text().find(marker);
-        if (index != std::string::npos)
-            return site_label(site.text().substr(index + marker.size()));
-    }
-    return site;
+    const site_parts parts = site.parts();
+    return parts.is_at_send() || parts.is_at_receive() ? site_label(parts.message_label()) : site;
 }
 
 std::vector<node_id> nodes_in(const schedule& base) {
@@ -28,11 +25,6 @@ std::vector<node_id> nodes_in(const schedule& base) {
     for (std::size_t number = 1; number <= node_count; ++number)
         all.emplace_back("n" + std::to_string(number));
     return all;
-}
-
-bool loses_messages(const read_fault& fault) {
-    return !fault.ends && (fault.kind == fault_kind::omission ||
-                           fault.kind == fault_kind::partition || fault.kind == fault_kind::crash);
 }
 
 bool has_deviation_at(const schedule& base, const site_label& site) {
@@ -57,7 +49,8 @@ void add_weaker_steps(const schedule& base, std::size_t index, const std::vector
     const auto* const start = std::get_if<fault_step>(&base.steps[index]);
     const auto fault = start == nullptr ? result<read_fault>{} : parse_fault(*start);
     if (start == nullptr || !fault || fault->ends) return;
-    if (loses_messages(*fault)) add_single_messages(base, index, lost, {"omit", {}, {}}, all);
+    if (row_of(fault->kind).loses_messages)
+        add_single_messages(base, index, lost, {"omit", {}, {}}, all);
     if (fault->kind == fault_kind::delay) {
         const std::string time = to_text(fault->arguments.time);
         add_single_messages(base, index, late, {"delay", {}, {"by", time}}, all);
@@ -89,40 +82,53 @@ auto* fault_named(auto& each, std::string_view name) {
 
 bool is_crash(const deviation& line) { return line.action == "crash" || line.action == "restart"; }
 
-/// A program has no immediate restart and none at quiescence, so those become durations.
-deviation kill_for(const deviation& crash) {
-    if (crash.action == "restart") return {"kill", crash.site, {"for", "1ms"}};
-    const bool is_until_quiet = !crash.arguments.empty() && crash.arguments.front() == "until";
-    if (is_until_quiet) return {"kill", crash.site, {"for", "5s"}};
-    return {"kill", crash.site, crash.arguments};
-}
-
-/// A crash prevents the send or disk operation at its site, but a kill lets it complete. The kill
-/// that prevents it is at the previous site of the node. Returns `kill` if there is none.
-deviation one_site_earlier(deviation kill, const label_list& sites) {
-    const std::string& target = kill.site.text();
-    if (target.find(" at send ") == std::string::npos && !is_site_of(site_place::disk, target))
-        return kill;
-    const std::string prefix = target.substr(0, target.find(' ') + 1);
+/// For a fault that lets the send or disk operation at its site complete. The one that prevents it
+/// is at the previous site of the node. Returns `line` if there is none.
+deviation one_site_earlier(deviation line, const label_list& sites) {
+    const site_parts target = line.site.parts();
+    if (!target.is_at_send() && !is_site_of(site_place::disk, target)) return line;
     std::string_view previous;
     for (const std::string_view label : sites) {
-        if (label == target) {
-            if (!previous.empty()) kill.site = site_label(previous);
+        if (label == target.text()) {
+            if (!previous.empty()) line.site = site_label(previous);
             break;
         }
-        if (label.starts_with(prefix) && is_site_of(site_place::node_end, label)) previous = label;
+        const site_parts site(label);
+        if (site.node() == target.node() && is_site_of(site_place::node_end, site))
+            previous = label;
     }
-    return kill;
+    return line;
 }
 
-/// Replaces the pause at `index` with a freeze, and the step that ends it with a thaw.
-void freeze_for_pause(std::vector<step>& steps, std::size_t index) {
-    fault_step& start = std::get<fault_step>(steps[index]);
-    start.name = "freeze";
-    const step ending = fault_step{"resume", start.arguments};
-    const auto last =
-        std::find(steps.begin() + static_cast<std::ptrdiff_t>(index), steps.end(), ending);
-    if (last != steps.end()) std::get<fault_step>(*last).name = "thaw";
+/// Adds a schedule with the milder kind in place of the step, and of the step that ends it.
+void add_milder_step(const schedule& base, std::size_t index, std::vector<schedule>& all) {
+    const auto* const start = std::get_if<fault_step>(&base.steps[index]);
+    if (start == nullptr) return;
+    const auto fault = parse_fault(*start);
+    if (!fault || fault->ends || row_of(fault->kind).milder == nullptr) return;
+    const fault_row& milder = row_of(row_of(fault->kind).milder->kind);
+    PARTITA_ASSERT(!milder.windows.empty());
+    const auto substitute =
+        parse_fault({std::string(milder.windows.front().name), start->arguments});
+    if (!substitute) return;
+    std::vector<step>& steps = all.emplace_back(base).steps;
+    steps[index] = substitute->words;
+    const auto last = std::find(steps.begin() + static_cast<std::ptrdiff_t>(index), steps.end(),
+                                step{fault->ending().words});
+    if (last != steps.end()) *last = substitute->ending().words;
+}
+
+void add_milder_deviations(const schedule& base, std::size_t index, const label_list& sites,
+                           std::vector<schedule>& all) {
+    const auto action = parse_action(base.deviations[index]);
+    const milder_fault* const milder = action ? row_of(action->kind).milder : nullptr;
+    if (milder == nullptr) return;
+    const deviation substitute = milder->at_site(base.deviations[index]);
+    all.emplace_back(base).deviations[index] = substitute;
+    if (!milder->lets_event_complete) return;
+    deviation earlier = one_site_earlier(substitute, sites);
+    if (!has_deviation_at(base, earlier.site))
+        all.emplace_back(base).deviations[index] = std::move(earlier);
 }
 
 }  // namespace
@@ -133,22 +139,22 @@ std::vector<schedule> milder_for_programs(const schedule& base, const label_list
     const auto is_keep = [](const deviation& it) { return it.action == "keep"; };
     if (!has_crash(base) && std::ranges::any_of(base.deviations, is_keep))
         std::erase_if(all.emplace_back(base).deviations, is_keep);
-    for (std::size_t index = 0; index < base.steps.size(); ++index) {
-        if (const auto* const crash = fault_named(base.steps[index], "crash"))
-            all.emplace_back(base).steps[index] = fault_step{"kill", crash->arguments};
-        if (fault_named(base.steps[index], "pause") != nullptr)
-            freeze_for_pause(all.emplace_back(base).steps, index);
-    }
-    for (std::size_t index = 0; index < base.deviations.size(); ++index) {
-        const deviation& line = base.deviations[index];
-        if (line.action == "pause") all.emplace_back(base).deviations[index].action = "freeze";
-        if (!is_crash(line)) continue;
-        all.emplace_back(base).deviations[index] = kill_for(line);
-        deviation earlier = one_site_earlier(kill_for(line), sites);
-        if (!has_deviation_at(base, earlier.site))
-            all.emplace_back(base).deviations[index] = std::move(earlier);
-    }
+    for (std::size_t index = 0; index < base.steps.size(); ++index)
+        add_milder_step(base, index, all);
+    for (std::size_t index = 0; index < base.deviations.size(); ++index)
+        add_milder_deviations(base, index, sites, all);
     return all;
+}
+
+fault_plan with_milder_kinds(fault_plan plan) {
+    const fault_plan original = plan;
+    for (const fault_kind kind : all_fault_kinds()) {
+        if (!original.allows(kind)) continue;
+        for (const milder_fault* each = row_of(kind).milder; each != nullptr;
+             each = row_of(each->kind).milder)
+            (void)plan.allow(each->kind);
+    }
+    return plan;
 }
 
 bool has_crash(const schedule& base) {
@@ -168,7 +174,7 @@ std::vector<schedule> with_kills_for_crashes(const schedule& base, const label_l
     schedule earlier = same_sites;
     for (std::size_t index = 0; index < base.deviations.size(); ++index) {
         if (!is_crash(base.deviations[index])) continue;
-        same_sites.deviations[index] = kill_for(base.deviations[index]);
+        same_sites.deviations[index] = crash_row.milder->at_site(base.deviations[index]);
         earlier.deviations[index] = one_site_earlier(same_sites.deviations[index], sites);
     }
     if (earlier == same_sites) return {same_sites};

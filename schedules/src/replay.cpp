@@ -74,7 +74,7 @@ class repair {
     /// If a word of the missing site no longer occurs, and other sites differ only in that word, it
     /// may have been renamed. Returns one repair per candidate name, applied to all deviations.
     [[nodiscard]] std::vector<repair> renamed(std::size_t index, const label_list& sites) const {
-        const auto target = detail::label_words(detail::parts_of(edited_[index]->site.text()).stem);
+        const auto target = detail::label_words(edited_[index]->site.parts().stem());
         std::set<std::string> site_words;
         for (const std::string_view label : sites) {
             for (std::string& word : detail::label_words(label)) site_words.insert(std::move(word));
@@ -86,7 +86,7 @@ class repair {
             return {};
         std::set<std::string> names;
         for (const std::string_view label : sites) {
-            auto words = detail::label_words(detail::parts_of(label).stem);
+            auto words = detail::label_words(site_parts(label).stem());
             const auto position = static_cast<std::size_t>(old_name - target.begin());
             if (words.size() != target.size() || detail::is_node_name(words[position])) continue;
             const std::string name = std::exchange(words[position], *old_name);
@@ -160,14 +160,15 @@ class repair {
         for (const auto& [index, in_arguments] : group) {
             deviation& each = *next.edited_[index];
             const std::string& last = in_arguments ? each.arguments.back() : each.site.text();
-            const auto [stem, ordinal] = detail::parts_of(last);
+            const site_parts parts(last);
+            const std::uint64_t ordinal = parts.ordinal();
             if (ordinal == (up ? UINT64_MAX : 1)) return std::nullopt;
             const std::string word = "#" + std::to_string(up ? ordinal + 1 : ordinal - 1);
             if (in_arguments) {
                 each.arguments.back() = word;
                 continue;
             }
-            each.site = site_label(std::string(stem) + " " + word);
+            each.site = site_label(std::string(parts.stem()) + " " + word);
             if (group.size() == 1 && has_deviation_at(each.site.text())) return std::nullopt;
         }
         return next;
@@ -176,8 +177,8 @@ class repair {
         return edited_[index] != stored_->deviations[index];
     }
     [[nodiscard]] bool is_renamed(std::size_t index) const {
-        return edited_[index] && detail::parts_of(edited_[index]->site.text()).stem !=
-                                     detail::parts_of(stored_->deviations[index].site.text()).stem;
+        return edited_[index] && edited_[index]->site.parts().stem() !=
+                                     stored_->deviations[index].site.parts().stem();
     }
     [[nodiscard]] bool has_deviation_at(std::string_view label) const {
         return std::ranges::any_of(
@@ -185,12 +186,14 @@ class repair {
     }
     [[nodiscard]] std::optional<site_label> nearest(std::size_t index,
                                                     const label_list& sites) const {
-        const auto target = detail::parts_of(edited_[index]->site.text());
+        const site_parts target = edited_[index]->site.parts();
+        const std::uint64_t wanted_ordinal = target.ordinal();
         std::map<std::pair<std::uint64_t, std::uint64_t>, std::string_view> labels;  // by distance
         for (const std::string_view label : sites) {
-            const auto [stem, ordinal] = detail::parts_of(label);
-            if (stem != target.stem || ordinal == 0 || has_deviation_at(label)) continue;
-            const auto [low, high] = std::minmax(ordinal, target.ordinal);
+            const site_parts site(label);
+            const std::uint64_t ordinal = site.ordinal();
+            if (site.stem() != target.stem() || ordinal == 0 || has_deviation_at(label)) continue;
+            const auto [low, high] = std::minmax(ordinal, wanted_ordinal);
             labels.emplace(std::pair(high - low, ordinal), label);
         }
         return labels.empty() ? std::nullopt : std::optional(site_label(labels.begin()->second));
@@ -204,12 +207,11 @@ class repair {
         }
         const std::string target =
             edited_[index]->arguments == original.arguments
-                ? "#" + std::to_string(detail::parts_of(edited_[index]->site.text()).ordinal)
+                ? "#" + std::to_string(edited_[index]->site.parts().ordinal())
                 : to_text(*edited_[index]);
         const std::string text = "moved " + to_text(original) + " to " + target;
         if (is_neighbour_) return text + " (no failure as stored)";
-        return text + " (no " + ordinal_text(detail::parts_of(original.site.text()).ordinal) +
-               " one any more)";
+        return text + " (no " + ordinal_text(original.site.parts().ordinal()) + " one any more)";
     }
 
     const schedule* stored_;

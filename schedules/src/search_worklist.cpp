@@ -30,11 +30,12 @@ std::vector<sent_message> messages_in(const label_list& sites,
     static const action_id omit = action_id_of("omit", {});
     std::vector<sent_message> messages;
     for (const std::string_view label : sites) {
-        const std::vector<std::string> words = detail::label_words(label);
-        if (words.size() < 5 || words[1] != "->") continue;
-        const std::string& type = words[words.size() - 2];
+        const site_parts site(label);
+        if (site.relation() != site_relation::none || !site.message()) continue;
+        const std::string type(site.type());
         const bool is_background = std::ranges::count(background, type) != 0;
-        messages.push_back({type, words[0], {site_id_of(label), omit}, is_background});
+        messages.push_back(
+            {type, std::string(site.node()), {site_id_of(label), omit}, is_background});
     }
     return messages;
 }

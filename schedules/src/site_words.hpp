@@ -24,13 +24,6 @@ namespace partita::detail {
 /// Returns an error message for an invalid ordinal, or an empty string. Requires: a leading `#`.
 [[nodiscard]] std::string ordinal_problem(std::string_view word);
 
-/// A label split into its event and its ordinal.
-struct label_parts {
-    std::string_view stem;      ///< without the blank before the ordinal
-    std::uint64_t ordinal = 0;  ///< 0 if the last word is not an ordinal
-};
-[[nodiscard]] label_parts parts_of(std::string_view label);
-
 /// Returns an error message unless `text` is a canonical site label, or an empty string.
 [[nodiscard]] std::string label_problem(std::string_view text);
 

@@ -335,7 +335,7 @@ std::string to_text(const command& input) { return detail::line_of(input); }
 std::string to_text(const deviation& input) {
     auto line = detail::quote_first_word(input.action);
     std::string_view rest = input.site.text();
-    const auto message = message_in_label(rest);
+    const auto message = input.site.parts().message();
     for (auto word = detail::take_word(rest); !word.empty(); word = detail::take_word(rest)) {
         if (message && message->is_quoted && word.data() + 1 == message->name.data()) {
             line += ' ' + in_quotes(message->name);

@@ -3,6 +3,7 @@
 
 #include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
+#include <partita/faults/placement.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
@@ -154,6 +155,26 @@ std::vector<search_gap> clock_gaps(const fault_plan&) {
     return {{gap_subject::argument, "clocks that run fast or slow", "skew"}};
 }
 
+/// The clock is corrected after a few seconds, which is a jump in the other direction.
+placed_fault place_clock_jump(const placement_draw& draw) {
+    using namespace std::chrono_literals;
+    const std::string sign = draw.random.chance(2, 3) ? "+" : "-";
+    const std::string shift = sign + to_text(draw.length().value());
+    return {draw.place.time + 1us, fault_step{"clock", {draw.place.node.name(), shift}},
+            1s * draw.random.between(1, 5)};
+}
+
+constexpr fault_placement clock_placement{
+    .shape = fault_shape::clock_jump,
+    .weight = 1,
+    .at_moments = {.request = 3, .reply = 3, .message = 2, .heartbeat = 1, .time = 3},
+    .suits = suits_every_moment,
+    .lengths = outlasting_lengths,
+    .nodes_min = 1,
+    .hits_several_nodes = false,
+    .interrupts_recovery = false,
+    .place = place_clock_jump};
+
 }  // namespace
 
 constinit const fault_row clock_row{
@@ -170,6 +191,18 @@ constinit const fault_row clock_row{
         const std::string size = to_text(draw.plan.size_of(fault_kind::clock));
         const std::array<std::string, 4> all{"+" + size, "-" + size, "x1.1", "x0.9"};
         return fault_step{"clock", {draw.node.name(), all.at(draw.bits % all.size())}};
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = false,
+                    .placement = &clock_placement,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

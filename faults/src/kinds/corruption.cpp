@@ -104,6 +104,18 @@ constinit const fault_row corruption_row{
     .gaps = corruption_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return corruption(draw.node.name());
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::on_request,
+                    .is_hidden_by_tcp = true,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

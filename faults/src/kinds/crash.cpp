@@ -1,5 +1,6 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
+#include <partita/faults/placement.hpp>
 #include <partita/schedules/codec.hpp>
 
 namespace partita {
@@ -121,6 +122,45 @@ constexpr std::array crash_sites{
 
 constexpr std::array<duration, 3> crash_sizes{duration{0}, at_once, until_quiet};
 
+/// A program has no immediate restart and none at quiescence, so those become durations.
+deviation kill_for_crash(const deviation& line) {
+    if (line.action == "restart") return {"kill", line.site, {"for", "1ms"}};
+    const bool is_until_quiet = !line.arguments.empty() && line.arguments.front() == "until";
+    if (is_until_quiet) return {"kill", line.site, {"for", "5s"}};
+    return {"kill", line.site, line.arguments};
+}
+
+constexpr milder_fault crash_milder{
+    .kind = fault_kind::kill, .at_site = kill_for_crash, .lets_event_complete = true};
+
+constexpr std::array crash_includes{fault_kind::kill};
+
+placed_fault place_power_loss(const placement_draw& draw) {
+    placed_fault fault = place_at_node(draw);
+    if (draw.plan.allows(fault_kind::writeback) && draw.random.chance(1, 3))
+        fault.details = draw_kept_changes(draw);
+    return fault;
+}
+
+constexpr fault_placement crash_placement{
+    .shape = fault_shape::power_loss,
+    .weight = 6,
+    .at_moments = {.request = 3,
+                   .reply = 3,
+                   .sync = 5,
+                   .write = 3,
+                   .message = 4,
+                   .heartbeat = 1,
+                   .output = 2,
+                   .time = 1},
+    .suits = suits_every_moment,
+    .lengths = restart_lengths,
+    .nodes_min = 1,
+    .hits_several_nodes = true,
+    .interrupts_recovery = true,
+    .place = place_power_loss,
+};
+
 }  // namespace
 
 constinit const fault_row crash_row{
@@ -135,6 +175,18 @@ constinit const fault_row crash_row{
     .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return crash(draw.node.name());
-    }};
+    },
+    .impact = node_impact::ends,
+    .loses_messages = true,
+    .may_be_permanent = true,
+    .needs_bound = true,
+    .milder = &crash_milder,
+    .includes = crash_includes,
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::basic,
+                    .is_hidden_by_tcp = false,
+                    .placement = &crash_placement,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

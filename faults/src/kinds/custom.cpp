@@ -75,6 +75,18 @@ constinit const fault_row custom_row{
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         if (draw.custom.empty()) return std::nullopt;
         return draw.custom[draw.bits % draw.custom.size()];
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::on_request,
+                    .is_hidden_by_tcp = false,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

@@ -1,4 +1,6 @@
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/placement.hpp>
+#include <partita/text/duration.hpp>
 
 namespace partita {
 namespace {
@@ -46,6 +48,30 @@ constexpr std::array delay_sites{
 
 constexpr std::array delay_sizes{duration(std::chrono::seconds(3))};
 
+placed_fault place_slow_link(const placement_draw& draw) {
+    using namespace std::chrono_literals;
+    constexpr std::array steps{"egress_delay", "ingress_delay", "link_delay"};
+    constexpr std::array<duration, 6> usual_delays{5ms, 50ms, 300ms, 700ms, 1500ms, 4s};
+    constexpr std::array<duration, 3> lengths{100ms, 1s, 4s};
+    const bool has_sizes = !draw.plan.reverses(fault_kind::delay);
+    fault_step slowness{draw.pick(steps), {draw.place.node.name()}};
+    if (draw.random.chance(2, 3)) slowness.arguments.push_back(draw.peer().name());
+    slowness.arguments.push_back(
+        to_text(has_sizes ? draw.length().value() : draw.pick(usual_delays)));
+    return {draw.just_before(), slowness, draw.pick(lengths)};
+}
+
+constexpr fault_placement delay_placement{
+    .shape = fault_shape::slow_link,
+    .weight = 2,
+    .at_moments = {.request = 2, .message = 6, .heartbeat = 2, .output = 1, .time = 1},
+    .suits = suits_every_moment,
+    .lengths = outlasting_lengths,
+    .nodes_min = 2,
+    .hits_several_nodes = false,
+    .interrupts_recovery = false,
+    .place = place_slow_link};
+
 }  // namespace
 
 constinit const fault_row delay_row{
@@ -62,6 +88,18 @@ constinit const fault_row delay_row{
         const duration delay = draw.plan.size_of(fault_kind::delay);
         return draw.bits % 2 == 0 ? egress_delay(draw.node.name(), {}, delay)
                                   : ingress_delay(draw.node.name(), {}, delay);
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = false,
+                    .placement = &delay_placement,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

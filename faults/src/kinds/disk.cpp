@@ -1,6 +1,8 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
+#include <partita/faults/placement.hpp>
+#include <partita/text/duration.hpp>
 
 namespace partita {
 namespace {
@@ -95,6 +97,29 @@ constexpr std::array disk_sites{
 
 constexpr std::array disk_sizes{duration(std::chrono::seconds(3))};
 
+/// Failing and full disks are its other forms.
+placed_fault place_slowness(const placement_draw& draw) {
+    using namespace std::chrono_literals;
+    const duration length = draw.length().value();
+    if (length >= 100ms && !draw.place.site.empty()) return draw.at_site("slow", "by", length);
+    // A little slowness matters only if it lasts.
+    return {draw.just_before(), fault_step{"slow_disk", {draw.place.node.name(), to_text(length)}},
+            2s};
+}
+
+constexpr fault_placement disk_placement{
+    .shape = fault_shape::slow_disk,
+    .weight = 3,
+    .at_moments = {.sync = 5, .write = 1},
+    .suits = suits_every_moment,
+    .lengths =
+        {.up_to_100ms = 3, .up_to_1200ms = 1, .up_to_5s = 4, .up_to_12s = 10, .up_to_30s = 2},
+    .nodes_min = 1,
+    .hits_several_nodes = false,
+    .interrupts_recovery = false,
+    .place = place_slowness,
+};
+
 }  // namespace
 
 constinit const fault_row disk_row{
@@ -112,6 +137,19 @@ constinit const fault_row disk_row{
                                       ? disk_windows.front()
                                       : disk_windows[draw.bits % disk_windows.size()];
         return fault_step{std::string(form.name), {draw.node.name()}};
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {
+        .use = program_use::usual,
+        .is_hidden_by_tcp = false,
+        .placement = &disk_placement,
+        .has_other_forms = [](const fault_plan& plan) { return !plan.has_only_slow_disks; }}};
 
 }  // namespace partita

@@ -67,6 +67,18 @@ constinit const fault_row disk_corruption_row{
     .windows = {},
     .sites = disk_corruption_sites,
     .gaps = disk_corruption_gaps,
-    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; }};
+    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::on_request,
+                    .is_hidden_by_tcp = false,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

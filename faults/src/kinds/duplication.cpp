@@ -46,6 +46,18 @@ constinit const fault_row duplication_row{
     .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return duplication(draw.node.name());
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = true,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

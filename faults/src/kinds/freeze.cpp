@@ -40,6 +40,31 @@ constexpr std::array freeze_sites{site_form{
 
 constexpr std::array freeze_sizes{duration(std::chrono::seconds(3))};
 
+constexpr fault_effect freeze_effect{.key = "freezes", .singular = "freeze", .plural = "freezes"};
+
+constexpr std::array freeze_sentences{
+    fault_sentence{"freeze", "the program of ", " is frozen (SIGSTOP)"},
+    fault_sentence{"thaw", "the program of ", " continues (SIGCONT)"}};
+
+constexpr fault_placement freeze_placement{
+    .shape = fault_shape::halt,
+    .weight = 5,
+    .at_moments = {.request = 4,
+                   .reply = 2,
+                   .sync = 1,
+                   .write = 1,
+                   .message = 8,
+                   .heartbeat = 1,
+                   .output = 2,
+                   .time = 1},
+    .suits = suits_every_moment,
+    .lengths = outlasting_lengths,
+    .nodes_min = 1,
+    .hits_several_nodes = true,
+    .interrupts_recovery = false,
+    .place = place_at_node,
+};
+
 }  // namespace
 
 constinit const fault_row freeze_row{
@@ -54,6 +79,18 @@ constinit const fault_row freeze_row{
     .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return fault_step{"freeze", {draw.node.name()}};
-    }};
+    },
+    .impact = node_impact::halts,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = true,
+    .milder = nullptr,
+    .includes = {},
+    .effect = &freeze_effect,
+    .sentences = freeze_sentences,
+    .in_programs = {.use = program_use::basic,
+                    .is_hidden_by_tcp = false,
+                    .placement = &freeze_placement,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

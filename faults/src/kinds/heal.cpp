@@ -47,6 +47,18 @@ constinit const fault_row heal_row{
     .windows = {},
     .sites = heal_sites,
     .gaps = heal_gaps,
-    .draw = [](const fault_draw&) -> std::optional<fault_step> { return heal(); }};
+    .draw = [](const fault_draw&) -> std::optional<fault_step> { return heal(); },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::on_request,
+                    .is_hidden_by_tcp = false,
+                    .placement = nullptr,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

@@ -45,19 +45,60 @@ constexpr std::array kill_sites{site_form{
 constexpr std::array<duration, 2> kill_sizes{std::chrono::milliseconds(100),
                                              std::chrono::seconds(5)};
 
+constexpr fault_effect kill_effect{.key = "kills", .singular = "kill", .plural = "kills"};
+
+constexpr std::array kill_sentences{
+    fault_sentence{"kill", "the program of ", " is killed (SIGKILL)"}};
+
+/// Both end the program while its machine runs on, so a failure after either is one bug.
+constexpr std::array kill_includes{fault_kind::stop};
+
+constexpr fault_placement kill_placement{
+    .shape = fault_shape::kill,
+    .weight = 6,
+    .at_moments = {.request = 3,
+                   .reply = 3,
+                   .sync = 4,
+                   .write = 3,
+                   .message = 5,
+                   .heartbeat = 1,
+                   .output = 2,
+                   .time = 1},
+    .suits = suits_every_moment,
+    .lengths = restart_lengths,
+    .nodes_min = 1,
+    .hits_several_nodes = true,
+    .interrupts_recovery = true,
+    .place = place_at_node,
+};
+
 }  // namespace
 
-constinit const fault_row kill_row{.plural = "kills",
-                                   .usual = false,
-                                   .makes_faulty = true,
-                                   .needs_program = true,
-                                   .scope = {},
-                                   .sizes = kill_sizes,
-                                   .windows = kill_windows,
-                                   .sites = kill_sites,
-                                   .gaps = no_gaps,
-                                   .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
-                                       return fault_step{"kill", {draw.node.name()}};
-                                   }};
+constinit const fault_row kill_row{
+    .plural = "kills",
+    .usual = false,
+    .makes_faulty = true,
+    .needs_program = true,
+    .scope = {},
+    .sizes = kill_sizes,
+    .windows = kill_windows,
+    .sites = kill_sites,
+    .gaps = no_gaps,
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return fault_step{"kill", {draw.node.name()}};
+    },
+    .impact = node_impact::ends,
+    .loses_messages = false,
+    .may_be_permanent = true,
+    .needs_bound = true,
+    .milder = nullptr,
+    .includes = kill_includes,
+    .effect = &kill_effect,
+    .sentences = kill_sentences,
+    .in_programs = {.use = program_use::basic,
+                    .is_hidden_by_tcp = false,
+                    .placement = &kill_placement,
+                    .has_other_forms = in_no_plan},
+};
 
 }  // namespace partita

@@ -66,6 +66,18 @@ constinit const fault_row late_copy_row{
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         const duration late = draw.plan.size_of(fault_kind::late_copy);
         return fault_step{"late_copies", {draw.node.name(), to_text(late)}};
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::on_request,
+                    .is_hidden_by_tcp = true,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

@@ -29,6 +29,18 @@ constinit const fault_row local_order_row{
     .windows = {},
     .sites = local_order_sites,
     .gaps = local_order_gaps,
-    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; }};
+    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::never,
+                    .is_hidden_by_tcp = false,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

@@ -1,4 +1,5 @@
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/placement.hpp>
 
 namespace partita {
 namespace {
@@ -62,6 +63,24 @@ constexpr std::array omission_sites{
                       return std::vector{deviation{"delay", site, {"by", "3s"}}};
                   }}};
 
+/// A loss on one link that lasts. The losses of single packets are its other forms.
+placed_fault place_loss(const placement_draw& draw) {
+    constexpr std::array steps{"omission", "send_omission", "receive_omission"};
+    const fault_step loss{draw.pick(steps), {draw.place.node.name(), draw.peer().name()}};
+    return {draw.place.time, loss, draw.length()};
+}
+
+constexpr fault_placement omission_placement{
+    .shape = fault_shape::cut,
+    .weight = 1,
+    .at_moments = {.request = 2, .reply = 1, .message = 6, .heartbeat = 2, .output = 1, .time = 1},
+    .suits = suits_every_moment,
+    .lengths = outlasting_lengths,
+    .nodes_min = 2,
+    .hits_several_nodes = false,
+    .interrupts_recovery = false,
+    .place = place_loss};
+
 }  // namespace
 
 constinit const fault_row omission_row{
@@ -79,6 +98,18 @@ constinit const fault_row omission_row{
         return draw.bits % 3 == 0   ? omission(node)
                : draw.bits % 3 == 1 ? send_omission(node)
                                     : receive_omission(node);
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = true,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = true,
+                    .placement = &omission_placement,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

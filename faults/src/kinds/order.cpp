@@ -28,6 +28,18 @@ constinit const fault_row order_row{
     .windows = {},
     .sites = order_sites,
     .gaps = order_gaps,
-    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; }};
+    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = true,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

@@ -45,6 +45,18 @@ constinit const fault_row overlay_change_row{
         }
         return fault_step{"switch",
                           {draw.node.name(), std::string(all.at(draw.bits % all.size()))}};
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::on_request,
+                    .is_hidden_by_tcp = false,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

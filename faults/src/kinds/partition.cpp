@@ -2,6 +2,7 @@
 
 #include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
+#include <partita/faults/placement.hpp>
 
 namespace partita {
 namespace {
@@ -238,6 +239,36 @@ std::vector<search_gap> partition_gaps(const fault_plan&) {
             {gap_subject::at_disk, "partitions that begin at a disk operation"}};
 }
 
+placed_fault place_cut(const placement_draw& draw) {
+    const moment& place = draw.place;
+    const std::optional<duration> length = draw.length();
+    // Other groups than one node and the rest can only begin between steps.
+    if (place.site.empty() || (draw.nodes.size() > 2 && draw.random.chance(1, 4))) {
+        const auto bits = static_cast<std::uint32_t>(draw.random.next());
+        const fault_step groups =
+            partition_row.draw({place.node, bits, draw.nodes, draw.plan, {}}).value();
+        std::set<node_id> faulty = draw.faulty;
+        const std::vector<node_id> victims = parse_fault(groups).value().faulty();
+        faulty.insert(victims.begin(), victims.end());
+        const bool is_tolerated = faulty.size() <= draw.plan.tolerance;
+        return {place.time, is_tolerated ? groups : isolation(place.node, draw.nodes), length};
+    }
+    constexpr std::array verbs{"isolate", "isolate", "isolate", "mute", "deafen"};
+    return draw.at_site(draw.pick(verbs), "for", length);
+}
+
+constexpr fault_placement partition_placement{
+    .shape = fault_shape::cut,
+    .weight = 5,
+    .at_moments =
+        {.request = 3, .reply = 2, .sync = 1, .message = 6, .heartbeat = 2, .output = 2, .time = 1},
+    .suits = suits_every_moment,
+    .lengths = outlasting_lengths,
+    .nodes_min = 2,
+    .hits_several_nodes = false,
+    .interrupts_recovery = false,
+    .place = place_cut};
+
 }  // namespace
 
 constinit const fault_row partition_row{
@@ -267,7 +298,19 @@ constinit const fault_row partition_row{
             groups[0].pop_back();
         }
         return partition_step(draw.bits % 8 == 0 ? "one_way" : "partition", groups);
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = true,
+    .may_be_permanent = true,
+    .needs_bound = true,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::basic,
+                    .is_hidden_by_tcp = false,
+                    .placement = &partition_placement,
+                    .has_other_forms = in_no_plan}};
 
 fault_step partition(std::initializer_list<std::string_view> first,
                      std::initializer_list<std::string_view> second) {

@@ -1,5 +1,6 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
+#include <partita/faults/placement.hpp>
 #include <partita/schedules/codec.hpp>
 
 namespace partita {
@@ -43,6 +44,34 @@ constexpr std::array pause_sites{site_form{
 
 constexpr std::array pause_sizes{duration(std::chrono::seconds(3))};
 
+constexpr milder_fault pause_milder{.kind = fault_kind::freeze,
+                                    .at_site =
+                                        [](const deviation& line) {
+                                            return deviation{"freeze", line.site, line.arguments};
+                                        },
+                                    .lets_event_complete = false};
+
+constexpr std::array pause_includes{fault_kind::freeze};
+
+constexpr fault_placement pause_placement{
+    .shape = fault_shape::halt,
+    .weight = 2,
+    .at_moments = {.request = 3,
+                   .reply = 2,
+                   .sync = 1,
+                   .write = 1,
+                   .message = 6,
+                   .heartbeat = 2,
+                   .output = 2,
+                   .time = 1},
+    .suits = suits_every_moment,
+    .lengths = outlasting_lengths,
+    .nodes_min = 1,
+    .hits_several_nodes = true,
+    .interrupts_recovery = false,
+    .place = place_at_node,
+};
+
 }  // namespace
 
 constinit const fault_row pause_row{
@@ -57,6 +86,18 @@ constinit const fault_row pause_row{
     .gaps = no_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return pause(draw.node.name());
-    }};
+    },
+    .impact = node_impact::halts,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = &pause_milder,
+    .includes = pause_includes,
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = false,
+                    .placement = &pause_placement,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

@@ -2,6 +2,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
+#include <partita/faults/placement.hpp>
 
 /// The parts that the faults of programs share.
 namespace partita {

@@ -68,6 +68,18 @@ constinit const fault_row reordering_row{
     .gaps = reordering_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return reordering(draw.node.name(), draw.plan.size_of(fault_kind::reordering));
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = false,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = true,
+                    .placement = nullptr,
+                    .has_other_forms = in_every_plan}};
 
 }  // namespace partita

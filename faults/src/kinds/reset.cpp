@@ -30,6 +30,21 @@ constexpr std::array reset_sites{
               .act = alter_stream_here<stream_action::reset>,
               .weaker = nothing_weaker}};
 
+constexpr fault_effect reset_effect{.key = "resets", .singular = "reset", .plural = "resets"};
+
+constexpr std::array reset_sentences{fault_sentence{"reset", "a connection of ", " is reset"}};
+
+constexpr fault_placement reset_placement{
+    .shape = fault_shape::connection,
+    .weight = 3,
+    .at_moments = {.request = 3, .reply = 3, .message = 5, .heartbeat = 1},
+    .suits = suits_stream_data,
+    .lengths = {},
+    .nodes_min = 1,
+    .hits_several_nodes = false,
+    .interrupts_recovery = false,
+    .place = [](const placement_draw& draw) { return draw.at_site("reset"); }};
+
 }  // namespace
 
 constinit const fault_row reset_row{
@@ -46,6 +61,18 @@ constinit const fault_row reset_row{
         const node_id peer = draw.nodes[draw.bits % draw.nodes.size()];
         if (peer == draw.node) return fault_step{"reset", {draw.node.name()}};
         return fault_step{"reset", {draw.node.name(), peer.name()}};
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = true,
+    .milder = nullptr,
+    .includes = {},
+    .effect = &reset_effect,
+    .sentences = reset_sentences,
+    .in_programs = {.use = program_use::basic,
+                    .is_hidden_by_tcp = false,
+                    .placement = &reset_placement,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

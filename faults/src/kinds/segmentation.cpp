@@ -38,6 +38,36 @@ std::vector<search_gap> segmentation_gaps(const fault_plan&) {
     return {{gap_subject::argument, "splits at other offsets of a packet", "split"}};
 }
 
+constexpr fault_effect segmentation_effect{.key = "segmentations",
+                                           .singular = "split or joined packet",
+                                           .plural = "split or joined packets"};
+
+constexpr std::array segmentation_sentences{
+    fault_sentence{"split", "", " receives the next packet in two parts"},
+    fault_sentence{"join", "", " receives the next two packets as one"}};
+
+bool suits_received_data(const moment& place) {
+    return suits_stream_data(place) && place.site.parts().is_at_receive();
+}
+
+placed_fault place_segmentation(const placement_draw& draw) {
+    if (draw.random.chance(1, 3)) return draw.at_site("join");
+    placed_fault fault = draw.at_site("split");
+    if (draw.random.chance(1, 2)) std::get<deviation>(fault.line).arguments = {"after", "1"};
+    return fault;
+}
+
+constexpr fault_placement segmentation_placement{
+    .shape = fault_shape::connection,
+    .weight = 1,
+    .at_moments = {.request = 3, .message = 3, .heartbeat = 1},
+    .suits = suits_received_data,
+    .lengths = {},
+    .nodes_min = 1,
+    .hits_several_nodes = false,
+    .interrupts_recovery = false,
+    .place = place_segmentation};
+
 }  // namespace
 
 constinit const fault_row segmentation_row{
@@ -50,6 +80,18 @@ constinit const fault_row segmentation_row{
     .windows = {},
     .sites = segmentation_sites,
     .gaps = segmentation_gaps,
-    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; }};
+    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = true,
+    .milder = nullptr,
+    .includes = {},
+    .effect = &segmentation_effect,
+    .sentences = segmentation_sentences,
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = false,
+                    .placement = &segmentation_placement,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

@@ -41,6 +41,8 @@ std::vector<search_gap> stall_gaps(const fault_plan&) {
          "after 200,000 visits on a node"}};
 }
 
+constexpr fault_effect stall_effect{.key = "stalls", .singular = "stall", .plural = "stalls"};
+
 }  // namespace
 
 constinit const fault_row stall_row{
@@ -53,6 +55,18 @@ constinit const fault_row stall_row{
     .windows = {},
     .sites = stall_sites,
     .gaps = stall_gaps,
-    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; }};
+    .draw = [](const fault_draw&) -> std::optional<fault_step> { return std::nullopt; },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = true,
+    .milder = nullptr,
+    .includes = {},
+    .effect = &stall_effect,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = false,
+                    .placement = nullptr,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

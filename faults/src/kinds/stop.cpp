@@ -42,19 +42,59 @@ constexpr std::array stop_sites{site_form{
 
 constexpr std::array stop_sizes{duration(std::chrono::seconds(1))};
 
+constexpr fault_effect stop_effect{.key = "stops", .singular = "stop", .plural = "stops"};
+
+constexpr std::array stop_sentences{
+    fault_sentence{"stop", "the program of ", " is asked to stop (SIGTERM)"}};
+
+constexpr std::array stop_includes{fault_kind::kill};
+
+constexpr fault_placement stop_placement{
+    .shape = fault_shape::kill,
+    .weight = 1,
+    .at_moments = {.request = 3,
+                   .reply = 3,
+                   .sync = 2,
+                   .write = 2,
+                   .message = 4,
+                   .heartbeat = 1,
+                   .output = 2,
+                   .time = 1},
+    .suits = suits_every_moment,
+    .lengths = restart_lengths,
+    .nodes_min = 1,
+    .hits_several_nodes = false,
+    .interrupts_recovery = false,
+    .place = place_at_node,
+};
+
 }  // namespace
 
-constinit const fault_row stop_row{.plural = "stops",
-                                   .usual = false,
-                                   .makes_faulty = true,
-                                   .needs_program = true,
-                                   .scope = {},
-                                   .sizes = stop_sizes,
-                                   .windows = stop_windows,
-                                   .sites = stop_sites,
-                                   .gaps = no_gaps,
-                                   .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
-                                       return fault_step{"stop", {draw.node.name()}};
-                                   }};
+constinit const fault_row stop_row{
+    .plural = "stops",
+    .usual = false,
+    .makes_faulty = true,
+    .needs_program = true,
+    .scope = {},
+    .sizes = stop_sizes,
+    .windows = stop_windows,
+    .sites = stop_sites,
+    .gaps = no_gaps,
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return fault_step{"stop", {draw.node.name()}};
+    },
+    .impact = node_impact::ends,
+    .loses_messages = false,
+    .may_be_permanent = true,
+    .needs_bound = true,
+    .milder = nullptr,
+    .includes = stop_includes,
+    .effect = &stop_effect,
+    .sentences = stop_sentences,
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = false,
+                    .placement = &stop_placement,
+                    .has_other_forms = in_no_plan},
+};
 
 }  // namespace partita

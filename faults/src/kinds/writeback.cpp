@@ -5,6 +5,7 @@
 
 #include <partita/faults/gaps.hpp>
 #include <partita/faults/nemesis.hpp>
+#include <partita/faults/placement.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita {
@@ -113,6 +114,33 @@ std::vector<search_gap> writeback_gaps(const fault_plan&) {
     return {{gap_subject::argument, "other sets of sectors that survive a crash", "keep"}};
 }
 
+/// Sectors have 512 bytes, and pages 4,096.
+constexpr std::array torn_sectors{"1", "1..2", "1..8", "1..8", "1..16", "2..", "9..", "1,3.."};
+
+bool is_file_write(const moment* change) {
+    return change->site.parts().verb() == to_text(disk_verb::write);
+}
+
+/// The latest changes of the node before the moment, without the writes that it has synced.
+std::vector<const moment*> unsynced_before(const moment& place, std::span<const moment> moments) {
+    constexpr std::size_t changes_max = 16;
+    // Linux writes older changes back by itself.
+    constexpr duration age_max = std::chrono::seconds(35);
+    std::vector<const moment*> changes;
+    for (const moment& each : moments) {
+        if (each.time > place.time || (each.site == place.site && !place.site.empty())) break;
+        if (each.node != place.node || place.time - each.time > age_max) continue;
+        if (each.kind == moment_kind::write) changes.push_back(&each);
+        if (changes.size() > changes_max) changes.erase(changes.begin());
+        if (each.kind != moment_kind::sync) continue;
+        const std::string_view file = each.site.parts().object();
+        std::erase_if(changes, [&](const moment* it) {
+            return is_file_write(it) && it->site.parts().object() == file;
+        });
+    }
+    return changes;
+}
+
 }  // namespace
 
 constinit const fault_row writeback_row{
@@ -127,6 +155,41 @@ constinit const fault_row writeback_row{
     .gaps = writeback_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return fault_step{"writeback", {draw.node.name()}};
-    }};
+    },
+    .impact = node_impact::none,
+    .loses_messages = false,
+    .may_be_permanent = false,
+    .needs_bound = true,
+    .milder = nullptr,
+    .includes = {},
+    .effect = nullptr,
+    .sentences = {},
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = false,
+                    .placement = nullptr,
+                    .has_other_forms = in_no_plan}};
+
+std::vector<deviation> draw_kept_changes(const placement_draw& draw) {
+    std::vector<deviation> lines;
+    for (const moment* const each : unsynced_before(draw.place, draw.moments)) {
+        if (draw.random.chance(1, 3)) continue;
+        lines.push_back({"keep", each->site, {}});
+        if (is_file_write(each) && draw.random.chance(1, 4))
+            lines.back().arguments = {"sectors", draw.pick(torn_sectors)};
+    }
+    return lines;
+}
+
+std::vector<deviation> draw_torn_changes(const placement_draw& draw) {
+    const std::vector<const moment*> changes = unsynced_before(draw.place, draw.moments);
+    const auto last_write = std::find_if(changes.rbegin(), changes.rend(), is_file_write);
+    if (last_write == changes.rend()) return {};
+    std::vector<deviation> lines;
+    for (const moment* const each : changes) {
+        lines.push_back({"keep", each->site, {}});
+        if (each == *last_write) lines.back().arguments = {"sectors", draw.pick(torn_sectors)};
+    }
+    return lines;
+}
 
 }  // namespace partita

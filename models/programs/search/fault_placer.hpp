@@ -1,9 +1,11 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
+#include <partita/faults/placement.hpp>
 #include <partita/faults/plan.hpp>
 #include <partita/runtime/random_source.hpp>
 
@@ -11,20 +13,18 @@
 
 namespace partita::detail {
 
-/// How a kind of fault is placed in a trial of programs.
-struct placement_rule {
+/// The placement in the row of a kind of fault.
+struct placement_rule : fault_placement {
     fault_kind kind;
-    std::uint32_t weight;                               ///< among several kinds
-    std::array<std::uint8_t, moment_kinds> at_moments;  ///< weights, by moment_kind
-    std::size_t nodes_min = 1;
 };
-/// The kinds without a rule are drawn from the table of faults.
+/// Of all rows that have one: by shape, and within a shape by falling weight. The order affects
+/// what a seed generates.
 [[nodiscard]] std::span<const placement_rule> placement_rules();
 
 /// Whether the fault can act at that moment.
 [[nodiscard]] bool suits(const placement_rule&, const moment&);
 
-/// Turns a kind of fault and a moment into lines of a schedule, and draws their details.
+/// Lets the row of a kind of fault draw its lines for a moment, and adds them to other faults.
 class fault_placer {
    public:
     /// The arguments must outlive this.
@@ -38,23 +38,18 @@ class fault_placer {
     /// no write is unsynced at the moment, which must have a site.
     [[nodiscard]] bool place_torn_write(const moment&, const measured_trial&, timed_faults&);
     /// One of the plan's sizes, if it has any. Nullopt: permanent.
-    [[nodiscard]] std::optional<duration> draw_length(fault_kind);
-    /// A fault of a whole node that begins between two steps.
-    void place_step(fault_kind, node_id, duration time, std::optional<duration> length,
-                    timed_faults&);
+    [[nodiscard]] std::optional<duration> draw_length(fault_kind kind) {
+        return draw_fault_length(kind, plan_, random_);
+    }
 
    private:
-    void place_cut(const moment&, timed_faults&);
-    void place_slowness(const moment&, timed_faults&);
-    void place_delay(const moment&, timed_faults&);
-    void place_clock_jump(const moment&, timed_faults&);
-    void place_segmentation(const moment&, timed_faults&);
-    void keep_any_changes(const moment&, const measured_trial&, timed_faults&);
-    [[nodiscard]] node_id draw_peer(const moment&);
+    [[nodiscard]] placement_draw inputs_for(fault_kind, const moment&, const measured_trial&,
+                                            const timed_faults&);
 
     const fault_plan& plan_;
     const std::vector<node_id>& nodes_;
     random_source& random_;
+    std::set<node_id> faulty_;  // the latest placement_draw refers to it
 };
 
 }  // namespace partita::detail

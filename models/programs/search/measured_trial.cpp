@@ -4,7 +4,7 @@
 #include <optional>
 
 #include <partita/faults/fault_row.hpp>
-#include <partita/text/list.hpp>
+#include <partita/text/assert.hpp>
 
 namespace partita::detail {
 namespace {
@@ -19,13 +19,12 @@ bool is_among(const std::vector<node_id>& nodes, node_id id) {
 }
 
 /// `NODE at send|receive SOURCE -> DESTINATION TYPE #N`
-std::optional<moment> packet_moment(const std::vector<std::string>& words,
-                                    const std::vector<node_id>& nodes) {
-    const bool is_sent = words[2] == "send";
-    const std::string& type = words[words.size() - 2];
+std::optional<moment> packet_moment(const site_parts& site, const std::vector<node_id>& nodes) {
+    const bool is_sent = site.is_at_send();
+    const std::string_view type = site.type();
     if (type != "tcp_data" && type != "udp" && type != "tcp_connect") return std::nullopt;
     moment found;
-    found.peer = node_id(words[is_sent ? 5 : 3]);
+    found.peer = node_id(site.peer());
     found.kind = is_among(nodes, found.peer) ? moment_kind::heartbeat
                  : is_sent                   ? moment_kind::reply
                                              : moment_kind::request;
@@ -34,25 +33,24 @@ std::optional<moment> packet_moment(const std::vector<std::string>& words,
 }
 
 /// `NODE at VERB FILE #N`. Numbered files, such as the segments of a log, are one series.
-moment disk_moment(const std::vector<std::string>& words) {
-    std::string name = words[2] + words[3];
+moment disk_moment(const site_parts& site) {
+    std::string name = std::string(site.verb()).append(site.object());
     std::erase_if(name, [](char it) { return it >= '0' && it <= '9'; });
     moment found;
-    found.kind = words[2] == "sync" ? moment_kind::sync : moment_kind::write;
+    found.kind = site.verb() == "sync" ? moment_kind::sync : moment_kind::write;
     found.series = name_hash(name);
     return found;
 }
 
-std::optional<moment> moment_at(std::string_view label, const std::vector<node_id>& nodes) {
-    const node_id node(label.substr(0, label.find(' ')));
-    const bool is_packet = is_site_of(site_place::packet, label);
-    if (!is_among(nodes, node) || (!is_packet && !is_site_of(site_place::disk, label)))
+std::optional<moment> moment_at(const site_parts& site, const std::vector<node_id>& nodes) {
+    const node_id node(site.node());
+    const bool is_packet = is_site_of(site_place::packet, site);
+    if (!is_among(nodes, node) || (!is_packet && !is_site_of(site_place::disk, site)))
         return std::nullopt;
-    const std::vector<std::string> words = words_in(label);
-    std::optional<moment> found = is_packet ? packet_moment(words, nodes) : disk_moment(words);
+    std::optional<moment> found = is_packet ? packet_moment(site, nodes) : disk_moment(site);
     if (!found) return found;
     found->node = node;
-    found->site = label;
+    found->site = site_label(site.text());
     found->series = mix_bits(found->series ^ node.bits());
     return found;
 }
@@ -93,14 +91,16 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
     const std::vector<duration>& times = report.tally.timeline.site_times;
     std::size_t index = 0;
     for (auto label = report.sites.begin(); index < times.size(); ++label, ++index) {
+        PARTITA_ASSERT(label != report.sites.end());
         for (std::size_t each = 0; each < deviation_times.size(); ++each) {
             if (schedule.deviations[each].site.text() == *label)
                 deviation_times[each] = std::min(deviation_times[each], times[index]);
         }
-        std::optional<moment> found = moment_at(*label, nodes);
+        const site_parts site(*label);
+        std::optional<moment> found = moment_at(site, nodes);
         if (!found) continue;
         found->time = times[index];
-        has_datagrams = has_datagrams || (*label).find(" udp #") != std::string_view::npos;
+        has_datagrams = has_datagrams || (site.names_message() && site.type() == "udp");
         if (found->kind == moment_kind::request || found->kind == moment_kind::reply) {
             if (!std::exchange(has_clients, true)) work_begin = found->time;
             work_end = found->time;

@@ -1,35 +1,12 @@
 #pragma once
 
-#include <string>
 #include <vector>
 
+#include <partita/faults/placement.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/trials/application.hpp>
 
 namespace partita::detail {
-
-enum class moment_kind : std::uint8_t {
-    request,    ///< a client's data or connection arrives
-    reply,      ///< data leaves for a client
-    sync,       ///< of a file or a directory
-    write,      ///< any other change of the disk
-    message,    ///< between nodes, soon after one of the above or after new output
-    heartbeat,  ///< any other packet between nodes
-    output,     ///< the first event after a line that the node seldom prints
-    time        ///< no event; some are spread over each trial
-};
-inline constexpr std::size_t moment_kinds = 8;
-
-/// Something that has happened at a node.
-struct moment {
-    duration time{0};  ///< from the first step
-    node_id node;
-    moment_kind kind = moment_kind::time;
-    std::string site{};  ///< empty for moment_kind::time
-    node_id peer{};      ///< of a packet
-    /// Equal for the moments of one node with the same peer and type, or the same verb and file.
-    std::uint64_t series = 0;
-};
 
 /// When and where the programs of one trial were active.
 struct measured_trial {

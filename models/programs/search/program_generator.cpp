@@ -22,13 +22,6 @@ constexpr std::uint64_t turns_per_workload = 4;
 constexpr std::size_t origins_max = 16;
 constexpr std::size_t faults_max = 5;
 
-/// TCP undoes these, or turns them into a short delay.
-bool affects_single_packets(fault_kind kind) {
-    return kind == fault_kind::omission || kind == fault_kind::reordering ||
-           kind == fault_kind::duplication || kind == fault_kind::late_copy ||
-           kind == fault_kind::corruption || kind == fault_kind::order;
-}
-
 template <typename Item>
 void keep(std::deque<Item>& items, Item item) {
     items.push_back(std::move(item));
@@ -69,21 +62,17 @@ void program_generator::learn_kinds(const measured_trial& world) {
             usable_rules_.push_back(&rule);
     }
     for (const fault_kind kind : all_fault_kinds()) {
-        const bool has_rule =
-            std::ranges::count(placement_rules(), kind, &placement_rule::kind) != 0;
-        const bool is_drawn_elsewhere = kind == fault_kind::stall ||
-                                        kind == fault_kind::writeback || kind == fault_kind::heal ||
-                                        (has_rule && kind != fault_kind::omission &&
-                                         (kind != fault_kind::disk || plan_.has_only_slow_disks));
-        if (!plan_.allows(kind) || is_drawn_elsewhere) continue;
-        if (affects_single_packets(kind) && nodes_.size() == 1) {
+        const program_role& role = row_of(kind).in_programs;
+        if (!plan_.allows(kind) || !role.has_other_forms(plan_)) continue;
+        if (role.is_hidden_by_tcp && nodes_.size() == 1) {
             skips_packets_ = true;
             continue;
         }
-        const bool has_better_kinds = std::ranges::any_of(
-            usable_rules_,
-            [](const placement_rule* it) { return it->kind != fault_kind::omission; });
-        if (affects_single_packets(kind) && !world.has_datagrams && has_better_kinds) {
+        const bool has_better_kinds =
+            std::ranges::any_of(usable_rules_, [](const placement_rule* it) {
+                return !row_of(it->kind).in_programs.is_hidden_by_tcp;
+            });
+        if (role.is_hidden_by_tcp && !world.has_datagrams && has_better_kinds) {
             skips_packets_ = true;
         } else {
             other_kinds_.push_back(kind);
@@ -139,24 +128,29 @@ bool program_generator::needs_world() {
            !base_.application.parameters.contains("seed");
 }
 
-program_generator::rule_list program_generator::rules_for(
-    std::initializer_list<fault_kind> kinds) const {
+template <typename Field>
+program_generator::rule_list program_generator::rules_with(Field fault_placement::*field,
+                                                           Field value) const {
     rule_list rules = usable_rules_;
-    std::erase_if(rules, [&](const auto* it) { return std::ranges::count(kinds, it->kind) == 0; });
+    std::erase_if(rules, [&](const placement_rule* it) { return it->*field != value; });
     return rules;
 }
 
-bool program_generator::can_place(std::initializer_list<fault_kind> kinds) const {
-    return !rules_for(kinds).empty();
+bool program_generator::is_usable(fault_kind kind) const {
+    return std::ranges::count(usable_rules_, kind, &placement_rule::kind) != 0;
+}
+
+bool program_generator::can_place(fault_shape shape) const {
+    return !rules_with(&fault_placement::shape, shape).empty();
 }
 
 bool program_generator::can_tear_write() const {
-    return has_syncs_ && plan_.allows(fault_kind::writeback) && can_place({fault_kind::crash});
+    return has_syncs_ && plan_.allows(fault_kind::writeback) && is_usable(fault_kind::crash);
 }
 
 bool program_generator::can_fail_together() const {
     return plan_.tolerance > 1 && (plan_.nodes.empty() ? nodes_ : plan_.nodes).size() > 1 &&
-           can_place({fault_kind::kill, fault_kind::crash, fault_kind::freeze, fault_kind::pause});
+           !rules_with(&fault_placement::hits_several_nodes, true).empty();
 }
 
 bool program_generator::is_turn_of_first_start() const {
@@ -168,8 +162,8 @@ std::vector<std::string> program_generator::left_out() const {
     std::vector<std::string> lines;
     for (const placement_rule& rule : placement_rules()) {
         const bool is_drawn =
-            can_place({rule.kind}) || std::ranges::count(other_kinds_, rule.kind) != 0;
-        if (plan_.allows(rule.kind) && !is_drawn && rule.kind != fault_kind::omission)
+            is_usable(rule.kind) || std::ranges::count(other_kinds_, rule.kind) != 0;
+        if (plan_.allows(rule.kind) && !is_drawn && !row_of(rule.kind).in_programs.is_hidden_by_tcp)
             lines.push_back(std::string(row_of(rule.kind).plural) + ", which have no place here");
     }
     if (skips_packets_)
@@ -213,10 +207,9 @@ const moment* program_generator::draw_moment(const placement_rule& rule,
     const auto& choices =
         std::next(by_node.begin(), static_cast<std::ptrdiff_t>(random_.below(by_node.size())))
             ->second;
-    const series_list& all_series =
-        pick_weighted(choices, random_, [&](const auto& it) {
-            return rule.at_moments.at(static_cast<std::size_t>(it.first));
-        }).second;
+    const series_list& all_series = pick_weighted(choices, random_, [&](const auto& it) {
+                                        return rule.at_moments.of(it.first);
+                                    }).second;
     const auto less_used = [&](const auto& items, const auto& key_of) -> decltype(auto) {
         const auto any = [&] {
             return std::next(items.begin(),
@@ -235,7 +228,7 @@ const moment* program_generator::draw_moment(const placement_rule& rule,
                                   ? series.size()
                                   : std::min(series.size(), std::size_t{1} << random_.below(3));
     return less_used(std::span(series).first(count),
-                     [](const moment* it) { return name_hash(it->site); });
+                     [](const moment* it) { return name_hash(it->site.text()); });
 }
 
 bool program_generator::add_fault(const rule_list& rules, const measured_trial& trial,
@@ -288,13 +281,15 @@ schedule program_generator::draw_world() {
     return draft;
 }
 
-schedule program_generator::draw_one(std::initializer_list<fault_kind> kinds) {
+schedule program_generator::draw_one(fault_shape shape) {
     const measured_trial& world = draw_origin();
-    return with_one_fault(rules_for(kinds), world, {world.work_begin, last_moment_of(world)});
+    return with_one_fault(rules_with(&fault_placement::shape, shape), world,
+                          {world.work_begin, last_moment_of(world)});
 }
 
 schedule program_generator::draw_torn_write() {
-    constexpr placement_rule at_syncs{fault_kind::crash, 1, {0, 0, 1, 0, 0, 0, 0, 0}};
+    placement_rule at_syncs{*crash_row.in_programs.placement, fault_kind::crash};
+    at_syncs.at_moments = {.sync = 1};
     constexpr int attempts = 8;
     const measured_trial& world = draw_origin();
     timed_faults faults(application_, world);
@@ -325,14 +320,11 @@ schedule program_generator::draw_other_kind() {
     std::erase_if(actions, [&](const site_action& it) { return it.kind != kind; });
     // The site of a packet that leaves its node has no prefix.
     const auto label_for = [](const site_form& form, const moment& place) {
-        constexpr std::string_view send = " at send ";
-        const std::size_t position = place.site.find(send);
-        if (form.at_node()) return place.site;
+        const site_parts site = place.site.parts();
+        if (form.at_node()) return site.text();
         const bool is_inside =
             place.kind == moment_kind::message || place.kind == moment_kind::heartbeat;
-        return is_inside && position != std::string::npos
-                   ? place.site.substr(position + send.size())
-                   : std::string();
+        return is_inside && site.is_at_send() ? site.message_label() : std::string_view();
     };
     const bool is_at_site = !actions.empty() && random_.chance(2, 3);
     const site_action* const action = is_at_site ? &pick(actions, random_) : nullptr;
@@ -341,7 +333,7 @@ schedule program_generator::draw_other_kind() {
         if (each.time < world.work_begin || each.time > last_moment_of(world) ||
             !plan_.covers(each.node))
             continue;
-        const std::string label = is_at_site ? label_for(*action->form, each) : "";
+        const std::string_view label = is_at_site ? label_for(*action->form, each) : "";
         if (!is_at_site || (!label.empty() && is_site_of(action->form->place, label)))
             places.push_back(&each);
     }
@@ -363,9 +355,9 @@ schedule program_generator::draw_other_kind() {
 schedule program_generator::draw_together() {
     const measured_trial& world = draw_origin();
     timed_faults faults(application_, world);
-    const placement_rule& rule = *pick_weighted(
-        rules_for({fault_kind::kill, fault_kind::crash, fault_kind::freeze, fault_kind::pause}),
-        random_, [](const placement_rule* it) { return it->weight; });
+    const placement_rule& rule =
+        *pick_weighted(rules_with(&fault_placement::hits_several_nodes, true), random_,
+                       [](const placement_rule* it) { return it->weight; });
     const moment* const place =
         draw_moment(rule, world, {world.work_begin, last_moment_of(world)}, faults);
     if (place == nullptr) return finish(faults);
@@ -378,7 +370,7 @@ schedule program_generator::draw_together() {
     const bool ends_together = random_.chance(1, 2);
     std::optional<duration> length = placer_.draw_length(rule.kind);
     for (const node_id each : victims) {
-        placer_.place_step(rule.kind, each, place->time + 1us, length, faults);
+        faults.add_step(place->time + 1us, node_step(rule.kind, each), length);
         if (!ends_together) length = placer_.draw_length(rule.kind);
     }
     return finish(faults);
@@ -422,7 +414,7 @@ schedule program_generator::draw_in_recovery() {
     } else {
         filter.only = node;
     }
-    const rule_list ends = rules_for({fault_kind::kill, fault_kind::crash});
+    const rule_list ends = rules_with(&fault_placement::interrupts_recovery, true);
     if (!add_fault(ends.empty() || random_.chance(1, 3) ? usable_rules_ : ends, origin, filter,
                    faults))
         return draw_any();

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <deque>
-#include <initializer_list>
 #include <map>
 #include <set>
 
@@ -26,7 +25,7 @@ class program_generator {
     /// Call once before each draw.
     [[nodiscard]] bool needs_world();
     [[nodiscard]] bool draws_workloads() const { return application_.draw_workload != nullptr; }
-    [[nodiscard]] bool can_place(std::initializer_list<fault_kind>) const;
+    [[nodiscard]] bool can_place(fault_shape) const;
     [[nodiscard]] bool can_place_any() const { return !usable_rules_.empty(); }
     [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
     [[nodiscard]] bool can_tear_write() const;
@@ -37,8 +36,8 @@ class program_generator {
 
     /// The undisturbed schedule with another seed, and often with varying latencies.
     [[nodiscard]] schedule draw_world();
-    /// One fault of one of these kinds.
-    [[nodiscard]] schedule draw_one(std::initializer_list<fault_kind>);
+    /// One fault of a kind that has this shape.
+    [[nodiscard]] schedule draw_one(fault_shape);
     [[nodiscard]] schedule draw_any();
     /// A power loss during a sync, which keeps a part of the last write.
     [[nodiscard]] schedule draw_torn_write();
@@ -76,7 +75,10 @@ class program_generator {
     void learn_kinds(const measured_trial&);
     /// Whether the assertion is true for the first time, or closer to its goal than ever.
     [[nodiscard]] bool is_progress(const assertion_status&);
-    [[nodiscard]] rule_list rules_for(std::initializer_list<fault_kind>) const;
+    /// The usable rules in which the field has this value.
+    template <typename Field>
+    [[nodiscard]] rule_list rules_with(Field fault_placement::*, Field value) const;
+    [[nodiscard]] bool is_usable(fault_kind) const;
     [[nodiscard]] const measured_trial& draw_origin();
     [[nodiscard]] const moment* draw_moment(const placement_rule&, const measured_trial&,
                                             const moment_filter&, const timed_faults&);

@@ -36,9 +36,9 @@ bool for_programs(const program_generators& all) {
     return all.faults && (*all.faults.*condition)();
 }
 
-template <fault_kind... kinds>
+template <fault_shape shape>
 bool can_place(const program_generators& all) {
-    return all.faults && all.faults->can_place({kinds...});
+    return all.faults && all.faults->can_place(shape);
 }
 
 bool can_stall(const program_generators& all) { return all.stalls && all.stalls->has_places(); }
@@ -50,9 +50,9 @@ schedule of_programs(program_generators& all) {
     return (*all.faults.*draw)();
 }
 
-template <fault_kind... kinds>
+template <fault_shape shape>
 schedule one_of(program_generators& all) {
-    return all.faults->draw_one({kinds...});
+    return all.faults->draw_one(shape);
 }
 
 /// Where other faults act too, trials share much, but only within a world.
@@ -62,21 +62,22 @@ schedule with_stalls(program_generators& all, schedule draft) {
 }
 
 using programs = program_generator;
-using enum fault_kind;
+using enum fault_shape;
 
 // clang-format off
 constexpr std::array shapes_of_programs{
-    // One fault of a program, at a moment of an undisturbed trial.
-    program_shape{"kill", 14, can_place<kill, stop>, one_of<kill, stop>},
-    program_shape{"power loss", 12, can_place<crash>, one_of<crash>},
+    // One fault of a program, at a moment of an undisturbed trial. The row of a kind of fault
+    // names its shape.
+    program_shape{"kill", 14, can_place<kill>, one_of<kill>},
+    program_shape{"power loss", 12, can_place<power_loss>, one_of<power_loss>},
     program_shape{"torn write", 5, for_programs<&programs::can_tear_write>,
                   of_programs<&programs::draw_torn_write>},
-    program_shape{"halt", 14, can_place<freeze, pause>, one_of<freeze, pause>},
-    program_shape{"cut", 10, can_place<partition, omission>, one_of<partition, omission>},
-    program_shape{"slow disk", 8, can_place<disk>, one_of<disk>},
-    program_shape{"connection", 6, can_place<reset, segmentation>, one_of<reset, segmentation>},
-    program_shape{"slow link", 3, can_place<delay>, one_of<delay>},
-    program_shape{"clock jump", 3, can_place<clock>, one_of<clock>},
+    program_shape{"halt", 14, can_place<halt>, one_of<halt>},
+    program_shape{"cut", 10, can_place<cut>, one_of<cut>},
+    program_shape{"slow disk", 8, can_place<slow_disk>, one_of<slow_disk>},
+    program_shape{"connection", 6, can_place<connection>, one_of<connection>},
+    program_shape{"slow link", 3, can_place<slow_link>, one_of<slow_link>},
+    program_shape{"clock jump", 3, can_place<clock_jump>, one_of<clock_jump>},
     program_shape{"other kinds", 6, for_programs<&programs::has_other_kinds>,
                   of_programs<&programs::draw_other_kind>},
     // Several faults of programs.
@@ -113,7 +114,7 @@ class program_shapes final : public shape_table {
         const std::uint64_t seed = search.options.seed;
         if (has_own_clients_ && !search.options.base)
             generators_.faults.emplace(search.app, search.undisturbed, search.plan, seed);
-        if (search.plan.allows(stall))
+        if (search.plan.allows(fault_kind::stall))
             generators_.stalls.emplace(search.app, search.undisturbed, search.plan, seed);
     }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <partita/faults/fault.hpp>
+#include <partita/text/assert.hpp>
 
 #include "actors/generate.hpp"
 
@@ -56,9 +57,11 @@ timed_faults::timed_faults(const application& app, const measured_trial& trial)
 
 void timed_faults::note(fault_kind kind, duration time, std::optional<duration> length,
                         std::vector<node_id> nodes) {
-    const bool restarts =
-        kind == fault_kind::crash || kind == fault_kind::kill || kind == fault_kind::stop;
-    if (restarts && length) restarts_[nodes.front()] = time + *length;
+    PARTITA_ASSERT(time >= duration{0} && (!length || *length >= duration{0}));
+    if (row_of(kind).impact == node_impact::ends && length) {
+        PARTITA_ASSERT(!nodes.empty());
+        restarts_[nodes.front()] = time + *length;
+    }
     if (!row_of(kind).makes_faulty) nodes.clear();
     faults_.push_back({time, length ? time + *length : duration::max(), std::move(nodes)});
     last_begin_ = std::max(last_begin_, time);
@@ -76,9 +79,19 @@ void timed_faults::add_step(duration time, const fault_step& words,
 }
 
 void timed_faults::add_deviation(duration time, deviation line, std::optional<duration> length) {
-    const std::string& site = line.site.text();
-    note(parse_action(line).value().kind, time, length, {node_id(site.substr(0, site.find(' ')))});
+    const auto action = parse_action(line);
+    PARTITA_ASSERT(action.has_value());
+    note(action->kind, time, length, {node_id(line.site.parts().node())});
     deviations_.push_back(std::move(line));
+}
+
+void timed_faults::add(placed_fault fault) {
+    for (deviation& each : fault.details) add_detail(std::move(each));
+    if (auto* const line = std::get_if<deviation>(&fault.line)) {
+        add_deviation(fault.time, std::move(*line), fault.length);
+    } else {
+        add_step(fault.time, std::get<fault_step>(fault.line), fault.length);
+    }
 }
 
 std::set<node_id> timed_faults::faulty_at(duration time) const {

@@ -23,6 +23,8 @@ class timed_faults {
     void add_step(duration time, const fault_step&, std::optional<duration> length);
     /// `time` is that of its site, and `length` how long its effect lasts.
     void add_deviation(duration time, deviation, std::optional<duration> length);
+    /// A step or a deviation, with its details.
+    void add(placed_fault);
     /// For a line that only changes the effect of another.
     void add_detail(deviation line) { deviations_.push_back(std::move(line)); }
 

@@ -9,7 +9,7 @@ namespace {
 class request_site final : public site {
    public:
     explicit request_site(const std::string& label)
-        : site(site_id_of(label), message_in_label(label)->ordinal), label_(label) {}
+        : site(site_id_of(label), site_parts(label).ordinal()), label_(label) {}
     void spell(std::string& out) const override { out += label_; }
 
    private:

@@ -83,7 +83,7 @@ std::optional<std::string> packet_requests::packet_label(std::string_view reques
 }
 
 bool names_request(const site_label& site) {
-    const auto message = message_in_label(site.text());
+    const auto message = site.parts().message();
     return message && (message->is_quoted || message->name.find(' ') == std::string_view::npos) &&
            std::ranges::count(packet_types, message->name) == 0;
 }
@@ -96,7 +96,7 @@ bool names_request(const application& app, const schedule& input) {
 schedule with_request_sites(const application& app, schedule input, const trace& log) {
     const packet_requests requests(app, log);
     for (deviation& each : input.deviations) {
-        const auto packet = message_in_label(each.site.text());
+        const auto packet = each.site.parts().message();
         if (!packet || each.action == "omit") continue;
         const std::span<const request_part> parts = requests.in(*packet);
         auto part = std::ranges::find_if(parts, [&](auto& it) { return is_site_for(it, *packet); });

@@ -45,7 +45,7 @@ class actor_fault_rules final : public fault_rules {
                                       const std::string&) const override {
         return std::nullopt;
     }
-    bool is_worth_drawing(const site_action&, std::string_view,
+    bool is_worth_drawing(const site_action&, const site_parts&,
                           std::span<const node_id>) const override {
         return true;
     }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <partita/faults/fault_row.hpp>
 #include <partita/faults/program_faults.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/sim/event_groups.hpp>
@@ -59,16 +60,14 @@ class behaviour_meter final : public observer {
     }
 
     /// Buckets counts by powers of two, as fuzzers do for edges (Zalewski, AFL). Call once.
-    [[nodiscard]] trial_tally take_tally(const program_fault_counts& programs) {
+    [[nodiscard]] trial_tally take_tally(const program_faults& programs) {
         constexpr std::uint64_t bucket_max = 7;
         // The machine keeps running, so these have no events of their own kind.
-        tally_.effects[trial_tally::killed] = programs.kills;
-        tally_.effects[trial_tally::stopped] = programs.stops;
-        tally_.effects[trial_tally::restarted] += programs.starts;
-        tally_.effects[trial_tally::frozen] = programs.freezes;
-        tally_.effects[trial_tally::reset] = programs.resets;
-        tally_.effects[trial_tally::segmented] = programs.segmentations;
-        tally_.effects[trial_tally::stalled] = programs.stalls;
+        for (const fault_kind kind : all_fault_kinds()) {
+            if (const std::uint32_t total = programs.count_of(kind); total != 0)
+                tally_.effects.at(effect_index_of(kind)) = total;
+        }
+        tally_.effects[trial_tally::restarted] += programs.starts();
         tally_.events = static_cast<std::uint32_t>(causes_.size());
         for (const std::uint64_t each : shapes_) {
             const auto width = static_cast<std::uint64_t>(std::bit_width(*counts_.find(each)));

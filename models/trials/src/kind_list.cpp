@@ -49,8 +49,7 @@ result<std::vector<duration>> sizes_in(const std::string& list, fault_kind kind)
     if (row_of(kind).sizes.empty())
         return fail(error_code::bad_input, "expected no sizes: faults of that kind have none");
     const bool is_crash = kind == fault_kind::crash;
-    const bool may_be_permanent = is_crash || kind == fault_kind::partition ||
-                                  kind == fault_kind::kill || kind == fault_kind::stop;
+    const bool may_be_permanent = row_of(kind).may_be_permanent;
     std::vector<duration> sizes;
     std::istringstream words(list);
     for (std::string word; std::getline(words, word, '+');) {

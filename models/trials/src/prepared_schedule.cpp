@@ -120,9 +120,7 @@ result<prepared_step> prepare_command(const prepared_schedule& base, const comma
     return prepared_step{prepared_command{definition, request, target, to_text(request)}};
 }
 
-std::string node_of_site(const site_label& site) {
-    return site.text().substr(0, site.text().find(' '));
-}
+std::string node_of_site(const site_label& site) { return std::string(site.parts().node()); }
 
 /// Checks that a deviation applies to the application, and the rewrite or custom fault it names.
 result<void> resolve_action(const prepared_schedule& base, const site_label& site,
@@ -205,7 +203,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
         if (entry->form->at_node() && row_of(entry->kind).makes_faulty)
             output.faulty.emplace_back(node_of_site(each.site));
         if (entry->kind == fault_kind::stall)
-            output.stalls.push_back(*parse_thread_site(each.site.text()));
+            output.stalls.push_back(*thread_site_of(each.site.parts()));
         output.after_others = output.after_others || depends_on_other_node(each);
         output.decisions.push_back(output.actions.add(*entry, each.site));
     }

@@ -245,7 +245,7 @@ class trial_run final : private venue, private trial_control {
     }
 
     void fill_tally(outcome& report) {
-        report.tally = meter_->take_tally(nemesis_.programs().counts());
+        report.tally = meter_->take_tally(nemesis_.programs());
         report.tally.time = world_.now().time_since_epoch();
         const std::vector<command_definition>& commands = schedule_.application->commands;
         report.tally.commands.resize(commands.size());

@@ -17,11 +17,24 @@
 #include <partita/runtime/random_source.hpp>
 #include <partita/schedules/chooser.hpp>
 
-/// The definition of a fault kind. No field has a default, so omitting one is a compile error.
+/// The definition of a fault kind. A row that omits a field does not compile.
 namespace partita {
+
+namespace detail {
+/// The default of a field that each row must state. The conversion is not constexpr, so a constinit
+/// row that uses it is an error with every compiler.
+struct unstated_field {
+    template <typename Field>
+    operator Field() const {  // NOLINT(google-explicit-constructor): initialises any field
+        return Field{};
+    }
+};
+inline constexpr unstated_field unstated;
+}  // namespace detail
 
 class machine_port;
 class nemesis;
+struct fault_placement;
 struct read_fault;
 struct search_gap;
 class node;
@@ -158,6 +171,7 @@ enum class site_place : std::uint8_t {
 };
 /// Whether `label`, such as `n1 at sync db #3`, names a site of this kind.
 [[nodiscard]] bool is_site_of(site_place, std::string_view label);
+[[nodiscard]] bool is_site_of(site_place, const site_parts&);
 /// Whether it is placed after, or waits for, an event of another node.
 [[nodiscard]] bool depends_on_other_node(const deviation&);
 
@@ -196,26 +210,97 @@ struct fault_draw {
     const std::vector<fault_step>& custom;  ///< drawn from the application's faults
 };
 
+/// What a fault does to the code that its node runs.
+enum class node_impact : std::uint8_t {
+    none,
+    halts,  ///< the code continues when the fault ends
+    ends,   ///< the node or its program loses its memory, and `restart` starts it again
+};
+
+/// The kind that a shrink of programs tries in place of a fault. A system that should survive the
+/// fault should also survive this one. It must not lead back, or a shrink would not end.
+struct milder_fault {
+    fault_kind kind = detail::unstated;
+    /// The line of the milder kind at the same site.
+    deviation (*at_site)(const deviation&) = detail::unstated;
+    /// Whether only the harsher fault prevents the send or the disk operation at its site.
+    bool lets_event_complete = detail::unstated;
+};
+
+/// How reports count a fault that has no trace event of its own; see program_faults::count().
+struct fault_effect {
+    std::string_view key = detail::unstated;  ///< in JSON
+    std::string_view singular = detail::unstated;
+    std::string_view plural = detail::unstated;
+};
+
+/// How an explanation describes such a fault: the name of the node goes between the two parts.
+struct fault_sentence {
+    std::string_view reason;  ///< of the trace event: the name of a step, or a verb
+    std::string_view before_node;
+    std::string_view after_node;
+};
+
+/// When searches of programs use a kind of fault.
+enum class program_use : std::uint8_t {
+    never,       ///< it cannot act on programs
+    on_request,  ///< if the user names it
+    usual,       ///< a random search also draws it by default
+    basic,       ///< an exhaustive search also tries one by default
+};
+
+/// The role of a kind of fault in searches of programs.
+struct program_role {
+    program_use use = detail::unstated;
+    /// Whether it affects single packets. TCP undoes that, or turns it into a short delay.
+    bool is_hidden_by_tcp = detail::unstated;
+    /// See placement.hpp. Null: no shape places it at the moments of a trial.
+    const fault_placement* placement = detail::unstated;
+    /// Whether the shape `other kinds` draws it from its forms, because no other shape draws all
+    /// that the plan allows.
+    bool (*has_other_forms)(const fault_plan&) = detail::unstated;
+};
+
 /// The complete definition of one fault kind.
 struct fault_row {
-    std::string_view plural;          ///< `omissions`
-    bool usual;                       ///< see usual_fault_kinds
-    bool makes_faulty;                ///< its nodes count against the plan's tolerance
-    bool needs_program;               ///< it affects only nodes that have a machine_port
-    std::string_view scope;           ///< what a search applies it to, if not obvious
-    std::span<const duration> sizes;  ///< see fault_plan::sizes
-    std::span<const window_form> windows;
-    std::span<const site_form> sites;
+    std::string_view plural = detail::unstated;  ///< `omissions`
+    bool usual = detail::unstated;               ///< see usual_fault_kinds
+    bool makes_faulty = detail::unstated;        ///< its nodes count against the plan's tolerance
+    bool needs_program = detail::unstated;       ///< it affects only nodes that have a machine_port
+    std::string_view scope = detail::unstated;   ///< what a search applies it to, if not obvious
+    std::span<const duration> sizes = detail::unstated;  ///< see fault_plan::sizes
+    std::span<const window_form> windows = detail::unstated;
+    std::span<const site_form> sites = detail::unstated;
     /// What an exhaustive search with this plan leaves out, apart from other sizes; see gaps.hpp.
-    std::vector<search_gap> (*gaps)(const fault_plan&);
+    std::vector<search_gap> (*gaps)(const fault_plan&) = detail::unstated;
     /// Draws a fault step for the target node, or nullopt if this kind has none.
-    std::optional<fault_step> (*draw)(const fault_draw&);
+    std::optional<fault_step> (*draw)(const fault_draw&) = detail::unstated;
+
+    node_impact impact = detail::unstated;
+    /// Whether its steps lose messages, so that a shrink can try the loss of one in their place.
+    bool loses_messages = detail::unstated;
+    bool may_be_permanent = detail::unstated;  ///< whether a plan may give it the size 0
+    /// Whether an exhaustive search bounds it by default, because each such fault can cause new
+    /// sites for it, or its subsets are too many.
+    bool needs_bound = detail::unstated;
+    const milder_fault* milder = detail::unstated;  ///< may be null
+    /// The kinds whose effects on a program it has too. A bug that needs one explains its failure.
+    std::span<const fault_kind> includes = detail::unstated;
+    const fault_effect* effect = detail::unstated;  ///< null: the events that it causes are counted
+    std::span<const fault_sentence> sentences = detail::unstated;
+    program_role in_programs = detail::unstated;
 };
 
 #define PARTITA_DECLARE_ROW(name) extern const fault_row name##_row;
 PARTITA_FAULTS(PARTITA_DECLARE_ROW)
 #undef PARTITA_DECLARE_ROW
 [[nodiscard]] const fault_row& row_of(fault_kind);
+/// Whether `kind` is `other`, or its row includes that.
+[[nodiscard]] bool includes_kind(fault_kind kind, fault_kind other);
+/// The index of the kind's count in trial_tally::effects. Requires: its row has an effect.
+[[nodiscard]] std::size_t effect_index_of(fault_kind);
+/// Null if no row has a sentence for that trace_event::reason.
+[[nodiscard]] const fault_sentence* find_fault_sentence(std::string_view reason);
 /// Steps that end several faults: `heal`, `resolve_all`, ...
 extern const std::span<const window_form> lifting_forms;
 
@@ -225,6 +310,8 @@ extern const std::span<const window_form> lifting_forms;
 [[nodiscard]] std::vector<deviation> nothing_weaker(const fault_arguments&, const site_label&,
                                                     const site_label&);
 [[nodiscard]] std::vector<search_gap> no_gaps(const fault_plan&);
+[[nodiscard]] bool in_every_plan(const fault_plan&);
+[[nodiscard]] bool in_no_plan(const fault_plan&);
 [[nodiscard]] bool fits_every_message(const fault_arguments&, const passing&);
 /// Returns one set of arguments for each size of `kind` in the plan.
 template <fault_kind kind>

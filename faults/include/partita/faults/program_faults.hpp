@@ -1,15 +1,17 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <set>
 
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/machine_port.hpp>
 
 namespace partita {
 
 struct nemesis_environment;
 
-/// How often the faults of programs have taken effect in a trial.
+/// The counts of program_faults under their older names.
 struct program_fault_counts {
     std::uint32_t kills = 0;
     std::uint32_t stops = 0;
@@ -44,14 +46,24 @@ class program_faults {
     /// Requires: the action fits the packet at that node's machine.
     void alter_stream(node_id, stream_action, const envelope& packet, std::uint64_t bytes);
 
-    void count_stall() { ++counts_.stalls; }
-    [[nodiscard]] const program_fault_counts& counts() const { return counts_; }
+    /// Call when a fault has taken effect. Requires: its row has a fault_effect.
+    void count(fault_kind);
+    [[nodiscard]] std::uint32_t count_of(fault_kind kind) const {
+        return counts_.at(static_cast<std::size_t>(kind));
+    }
+    /// How often a program has started again after a fault had ended it.
+    [[nodiscard]] std::uint32_t starts() const { return starts_; }
+
+    // Older names.
+    void count_stall() { count(fault_kind::stall); }
+    [[nodiscard]] program_fault_counts counts() const;
 
    private:
     const nemesis_environment& environment_;
     std::set<node_id> ended_;
     std::set<node_id> frozen_;
-    program_fault_counts counts_;
+    std::array<std::uint32_t, fault_kinds> counts_{};
+    std::uint32_t starts_ = 0;
 };
 
 }  // namespace partita

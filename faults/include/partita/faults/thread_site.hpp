@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include <partita/schedules/site.hpp>
+
 namespace partita {
 
 /// The parts of `db thread 3 at munmap #2`, or of `db at sell+0x1c #1` for the visits of all
@@ -17,6 +19,7 @@ struct thread_site {
 };
 
 /// Returns nothing for a label of another form.
+[[nodiscard]] std::optional<thread_site> thread_site_of(const site_parts&);
 [[nodiscard]] std::optional<thread_site> parse_thread_site(std::string_view label);
 [[nodiscard]] std::string to_text(const thread_site&);
 

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include <partita/faults/plan.hpp>
 #include <partita/schedules/label_list.hpp>
 #include <partita/schedules/schedule.hpp>
 
@@ -21,11 +22,14 @@ namespace partita {
                                            const std::vector<std::string>& lost,
                                            const std::vector<std::string>& late = {});
 
-/// For nodes that run programs: schedules with a kill in place of one crash, or a freeze in place
-/// of one pause. `sites` are those of the trial of `base`. No result of weaker() turns a kill or a
-/// freeze back, so alternating the two functions terminates.
+/// For nodes that run programs: schedules with fault_row::milder in place of one fault, such as a
+/// kill for a crash. `sites` are those of the trial of `base`. No result of weaker() turns a milder
+/// kind back, so alternating the two functions terminates.
 [[nodiscard]] std::vector<schedule> milder_for_programs(const schedule& base,
                                                         const label_list& sites);
+
+/// The plan, which also allows the milder kinds of its kinds.
+[[nodiscard]] fault_plan with_milder_kinds(fault_plan);
 
 /// Whether a step or a deviation can crash a node.
 [[nodiscard]] bool has_crash(const schedule&);

@@ -59,14 +59,14 @@ class plan_filter {
     bool allows(const deviation& each) {
         const auto action = parse_action(each);
         if (!action) return false;
-        const auto words = words_in(each.site.text());
+        const site_parts site = each.site.parts();
         std::vector<node_id> victims;
         if (action->form->at_node() && row_of(action->kind).makes_faulty) {
-            victims.emplace_back(words[0]);
+            victims.emplace_back(site.node());
             for (const auto& group : action->arguments.groups)
                 victims.insert(victims.end(), group.begin(), group.end());
-        } else if (!plan_.covers(node_id(words[0])) &&
-                   (action->form->at_node() || !plan_.covers(node_id(words[2])))) {
+        } else if (!plan_.covers(node_id(site.node())) &&
+                   (action->form->at_node() || !plan_.covers(node_id(site.event_node())))) {
             return false;
         }
         if (action->kind == fault_kind::crash && !crash_sites_.insert(each.site.text()).second)

@@ -187,7 +187,7 @@ class schedule_generator {
     [[nodiscard]] step draw_wait();
     [[nodiscard]] step draw_wait(std::int64_t min_ms, std::int64_t max_ms);
     [[nodiscard]] std::vector<node_id> shuffled_nodes();
-    [[nodiscard]] bool may_affect(std::string_view label) const;
+    [[nodiscard]] bool may_affect(const site_parts&) const;
     [[nodiscard]] std::vector<step> draw_scene(const kind_list&);
     void run_on_several_nodes(command, std::vector<step>& steps);
     [[nodiscard]] std::optional<fault_step> draw_fault(const kind_list&,

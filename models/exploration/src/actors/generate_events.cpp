@@ -1,6 +1,7 @@
 // Random schedules that vary an earlier trial, and the trials that they start from.
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include <partita/runtime/channel_options.hpp>
@@ -11,13 +12,6 @@
 namespace partita::detail {
 namespace {
 
-/// Returns the word before the ordinal: `commit` in `receive commit #1`.
-std::string_view type_in(std::string_view label) {
-    const std::size_t ordinal = label.rfind(' ');
-    const std::size_t type = label.rfind(' ', ordinal - 1);
-    return label.substr(type + 1, ordinal - type - 1);
-}
-
 /// Picks a label that satisfies `is_wanted`. The message type or file is picked first, so a rare
 /// type is as likely as a heartbeat.
 template <typename Labels, typename Wanted>
@@ -25,8 +19,9 @@ std::optional<std::string_view> draw_label(const Labels& labels, random_source& 
                                            const Wanted& is_wanted) {
     std::vector<std::pair<std::string_view, std::vector<std::string_view>>> types;
     for (const std::string_view label : labels) {
-        if (!is_wanted(label)) continue;
-        const std::string_view type = type_in(label);
+        const site_parts site(label);
+        if (!is_wanted(site)) continue;
+        const std::string_view type = site.type();
         const auto match =
             std::ranges::find_if(types, [&](const auto& each) { return each.first == type; });
         auto& bucket = match == types.end() ? types.emplace_back(type, 0).second : match->second;
@@ -50,16 +45,14 @@ std::size_t size_of(const schedule& input) { return input.steps.size() + input.d
 }  // namespace
 
 std::vector<std::string_view> events_after(std::string_view message, const label_list& sites) {
-    const std::string target = words_in(message)[2];
-    const std::string arrival_prefix = "-> " + target + " ";
-    const std::string timer_prefix = target + " at timer ";
+    const std::string_view target = site_parts(message).event_node();
     std::vector<std::string_view> events;
     bool is_sent = false;
     for (const std::string_view label : sites) {
-        const bool is_later = std::exchange(is_sent, is_sent || label == message);
-        const bool is_message = is_site_of(site_place::arriving, label) &&
-                                label.substr(label.find(' ') + 1).starts_with(arrival_prefix);
-        if (is_later && (is_message || label.starts_with(timer_prefix))) events.push_back(label);
+        if (!std::exchange(is_sent, is_sent || label == message)) continue;
+        const site_parts site(label);
+        const bool is_event = is_site_of(site_place::arriving, site) || site.verb() == "timer";
+        if (is_event && site.event_node() == target) events.push_back(label);
     }
     return events;
 }
@@ -104,22 +97,24 @@ schedule schedule_generator::draw_split() {
 }
 
 bool schedule_generator::is_application_message(std::string_view label) const {
-    return is_site_of(site_place::leaving, label) &&
-           label.find("monitor_request #") == label.npos && may_affect(label);
+    const site_parts site(label);
+    return is_site_of(site_place::leaving, site) && !site.type().ends_with("monitor_request") &&
+           may_affect(site);
 }
 
 /// Groups the first messages that differ only in their destination, in the order of the trial.
 std::vector<std::vector<std::string_view>> schedule_generator::broadcasts_in(
     const tried_schedule& origin) const {
     constexpr std::size_t broadcasts_max = 24;
-    std::map<std::vector<std::string>, std::size_t> positions;
+    std::map<std::tuple<std::string_view, std::string_view, std::uint64_t>, std::size_t> positions;
     std::vector<std::vector<std::string_view>> broadcasts;
     for (const std::string_view label : origin.sites) {
         if (broadcasts.size() == broadcasts_max) break;
         if (!is_application_message(label)) continue;
-        std::vector<std::string> words = words_in(label);
-        words[2].clear();  // the destination
-        const auto [entry, is_new] = positions.try_emplace(std::move(words), broadcasts.size());
+        const auto sent = site_parts(label).message();
+        if (!sent) continue;
+        const auto [entry, is_new] =
+            positions.try_emplace({sent->source, sent->name, sent->ordinal}, broadcasts.size());
         if (is_new) broadcasts.emplace_back();
         // A message is a site when it leaves and when it arrives.
         std::vector<std::string_view>& labels = broadcasts[entry->second];
@@ -203,14 +198,14 @@ schedule schedule_generator::draw_after_crash() {
         if (std::ranges::any_of(draft.deviations, is_here)) crash_site = label;
     }
     if (crash_site.empty()) return draft;  // its label was thinned out
-    const std::string_view node = crash_site.substr(0, crash_site.find(' ') + 1);
+    const std::string_view node = site_parts(crash_site).node();
     const bool is_at_peer = nodes_.size() > 1 && random_.chance(1, 2);
     // The node's own sites begin with its recovery, however long it was down.
     label_list later;
     std::uint64_t room = std::uint64_t{4} << random_.below(reach_bits_max);
     bool has_crashed = false;
     for (const std::string_view label : origin.sites) {
-        if (has_crashed && room > 0 && label.starts_with(node) != is_at_peer) {
+        if (has_crashed && room > 0 && (site_parts(label).node() == node) != is_at_peer) {
             later.push_back(label);
             --room;
         }
@@ -234,23 +229,19 @@ bool schedule_generator::is_turn_of_local_waits() const {
 
 /// Lets a few later events overtake a local event of an earlier trial without deviations.
 schedule schedule_generator::draw_local_wait() {
-    constexpr std::string_view after = " after ";
     constexpr std::uint64_t events_max = 4;
     const tried_schedule& origin = pick(recent_.all, random_);
     // A message to self is a site of the earlier trial only as `NODE after EVENT`.
-    const auto event_in = [&](std::string_view label) {
-        const std::size_t position = label.find(after);
-        return position == label.npos ? "" : label.substr(position + after.size());
-    };
-    const auto site = draw_label(origin.sites, random_, [&](std::string_view label) {
-        const std::string_view event = event_in(label);
+    const auto site = draw_label(origin.sites, random_, [&](const site_parts& label) {
+        if (label.relation() != site_relation::after) return false;
+        const site_parts event(label.event());
         return is_site_of(site_place::local, event) && may_affect(event) &&
-               plan_.covers(node_id(event.substr(0, event.find(' '))));
+               plan_.covers(node_id(event.node()));
     });
     schedule draft = origin.schedule;
     if (!site) return draft;
     const std::string events = std::to_string(1 + random_.below(events_max));
-    draft.deviations.push_back({"hold", site_label(event_in(*site)), {"past", events}});
+    draft.deviations.push_back({"hold", site_label(site_parts(*site).event()), {"past", events}});
     return canonical(std::move(draft));
 }
 
@@ -291,9 +282,8 @@ schedule schedule_generator::draw_around_base() {
 }
 
 /// Whether the plan allows faults at the site. It may exclude membership messages.
-bool schedule_generator::may_affect(std::string_view label) const {
-    static const std::string membership = " on " + std::string(membership_channel.name) + " ";
-    return plan_.membership || label.find(membership) == label.npos;
+bool schedule_generator::may_affect(const site_parts& site) const {
+    return plan_.membership || site.channel() != membership_channel.name;
 }
 
 void schedule_generator::add_deviation(const kind_list& kinds, const tried_schedule& origin,
@@ -310,14 +300,14 @@ void schedule_generator::add_deviation(fault_kind kind, const label_list& sites,
     }
     if (actions.empty()) return;
     site_action action = *pick(actions, random_);
-    const auto site = draw_label(sites, random_, [&](std::string_view label) {
+    const auto site = draw_label(sites, random_, [&](const site_parts& label) {
         return is_site_of(action.form->place, label) && may_affect(label) &&
                system_.faults->is_worth_drawing(action, label, nodes_);
     });
     if (!site) return;
     if (action.form->argument == fault_word::event) {
         const auto event = draw_label(events_after(*site, origin.sites), random_,
-                                      [](std::string_view) { return true; });
+                                      [](const site_parts&) { return true; });
         action.arguments.text = event && !random_.chance(1, 8) ? std::string(*event) : "quiet";
     }
     if (action.form->place == site_place::arriving && action.form->argument == fault_word::bit)

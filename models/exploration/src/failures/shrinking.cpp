@@ -70,13 +70,6 @@ bool fits_plan(const fault_plan& plan, const schedule& input) {
     });
 }
 
-/// A system that should survive a power loss should also survive a kill.
-fault_plan with_milder_kinds(fault_plan plan) {
-    if (plan.allows(fault_kind::crash)) (void)plan.allow(fault_kind::kill);
-    if (plan.allows(fault_kind::pause)) (void)plan.allow(fault_kind::freeze);
-    return plan;
-}
-
 /// Adds variants without one command and with lower ordinals in the deviations, because the
 /// ordinals also counted that command's messages and writes.
 void add_without_commands(const schedule& failing, std::vector<schedule>& output) {

@@ -61,7 +61,7 @@ void stall_generator::learn(const schedule& input, const trial_report& report) {
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
         if (each.action != "stall" || index >= report.met.size() || !report.met[index]) continue;
-        const thread_site site = parse_thread_site(each.site.text()).value();
+        const thread_site site = thread_site_of(each.site.parts()).value();
         used_.emplace(site.node, site.place);
     }
 }

@@ -33,6 +33,10 @@ class request_reader {
     [[nodiscard]] virtual std::vector<request_part> read(node_id source, node_id destination,
                                                          const message_type&,
                                                          std::span<const std::byte> payload) = 0;
+    /// The TCP connection of the packet read last. They count from 1 in a trial; 0: none.
+    [[nodiscard]] virtual std::uint32_t last_connection() const { return 0; }
+    /// Allows the reader to leave request_part::text empty, which is faster.
+    virtual void omit_texts() {}
 };
 
 }  // namespace partita

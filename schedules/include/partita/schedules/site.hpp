@@ -50,6 +50,89 @@ class site_hasher {
 /// and tabs); every word `#n` counts as an ordinal, not only the last.
 [[nodiscard]] site_id site_id_of(std::string_view label);
 
+/// A label that ends in a message, such as `n2 after n1 -> n2 "POST /charges" #1`, in parts.
+struct message_label_parts {
+    std::string_view place;        ///< `n2 after `; empty for the message itself
+    std::string_view source;       ///< `n1`
+    std::string_view destination;  ///< `n2`
+    std::string_view name;         ///< `POST /charges`, or all words of a channel and a type
+    std::uint64_t ordinal = 0;
+    bool is_quoted = false;  ///< the name of a request with blanks has quotes in its label
+};
+
+/// How a label relates its first node to its event.
+enum class site_relation : std::uint8_t {
+    none,       ///< `n1 -> n2 commit #1`: the event itself
+    at,         ///< `n2 at sync db #3`: just before an event of the node
+    after,      ///< `n2 after n1 -> n2 commit #1`: just after an event of any node
+    in_thread,  ///< `n2 thread 3 at munmap #2`
+};
+
+/// The parts of a label. This is the only parser of labels. It refers to the text and allocates
+/// nothing, so a search can apply it to each label of a trial. A part that the label lacks is
+/// empty.
+class site_parts {
+   public:
+    site_parts() = default;
+    /// Expects single blanks between words. Any text is safe, but its parts may mean nothing.
+    explicit site_parts(std::string_view label);
+
+    [[nodiscard]] std::string_view text() const { return text_; }
+    /// All words but the last. The sites of one stem differ only in their ordinal.
+    [[nodiscard]] std::string_view stem() const { return text_.substr(0, layout_.stem_end); }
+    /// 0 if the last word is not an ordinal.
+    [[nodiscard]] std::uint64_t ordinal() const;
+    /// The label with another ordinal.
+    [[nodiscard]] std::string with_ordinal(std::uint64_t) const;
+
+    /// The node of the site. For a message itself, that is its source.
+    [[nodiscard]] std::string_view node() const { return text_.substr(0, layout_.node_end); }
+    [[nodiscard]] site_relation relation() const { return layout_.relation; }
+    /// What follows `at` or `after`, with the ordinal; the whole label if it has neither word.
+    [[nodiscard]] std::string_view event() const { return text_.substr(layout_.event_begin); }
+    /// The node that handles the event: for a message itself, that is its destination.
+    [[nodiscard]] std::string_view event_node() const;
+
+    /// What follows `at`, without the ordinal: `munmap`, `return from read`, `sync db`.
+    [[nodiscard]] std::string_view place() const;
+    /// The first word of the place: `send`, `timer`, `sync`.
+    [[nodiscard]] std::string_view verb() const;
+    /// The other words of the place. For an operation of a disk, that is its file.
+    [[nodiscard]] std::string_view object() const;
+    /// The N of `thread N`. 0 if the label names none, or N is not a number.
+    [[nodiscard]] std::uint32_t thread() const;
+
+    [[nodiscard]] bool names_message() const { return layout_.arrow != 0; }
+    [[nodiscard]] std::optional<message_label_parts> message() const;
+    /// The label of the message itself: `n1 -> n2 commit #1` of `n2 at receive n1 -> n2 commit #1`.
+    [[nodiscard]] std::string_view message_label() const;
+    /// The direction: whether the label is `NODE at send MESSAGE`, or `NODE at receive MESSAGE`.
+    [[nodiscard]] bool is_at_send() const { return names_message() && verb() == "send"; }
+    [[nodiscard]] bool is_at_receive() const { return names_message() && verb() == "receive"; }
+    /// The other end of the message that the node sends or receives.
+    [[nodiscard]] std::string_view peer() const;
+    /// The word after `on`.
+    [[nodiscard]] std::string_view channel() const;
+    /// The name of a request in quotes, or else the word before the ordinal: the type of a message
+    /// or a timer, or a file.
+    [[nodiscard]] std::string_view type() const;
+
+   private:
+    friend class site_label;
+    /// Offsets into the text, which stay valid when a site_label moves.
+    struct layout {
+        std::uint32_t node_end = 0;
+        std::uint32_t event_begin = 0;
+        std::uint32_t arrow = 0;  ///< of the first ` -> `; 0 if there is none
+        std::uint32_t stem_end = 0;
+        site_relation relation = site_relation::none;
+    };
+    site_parts(std::string_view text, const layout& offsets) : text_(text), layout_(offsets) {}
+
+    std::string_view text_;
+    layout layout_;
+};
+
 /// The name of a site, stable across edits of the program: words that describe an event, then its
 /// ordinal among equal events. A label is never a position in a global sequence (execution
 /// indexing, Meiklejohn et al., arXiv 2209.08740).
@@ -66,6 +149,11 @@ class site_label {
 
     [[nodiscard]] const std::string& text() const { return text_; }
     [[nodiscard]] site_id id() const { return id_; }
+    [[nodiscard]] bool empty() const { return text_.empty(); }
+    /// The label was parsed when it was made. The result refers to this object.
+    [[nodiscard]] site_parts parts() const {
+        return empty() ? site_parts() : site_parts(text_, layout_);
+    }
 
     friend bool operator==(const site_label& left, const site_label& right) {
         return left.text_ == right.text_;
@@ -77,18 +165,10 @@ class site_label {
    private:
     std::string text_;
     site_id id_;
+    site_parts::layout layout_;
 };
 
-/// A label that ends in a message, such as `n2 after n1 -> n2 "POST /charges" #1`, in parts.
-struct message_label_parts {
-    std::string_view place;        ///< `n2 after `; empty for the message itself
-    std::string_view source;       ///< `n1`
-    std::string_view destination;  ///< `n2`
-    std::string_view name;         ///< `POST /charges`, or all words of a channel and a type
-    std::uint64_t ordinal = 0;
-    bool is_quoted = false;  ///< the name of a request with blanks has quotes in its label
-};
-/// The result refers to `label`. Nothing if it names no message.
+/// The same as site_parts::message().
 [[nodiscard]] std::optional<message_label_parts> message_in_label(std::string_view label);
 /// The label with another message between the same nodes. Quotes a name with blanks.
 [[nodiscard]] std::string with_message(const message_label_parts&, std::string_view name,

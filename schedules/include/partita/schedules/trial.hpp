@@ -87,17 +87,28 @@ struct output_mark {
     std::chrono::nanoseconds time{0};
 };
 
+/// What the label of a packet's site does not show.
+struct site_traffic {
+    /// A digest of the name of its first request or reply, without numbers. 0: it carries none.
+    std::uint32_t request = 0;
+    std::uint32_t connection = 0;  ///< see request_reader::last_connection()
+};
+
 /// When things happened in a trial of programs. Times count from the beginning of the first step.
 struct trial_timeline {
     std::vector<std::chrono::nanoseconds> site_times;  ///< of trial_report::sites
     std::vector<output_mark> lines;
+    /// Of trial_report::sites. Empty unless the application reads requests.
+    std::vector<site_traffic> traffic{};
 };
 
 /// Statistics of a trial, for guided search and its summary.
 struct trial_tally {
     /// Distinct digests of adjacent events.
     std::vector<std::uint32_t> behaviours;
-    /// Direct and indirect effects of faults; indexes `effects`.
+    /// Direct and indirect effects of faults; indexes `effects`. The first are kinds of trace
+    /// events. From `killed` on they follow the table of faults, whose later rows need no name
+    /// here; see effect_index_of().
     enum effect : std::uint8_t {
         lost,
         late,
@@ -114,8 +125,10 @@ struct trial_tally {
         segmented,
         stalled
     };
-    static constexpr std::size_t effect_count = stalled + 1;
-    std::array<std::uint32_t, effect_count> effects{};
+    static constexpr std::size_t effect_count = stalled + 1;  ///< of those with a name
+    static constexpr std::size_t event_effect_count = killed;
+    static constexpr std::size_t effects_max = 24;
+    std::array<std::uint32_t, effects_max> effects{};
     /// For each command of the application, in order: counts of ok, failed and unknown outcomes.
     std::vector<std::array<std::uint32_t, 3>> commands;
     std::chrono::nanoseconds slowest{0};  ///< the longest latency of a successful command

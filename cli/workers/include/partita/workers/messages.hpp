@@ -83,7 +83,8 @@ PARTITA_MESSAGE(violation, property, kind, explanation, identity, failure, event
 PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
 PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, first, last, has_more)
 PARTITA_MESSAGE(output_mark, node, wording, time)
-PARTITA_MESSAGE(trial_timeline, site_times, lines)
+PARTITA_MESSAGE(site_traffic, request, connection)
+PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
                 crashed_after, waited_for, operations, places, timeline, initiator, acting_kinds,
                 has_met_workload)

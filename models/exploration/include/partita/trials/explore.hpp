@@ -62,7 +62,7 @@ struct explore_outcome {
     /// of faults and outcomes of commands (see trial_tally).
     std::uint64_t behaviours = 0;
     std::uint64_t last_fresh = 0;
-    std::array<std::uint64_t, trial_tally::effect_count> effects{};
+    std::array<std::uint64_t, trial_tally::effects_max> effects{};
     std::vector<std::array<std::uint64_t, 3>> commands;
     /// The maximum time and clients of any trial, and the union of their event kinds.
     trial_tally most{};

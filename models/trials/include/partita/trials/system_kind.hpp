@@ -35,7 +35,7 @@ class fault_rules {
                                                             const std::string& word) const = 0;
     /// Whether a random search should draw the action at this site, which has the right form.
     /// `nodes` are those that can fail.
-    [[nodiscard]] virtual bool is_worth_drawing(const site_action&, std::string_view label,
+    [[nodiscard]] virtual bool is_worth_drawing(const site_action&, const site_parts&,
                                                 std::span<const node_id> nodes) const = 0;
     /// The plan of a random search if neither the user nor the application names kinds.
     [[nodiscard]] virtual fault_plan usual_plan(const application&) const = 0;

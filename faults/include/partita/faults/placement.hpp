@@ -1,0 +1,152 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include <partita/faults/fault_row.hpp>
+
+/// The part of a fault's row that the random search of programs reads: at which moments of a
+/// measured trial it places the fault, and which lines of a schedule it writes there.
+namespace partita {
+
+enum class moment_kind : std::uint8_t {
+    request,    ///< a client's data or connection arrives
+    reply,      ///< data leaves for a client
+    sync,       ///< of a file or a directory
+    write,      ///< any other change of the disk
+    message,    ///< between nodes, soon after one of the above or after new output
+    heartbeat,  ///< any other packet between nodes
+    output,     ///< the first event after a line that the node seldom prints
+    time        ///< no event; some are spread over each trial
+};
+
+/// Something that has happened at a node.
+struct moment {
+    duration time{0};  ///< from the first step
+    node_id node;
+    moment_kind kind = moment_kind::time;
+    site_label site{};  ///< empty for moment_kind::time
+    node_id peer{};     ///< of a packet
+    /// Equal for the moments of one node that repeat one activity: the same request of one peer, or
+    /// the same operation on one file.
+    std::uint64_t series = 0;
+};
+
+/// How often a fault is placed at each kind of moment, relative to the others. 0: never.
+struct moment_weights {
+    std::uint32_t request = 0;
+    std::uint32_t reply = 0;
+    std::uint32_t sync = 0;
+    std::uint32_t write = 0;
+    std::uint32_t message = 0;
+    std::uint32_t heartbeat = 0;
+    std::uint32_t output = 0;
+    std::uint32_t time = 0;
+
+    [[nodiscard]] std::uint32_t of(moment_kind) const;
+};
+
+/// How often a fault has a length in each range, if the plan names no sizes.
+struct length_weights {
+    std::uint32_t up_to_100ms = 0;
+    std::uint32_t up_to_1200ms = 0;
+    std::uint32_t up_to_5s = 0;
+    std::uint32_t up_to_12s = 0;
+    std::uint32_t up_to_30s = 0;
+};
+/// Most timeouts and leases lie between one and ten seconds, and a fault must outlast them to have
+/// an effect other than a delay.
+inline constexpr length_weights outlasting_lengths{
+    .up_to_100ms = 1, .up_to_1200ms = 3, .up_to_5s = 8, .up_to_12s = 6, .up_to_30s = 2};
+/// For a fault that ends the program. A quick restart is a fault of its own.
+inline constexpr length_weights restart_lengths{
+    .up_to_100ms = 5, .up_to_1200ms = 5, .up_to_5s = 5, .up_to_12s = 3, .up_to_30s = 2};
+
+/// The shapes of the search that draw a single fault. The kinds of one shape share its trials.
+enum class fault_shape : std::uint8_t {
+    kill,
+    power_loss,
+    halt,
+    cut,
+    slow_disk,
+    connection,
+    slow_link,
+    clock_jump
+};
+
+/// One fault as lines of a schedule.
+struct placed_fault {
+    duration time{0};  ///< of the step, or of the deviation's site
+    std::variant<fault_step, deviation> line;
+    std::optional<duration> length;  ///< of its effect; nullopt: permanent
+    /// Deviations that only change the effect of the line.
+    std::vector<deviation> details{};
+};
+
+/// The inputs for placing one fault.
+struct placement_draw {
+    fault_kind kind;
+    const moment& place;
+    std::span<const moment> moments;  ///< of the trial that `place` belongs to, by time
+    const fault_plan& plan;
+    const std::vector<node_id>& nodes;
+    const std::set<node_id>& faulty;  ///< at that time, by earlier faults
+    duration earliest;                ///< a step before this could move the site of another fault
+    random_source& random;
+
+    /// Requires: `items` is not empty.
+    [[nodiscard]] const auto& pick(const auto& items) const {
+        return items[random.below(items.size())];
+    }
+    [[nodiscard]] std::optional<duration> length() const;
+    /// The peer of the moment, or any other node if that is a client. Requires: two nodes.
+    [[nodiscard]] node_id peer() const;
+    /// The time of a step that must be in effect at the moment.
+    [[nodiscard]] duration just_before() const;
+    /// `VERB SITE [KEYWORD LENGTH]`. Requires: the moment has a site.
+    [[nodiscard]] placed_fault at_site(std::string verb, std::string keyword,
+                                       std::optional<duration> length) const;
+    /// `VERB SITE`, for a fault that takes no time. Requires: the moment has a site.
+    [[nodiscard]] placed_fault at_site(std::string verb) const;
+};
+
+struct fault_placement {
+    fault_shape shape = detail::unstated;
+    std::uint32_t weight = detail::unstated;  ///< among several kinds
+    moment_weights at_moments = detail::unstated;
+    /// Whether the fault can act at a moment whose kind has a weight.
+    bool (*suits)(const moment&) = detail::unstated;
+    length_weights lengths = detail::unstated;
+    std::size_t nodes_min = detail::unstated;
+    /// Whether the shape `together` applies it to several nodes at once, as node_step().
+    bool hits_several_nodes = detail::unstated;
+    /// Whether the shape `recovery` prefers it, to interrupt a node that has just restarted.
+    bool interrupts_recovery = detail::unstated;
+    placed_fault (*place)(const placement_draw&) = detail::unstated;
+};
+
+/// One of the plan's sizes, if it has any. Nullopt: permanent. Requires: the kind has a placement.
+[[nodiscard]] std::optional<duration> draw_fault_length(fault_kind, const fault_plan&,
+                                                        random_source&);
+/// `fault NAME NODE`, in the first form of the kind. Requires: it has a window_form.
+[[nodiscard]] fault_step node_step(fault_kind, node_id);
+
+// Parts that many rows share.
+[[nodiscard]] bool suits_every_moment(const moment&);
+/// Whether the node sends or receives data of a TCP connection.
+[[nodiscard]] bool suits_stream_data(const moment&);
+/// `VERB SITE for LENGTH` in the first form of the kind, or a step if the moment has no site.
+[[nodiscard]] placed_fault place_at_node(const placement_draw&);
+
+/// A random part of the node's unsynced changes, for a power loss at the moment.
+[[nodiscard]] std::vector<deviation> draw_kept_changes(const placement_draw&);
+/// All unsynced changes but the last write, and a part of that. Empty if no write is unsynced.
+[[nodiscard]] std::vector<deviation> draw_torn_changes(const placement_draw&);
+
+}  // namespace partita

@@ -1,0 +1,85 @@
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sample_trials.hpp"
+
+namespace partita::measured_trial_test {
+
+using namespace std::chrono_literals;
+using namespace sample_trials;
+using detail::measured_trial;
+using testing::ElementsAre;
+
+std::vector<moment_kind> kinds_at_sites(const measured_trial& trial) {
+    std::vector<moment_kind> kinds;
+    for (const moment& each : trial.moments) {
+        if (!each.site.empty()) kinds.push_back(each.kind);
+    }
+    return kinds;
+}
+
+/// The series of the moments with a site, numbered in the order of their first moments.
+std::vector<std::size_t> series_of(const measured_trial& trial) {
+    std::map<std::uint64_t, std::size_t> numbers;
+    std::vector<std::size_t> all;
+    for (const moment& each : trial.moments) {
+        if (!each.site.empty())
+            all.push_back(numbers.emplace(each.series, numbers.size()).first->second);
+    }
+    return all;
+}
+
+TEST(measured_trial, each_site_of_a_server_is_a_moment_of_its_kind) {
+    using enum moment_kind;
+    const measured_trial trial = measure(replicated_write());
+    EXPECT_THAT(kinds_at_sites(trial), ElementsAre(request, write, sync, write, write, sync,
+                                                   message, message, reply, heartbeat));
+    EXPECT_TRUE(std::ranges::is_sorted(trial.moments, {}, &moment::time));
+    EXPECT_TRUE(trial.has_clients);
+    EXPECT_FALSE(trial.has_datagrams);
+    EXPECT_EQ(trial.work_begin, 10ms);
+}
+
+TEST(measured_trial, clients_acknowledgements_and_timers_have_no_moments) {
+    const measured_trial trial = measure({{1ms, "c1 at receive n1 -> c1 tcp_data #1"},
+                                          {2ms, "n1 at receive n2 -> n1 tcp_ack #1"},
+                                          {3ms, "n1 at timer wake #1"},
+                                          {4ms, "n1 -> n2 tcp_data #1"},
+                                          {5ms, "n1 at send n1 -> n2 udp #1"}});
+    EXPECT_THAT(kinds_at_sites(trial), ElementsAre(moment_kind::heartbeat));
+    EXPECT_TRUE(trial.has_datagrams);
+}
+
+TEST(measured_trial, numbered_files_are_one_series) {
+    EXPECT_THAT(series_of(measure({{1ms, "n1 at write wal-01 #1"},
+                                   {2ms, "n1 at write wal-02 #1"},
+                                   {3ms, "n1 at sync wal-02 #1"},
+                                   {4ms, "n1 at write index #1"},
+                                   {5ms, "n2 at write wal-01 #1"}})),
+                ElementsAre(0, 0, 1, 2, 3));
+}
+
+TEST(measured_trial, the_next_event_of_a_node_that_has_printed_is_also_a_moment_of_output) {
+    trial_report report = report_of(replicated_write());
+    report.tally.timeline.lines = {{"n2", 7, 11ms}, {"n3", 8, 11ms}};
+    const measured_trial trial({}, report, servers());
+    std::vector<std::string> sites;
+    for (const moment& each : trial.moments) {
+        if (each.kind == moment_kind::output) sites.push_back(each.site.text());
+    }
+    EXPECT_THAT(sites, ElementsAre("n2 at receive n1 -> n2 tcp_data #1"));
+}
+
+TEST(measured_trial, a_deviation_has_the_time_of_its_site) {
+    schedule input;
+    input.deviations = {{"kill", site_label("n1 at sync log #2"), {}},
+                        {"kill", site_label("n1 at sync log #3"), {}}};
+    EXPECT_THAT(measure(replicated_write(), input).deviation_times,
+                ElementsAre(15ms, duration::max()));
+}
+
+}  // namespace partita::measured_trial_test

@@ -1,0 +1,66 @@
+#include <gmock/gmock.h>
+
+#include <partita/faults/fault.hpp>
+
+#include "sample_trials.hpp"
+#include "timed_faults.hpp"
+
+namespace partita::timed_faults_test {
+
+using namespace std::chrono_literals;
+using namespace sample_trials;
+using detail::timed_faults;
+using testing::ElementsAre;
+using testing::IsEmpty;
+using testing::Pair;
+
+const application app{};
+
+timed_faults no_faults() { return {app, measure(replicated_write())}; }
+
+TEST(timed_faults, the_steps_wait_for_the_beginning_and_the_end_of_each_fault) {
+    timed_faults faults = no_faults();
+    faults.add_step(1s, {"freeze", {"n1"}}, 2s);
+    faults.add_step(2s, {"reset", {"n2"}}, std::nullopt);
+    EXPECT_THAT(lines_of(faults.to_schedule()),
+                ElementsAre("wait 1s", "fault freeze n1", "wait 1s", "fault reset n2", "wait 1s",
+                            "fault thaw n1", "wait 100ms"));
+    EXPECT_EQ(faults.last_begin(), 2s);
+    EXPECT_EQ(faults.last_end(), 3s);
+}
+
+TEST(timed_faults, a_node_is_faulty_while_a_fault_that_counts_lasts) {
+    timed_faults faults = no_faults();
+    faults.add_deviation(12ms, {"kill", site_label("n1 at sync log #1"), {"for", "1s"}}, 1s);
+    faults.add_step(20ms, {"clock", {"n2", "+1s"}}, 1s);
+    faults.add_step(5s, pause("n3"), std::nullopt);
+    EXPECT_THAT(faults.faulty_at(11ms), IsEmpty());
+    EXPECT_THAT(faults.faulty_at(500ms), ElementsAre(node_id("n1")));
+    EXPECT_THAT(faults.faulty_at(2s), IsEmpty());
+    EXPECT_THAT(faults.faulty_at(1h), ElementsAre(node_id("n3")));
+}
+
+TEST(timed_faults, only_a_node_that_was_ended_for_some_time_restarts) {
+    timed_faults faults = no_faults();
+    faults.add_step(1s, {"stop", {"n1"}}, 2s);
+    faults.add_step(1s, {"freeze", {"n2"}}, 2s);
+    faults.add_step(1s, crash("n3"), std::nullopt);
+    EXPECT_THAT(faults.restarts(), ElementsAre(Pair(node_id("n1"), 3s)));
+}
+
+TEST(timed_faults, a_measured_trial_gives_back_the_faults_that_it_has_met) {
+    timed_faults faults = no_faults();
+    faults.add({.time = 15ms,
+                .line = deviation{"crash", site_label("n1 at sync log #2"), {"for", "1s"}},
+                .length = 1s,
+                .details = {{"keep", site_label("n1 at write log #2"), {}}}});
+    faults.add_step(2s, pause("n2"), 3s);
+    schedule input = faults.to_schedule();
+    const std::vector<std::string> lines = lines_of(input);
+    input.deviations.push_back({"kill", site_label("n3 at sync log #1"), {}});
+    const timed_faults again(app, measure(replicated_write(), input));
+    EXPECT_EQ(again.size(), 2U);
+    EXPECT_EQ(lines_of(again.to_schedule()), lines);
+}
+
+}  // namespace partita::timed_faults_test
