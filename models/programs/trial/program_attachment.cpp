@@ -11,6 +11,7 @@
 #include "request_sites.hpp"
 #include "thread_visits.hpp"
 #include "timeline_recorder.hpp"
+#include "traffic_log.hpp"
 #include "trial_needs.hpp"
 
 namespace partita::detail {
@@ -37,6 +38,8 @@ class program_attachment final : public trial_attachment {
         if (parts.schedule.names_requests) requests_.emplace(app_, parts.options.listener);
         listener = requests_ ? &*requests_ : parts.options.listener;
         has_machines = app_.runs_programs;
+        if (has_machines && contents_ >= wanted::tally && app_.read_requests)
+            listener = &traffic_.emplace(app_.read_requests(), listener);
     }
 
     void connect() override {
@@ -80,7 +83,8 @@ class program_attachment final : public trial_attachment {
                          survey_for(parts_.schedule, parts_.decisions, parts_.query),
                          parts_.nemesis, gate.is_open);
         if (contents_ >= wanted::tally) {
-            parts_.resources.output = &timeline_.emplace(parts_.chooser, parts_.world);
+            parts_.resources.output =
+                &timeline_.emplace(parts_.chooser, parts_.world, traffic_ ? &*traffic_ : nullptr);
             gate.inner = &*timeline_;
             parts_.chooser.thin_out(salt_of(parts_.schedule), listed_sites);
         }
@@ -123,6 +127,7 @@ class program_attachment final : public trial_attachment {
     wanted contents_;
     std::optional<request_sites> requests_;      // only if the schedule names requests
     std::optional<thread_visits> threads_;       // only with machines
+    std::optional<traffic_log> traffic_;         // only for the timeline
     std::optional<timeline_recorder> timeline_;  // only for the tally of machines
     std::optional<program_records> records_;     // only for a full trace
     suspension_of_faults suspension_;

@@ -9,8 +9,11 @@ namespace partita::detail {
 action_id timeline_recorder::choose(const site& point, std::span<const action_id> alternatives) {
     const std::size_t old_bytes = next_.labels().lines.size();
     const action_id answer = next_.choose(point, alternatives);
-    if (next_.labels().lines.size() != old_bytes)
-        timeline_.site_times.push_back(world_.now().time_since_epoch());
+    const std::string_view new_line = std::string_view(next_.labels().lines).substr(old_bytes);
+    if (new_line.empty()) return answer;
+    timeline_.site_times.push_back(world_.now().time_since_epoch());
+    if (traffic_ != nullptr)
+        timeline_.traffic.push_back(traffic_->at(site_parts(*label_list::iterator(new_line))));
     return answer;
 }
 

@@ -6,15 +6,17 @@
 #include <partita/schedules/trial.hpp>
 #include <partita/sim/world.hpp>
 
+#include "traffic_log.hpp"
+
 namespace partita::detail {
 
 /// Records when the sites of a trial are reached and when its programs print. It passes all sites
 /// on.
 class timeline_recorder final : public chooser, public output_observer {
    public:
-    /// Both must outlive this.
-    timeline_recorder(scripted_chooser& next, const world& simulation)
-        : next_(next), world_(simulation) {}
+    /// All must outlive this. `traffic` is null if the application reads no requests.
+    timeline_recorder(scripted_chooser& next, const world& simulation, const traffic_log* traffic)
+        : next_(next), world_(simulation), traffic_(traffic) {}
 
     action_id choose(const site&, std::span<const action_id> alternatives) override;
     void on_line(node_id, std::string_view line, bool is_workload) override;
@@ -25,6 +27,7 @@ class timeline_recorder final : public chooser, public output_observer {
    private:
     scripted_chooser& next_;
     const world& world_;
+    const traffic_log* traffic_;
     trial_timeline timeline_;
     std::map<std::pair<node_id, std::uint32_t>, std::uint32_t> line_counts_;  // by wording
 };

@@ -70,7 +70,8 @@ std::vector<request_part> connection_reader::read(side sender, std::string_view 
     } else if (!decode(bytes)) {
         add_unknown(bytes);
     }
-    for (request_part& each : parts_) each.text = readable(std::move(each.text));
+    for (request_part& each : parts_)
+        each.text = keeps_texts_ ? readable(std::move(each.text)) : std::string();
     return std::exchange(parts_, {});
 }
 
@@ -156,7 +157,7 @@ void connection_reader::begin(std::uint32_t stream, std::string_view name, bool 
 
 void connection_reader::add(std::uint32_t stream, std::string_view content) {
     const auto it = open_[sender_].find(stream);
-    if (it == open_[sender_].end()) return;
+    if (!keeps_texts_ || it == open_[sender_].end()) return;
     append_content(it->second.content, content);
     append_content(part_of(it->second).text, content);
 }

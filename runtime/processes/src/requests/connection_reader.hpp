@@ -19,7 +19,9 @@ using name_counts = std::map<std::string, std::uint64_t, std::less<>>;
 /// packet. Bytes that no decoder accepts are named by the server's port. Its memory is bounded.
 class connection_reader final : private message_sink {
    public:
-    explicit connection_reader(std::uint32_t port) : port_(port) {}
+    /// Without `keeps_texts`, request_part::text is empty.
+    explicit connection_reader(std::uint32_t port, bool keeps_texts = true)
+        : port_(port), keeps_texts_(keeps_texts) {}
 
     /// Reads the next bytes of one direction. No bytes stand for its end.
     [[nodiscard]] std::vector<request_part> read(side sender, std::string_view bytes, name_counts&);
@@ -44,6 +46,7 @@ class connection_reader final : private message_sink {
     void end(std::uint32_t stream) override;
 
     std::uint32_t port_;
+    bool keeps_texts_;
     std::unique_ptr<decoder> decoder_;
     bool is_unknown_ = false;
     by_side<std::string> first_bytes_;  // until the protocol is known
