@@ -74,6 +74,7 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
     options.trials_max = search.trials;
     options.commands_max = search.commands;
     if (search.target.has_schedule) options.base = search.target.base;
+    options.has_usual_workload = search.target.has_usual_workload;
     const exploration summary =
         explore_isolated({app, search.target.base.application, search.plan, options, true,
                           progress_no_form, position.index == 0},

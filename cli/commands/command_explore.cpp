@@ -49,6 +49,7 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
     if (args.trials || (args.budget && detail::system_of(target.app).budgets.search_time))
         options.trials_max = args.trials.value_or(UINT64_MAX);
     if (target.has_schedule) options.base = target.base;
+    options.has_usual_workload = target.has_usual_workload;
     // Store it before shrinking, which may take long.
     options.found = [&](const schedule& failing, const trial_report& report) {
         (void)store.add(failing, report);
@@ -75,6 +76,7 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
     if (!setup.suspect || result.outcome.found || result.leak || interruptions::came() != 0)
         return result;
     options.base = setup.suspect;
+    options.has_usual_workload = false;
     options.trials_max = 1;
     const exploration last = explore_isolated({.app = target.app,
                                                .reference = setup.suspect->application,
@@ -95,12 +97,25 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
     return result;
 }
 
+/// Why a search has no verdict although none of its trials is inconclusive.
+std::optional<violation> reason_of(const subject& target, const fault_plan& plan,
+                                   const exploration& result, const explore_arguments& args) {
+    if (result.smallest && result.smallest->report.verdict == verdict::holds) {
+        return violation{"bounds", "failure did not repeat",
+                         "a trial failed, but its schedule holds when it runs again"};
+    }
+    const explore_outcome& outcome = result.outcome;
+    if (outcome.found || outcome.interrupted || outcome.inconclusive != 0) return std::nullopt;
+    return lack_of_faults(plan, named_kinds(args.plan, target), outcome, result.is_out_of_time);
+}
+
 /// The verdict of the whole search.
-verdict verdict_of(const application& app, const exploration& result,
-                   const explore_arguments& args) {
+verdict verdict_of(const application& app, const exploration& result, const explore_arguments& args,
+                   bool has_reason) {
     for (const bug_group& each : result.groups) {
         if (each.shrunk.report.verdict == verdict::violated) return verdict::violated;
     }
+    if (has_reason) return verdict::inconclusive;
     if (result.smallest) return result.smallest->report.verdict;
     if (result.outcome.report) return result.outcome.report->verdict;
     const auto goals = occurrences_of(app, result.outcome.occurred, result.outcome.assertions);
@@ -171,12 +186,13 @@ struct explore_report {
         only_if(result.outcome.found.has_value(), result.outcome.found_by);
     bool out_of_time = result.is_out_of_time;
     double shrink_seconds = result.shrink_seconds;
-    partita::verdict verdict = verdict_of(target.app, result, args);
+    std::optional<violation> reason = reason_of(target, bounds.plan, result, args);
+    partita::verdict verdict = verdict_of(target.app, result, args, reason.has_value());
     flattened<finding_report> finding{
         result.smallest ? std::optional(finding_report{*result.smallest, *result.outcome.found})
                         : std::nullopt};
     flattened<power_loss_report> power_loss = result.power_loss;
-    coverage_report tested = coverage_of(target.app, bounds.plan, result.outcome);
+    coverage_report tested = coverage_of(target, bounds.plan, result.outcome);
     std::vector<occurrence_report> sometimes =
         occurrences_of(target.app, result.outcome.occurred, result.outcome.assertions);
     std::optional<std::vector<assertion_report>> assertions =
@@ -189,11 +205,12 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         first_inconclusive, interrupted, failing, verdict, finding, power_loss,
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
-                        out_of_time, shrink_seconds, assertions)
+                        out_of_time, shrink_seconds, assertions, reason)
 
 std::string workload_of(const subject& target, const explore_outcome& outcome,
                         std::size_t commands_max) {
-    if (target.has_schedule) return "the given schedule";
+    if (target.has_schedule && (outcome.draws_commands || !target.has_usual_workload))
+        return "the given schedule";
     if (target.app.script) return "the commands of its script";
     if (target.app.commands.empty()) return "no commands";
     if (!outcome.draws_commands) return "the workload of the clients";
@@ -216,6 +233,8 @@ std::string format_result(const explore_report& report) {
     // The first of several bugs may be only a bound.
     std::string text = format_verdict(finding ? finding->shrunk.report.verdict : report.verdict,
                                       finding ? finding->violation.value_or_null : std::nullopt);
+    if (report.reason && report.verdict == verdict::inconclusive)
+        text = format_verdict(report.verdict, report.reason);
     if (report.verdict == verdict::holds) {
         text = report.known_failures.value_or(0) == 0
                    ? "verdict: holds in the trials that ran\n"
@@ -270,7 +289,7 @@ std::string format_search(const explore_report& report) {
                 (report.args.keeps_going || !report.result.outcome.found)
             ? "until the budget of " + to_text(*report.args.budget) + " was used up (--budget)"
             : "";
-    const bool draws_sizes = report.result.outcome.draws_lengths;
+    const fault_plan searched = searched_part_of(report.bounds.plan, report.result.outcome);
     const std::string scope = "at random: " + format_scope(report.bounds) +
                               (report.bounds.membership ? "" : ", except by lasting faults");
     return fields("searched", {counts, limit, scope,
@@ -279,8 +298,7 @@ std::string format_search(const explore_report& report) {
                                    : ""}) +
            fields("settings", shared_settings(report.bounds)) +
            fields("limits", {format_limits(report.target.app.bounds)}) +
-           fields("faults", draws_sizes ? drawn_bound_lines(report.bounds.plan)
-                                        : bound_lines(report.bounds.plan, " at once")) +
+           fields("faults", random_bound_lines(searched, report.bounds.lengths)) +
            format_coverage(report.tested) + format_assertions(report.assertions) +
            format_occurrences(report.sometimes, report.trials) +
            format_uncontrolled(report.target.app, report.target.base);
@@ -337,7 +355,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     const interruptions signal_guard;
     const exploration result = search(target, plan, args, setup, store);
     const auto leak = leak_in(target.app, result, isolation);
-    if (leak) {
+    if (leak || (result.smallest && result.smallest->report.verdict == verdict::holds)) {
         if (store.all().size() > result.groups.size()) store.withdraw();
     } else if (result.smallest && result.groups.empty()) {
         (void)store.replace(result.smallest->smallest, result.smallest->report);
@@ -345,11 +363,13 @@ int explore_with(const session& invocation, explore_arguments args) {
     flattened<extension_report> additions;
     if (extension != nullptr) additions.group = extension->conclude(result);
     const std::string workload = workload_of(target, result.outcome, args.options.commands_max);
+    const fault_lengths lengths =
+        result.outcome.draws_lengths ? fault_lengths::all_drawn : fault_lengths::stalls_drawn;
     const explore_report report{.invocation = invocation,
                                 .args = args,
                                 .target = target,
                                 .result = result,
-                                .bounds = {frame_of(target, args.plan, workload), plan},
+                                .bounds = {frame_of(target, args.plan, workload), plan, lengths},
                                 .counterexamples = store.stored_ids(),
                                 .nondeterminism = leak,
                                 .extension = additions,

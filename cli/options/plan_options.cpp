@@ -5,16 +5,21 @@
 
 #include <cli/report/failure.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/kind_list.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/stalls.hpp>
 #include <partita/trials/system_kind.hpp>
 
 namespace partita::cli {
 namespace {
+
+/// The lengths of the faults that a search of programs places; see fault_placer.
+constexpr const char* drawn_lengths_text = "1ms to 30s";
 
 /// Calls allow_kinds(). Throws failure, in which `origin` names the list.
 void allow_or_refuse(fault_plan& plan, const std::string& list, const application& app,
@@ -76,6 +81,11 @@ fault_plan plan_of(const plan_options& options, const subject& target, const fau
     } else {
         plan = usual;
     }
+    // A list of single kinds allows one faulty node. The groups stand for the default search, so
+    // they keep the tolerance that it has.
+    const bool lists_single_kinds = (options.kinds && !names_group(*options.kinds)) ||
+                                    (!declared.kinds.empty() && !names_group(declared.kinds));
+    if (!lists_single_kinds) plan.tolerance = usual.tolerance;
     if (options.only) plan.nodes = nodes_named(*options.only, target);
     limit(plan, fault_kind::omission, options.omissions);
     limit(plan, fault_kind::crash, options.crashes);
@@ -107,6 +117,29 @@ fault_plan with_usual_bounds(fault_plan plan) {
     return plan;
 }
 
+/// The lengths that a search draws for the kind. Empty if it takes the sizes of the plan.
+std::string drawn_range(const fault_plan& plan, fault_kind kind, fault_lengths lengths) {
+    if (lengths == fault_lengths::sizes || !plan.sizes.at(static_cast<std::size_t>(kind)).empty())
+        return "";
+    if (kind == fault_kind::stall)
+        return to_text(drawn_stall_min) + " to " + to_text(drawn_stall_max);
+    const bool is_placed = row_of(kind).in_programs.placement != nullptr;
+    return lengths == fault_lengths::all_drawn && is_placed && !plan.sizes_of(kind).empty()
+               ? drawn_lengths_text
+               : "";
+}
+
+/// The line of stalls in a random search.
+std::string drawn_stall_line(const fault_plan& plan) {
+    constexpr fault_kind stall = fault_kind::stall;
+    const std::string range = drawn_range(plan, stall, fault_lengths::stalls_drawn);
+    if (range.empty()) return in_words(plan, stall);
+    const std::uint32_t most = plan.most_of(stall);
+    return std::string(row_of(stall).plural) +
+           (most == fault_plan::unbounded ? " unbounded" : " <= " + std::to_string(most)) + " (" +
+           std::string(row_of(stall).scope) + "; " + range + ")";
+}
+
 }  // namespace
 
 void declare(declaration& parser, plan_options& options) {
@@ -136,6 +169,41 @@ fault_plan random_plan_of(const plan_options& options, const subject& target) {
                 "the nodes have no overlay to change: expected --set overlay=full-mesh or another");
     }
     return plan;
+}
+
+std::vector<fault_kind> named_kinds(const plan_options& options, const subject& target) {
+    const declared_faults declared = declared_faults_of(target);
+    // A single program declares its stalls itself; only a file is the user's.
+    const std::string list = options.kinds.value_or(target.app.file ? declared.kinds : "");
+    std::vector<fault_kind> kinds = all_fault_kinds();
+    std::erase_if(kinds, [&](fault_kind kind) {
+        const bool has_own_option = (kind == fault_kind::omission && options.omissions) ||
+                                    (kind == fault_kind::crash && options.crashes);
+        return !has_own_option && !names_kind(list, kind);
+    });
+    return kinds;
+}
+
+std::vector<std::string> faults_left_off(const fault_plan& plan, const subject& target) {
+    const application& app = target.app;
+    const bool has_custom_faults =
+        std::ranges::any_of(app.custom_faults, [](const auto& it) { return bool(it.words); });
+    std::vector<std::string> names;
+    for (const fault_kind kind : all_fault_kinds(app)) {
+        const bool is_pointless =
+            (kind == fault_kind::custom && !has_custom_faults) ||
+            (kind == fault_kind::overlay_change && target.config().is("overlay", "none"));
+        if (!plan.allows(kind) && !is_pointless) names.emplace_back(to_text(kind));
+    }
+    std::vector<std::string> lines;
+    if (!names.empty()) lines.push_back("kinds that are off (--kinds): " + joined(names));
+    if (plan.allows(fault_kind::disk) && plan.has_only_slow_disks)
+        lines.emplace_back("full and failing disks (--kinds usual,disk)");
+    if (limits_nodes(plan) && plan.tolerance < target.config().number("nodes")) {
+        lines.push_back("more than " + counted(plan.tolerance, "faulty node") +
+                        " at once (--tolerance)");
+    }
+    return lines;
 }
 
 bool has_default_program_faults(const plan_options& options, const subject& target) {
@@ -217,13 +285,15 @@ std::string format_scope(const trial_frame& frame) {
     return text;
 }
 
-keyed<kind_bounds> bounds_by_kind(const fault_plan& plan) {
+keyed<kind_bounds> bounds_by_kind(const fault_plan& plan, fault_lengths lengths) {
     keyed<kind_bounds> kinds;
     for (const fault_kind kind : kinds_of(plan)) {
         const auto most = only_if(plan.most_of(kind) != fault_plan::unbounded, plan.most_of(kind));
         std::vector<std::string> sizes;
         for (const duration each : plan.sizes_of(kind)) sizes.push_back(partita::in_words(each));
         if (plan.reverses(kind)) sizes = {"until an event"};
+        if (const std::string range = drawn_range(plan, kind, lengths); !range.empty())
+            sizes = {range};
         kinds.emplace_back(to_text(kind), kind_bounds{{most}, only_if(!sizes.empty(), sizes)});
     }
     return kinds;
@@ -247,27 +317,34 @@ std::vector<std::string> bound_lines(const fault_plan& plan, const std::string& 
     return lines;
 }
 
-std::vector<std::string> drawn_bound_lines(const fault_plan& plan) {
+std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_lengths lengths) {
+    constexpr std::uint32_t placed_faults_max = 5;
+    const bool draws_all = lengths == fault_lengths::all_drawn;
     std::vector<std::string_view> unbounded;
     std::vector<std::string> lines;
     for (const fault_kind kind : kinds_of(plan)) {
-        const bool is_plain = plan.most_of(kind) == fault_plan::unbounded &&
-                              plan.sizes.at(static_cast<std::size_t>(kind)).empty();
         const bool is_slow_only = kind == fault_kind::disk && plan.has_only_slow_disks;
         const std::string_view name = is_slow_only ? "slow disks" : row_of(kind).plural;
-        if (is_plain && kind != fault_kind::stall) {
-            unbounded.push_back(name);
-        } else if (!plan.sizes.at(static_cast<std::size_t>(kind)).empty() ||
-                   kind == fault_kind::stall) {
+        if (kind == fault_kind::stall) {
+            lines.push_back(drawn_stall_line(plan));
+        } else if (!draws_all || !plan.sizes.at(static_cast<std::size_t>(kind)).empty()) {
             lines.push_back(in_words(plan, kind));
+        } else if (plan.most_of(kind) == fault_plan::unbounded) {
+            unbounded.push_back(name);
         } else {
             lines.push_back(std::string(name) + " <= " + std::to_string(plan.most_of(kind)));
         }
     }
+    if (lines.empty() && unbounded.empty()) return {"none has acted"};
     if (!unbounded.empty()) lines.insert(lines.begin(), joined(unbounded));
-    if (kinds_of(plan) != std::vector{fault_kind::stall})
-        lines.emplace_back(
-            "up to 5 in a trial other than stalls, of 1ms to 30s where no size is named");
+    if (draws_all && kinds_of(plan) != std::vector{fault_kind::stall}) {
+        // All nodes that may be faulty at once can fail together.
+        const std::uint32_t most =
+            std::max(placed_faults_max, limits_nodes(plan) ? plan.tolerance : 0);
+        lines.push_back("up to " + std::to_string(most) +
+                        " in a trial other than stalls and kept writes, of " + drawn_lengths_text +
+                        " where no size is named");
+    }
     if (limits_nodes(plan))
         lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + " at once");
     return lines;

@@ -31,6 +31,10 @@ void declare(declaration&, plan_options&);
 /// omissions only; see has_default_program_faults(). Removes faults between steps, or throws
 /// failure if --kinds names them. Faults that could repeat indefinitely get a default bound of two.
 [[nodiscard]] fault_plan exhaustive_plan_of(const plan_options&, const subject&);
+/// The kinds that the options or the subject's file name, other than through `usual` or `all`.
+[[nodiscard]] std::vector<fault_kind> named_kinds(const plan_options&, const subject&);
+/// Lines for `not tried`: the faults that the subject can have and the plan does not allow.
+[[nodiscard]] std::vector<std::string> faults_left_off(const fault_plan&, const subject&);
 /// Whether the plan of an exhaustive search has one of each fault that can harm a program over TCP,
 /// because neither the options nor the cluster file name any.
 [[nodiscard]] bool has_default_program_faults(const plan_options&, const subject&);
@@ -68,17 +72,25 @@ struct limits_report : trial_bounds {
 PARTITA_PARTIAL_MESSAGE(limits_report, command_max_ns, settle_max_ns, repeats_max_ns, events_max,
                         pending_max, mailbox_max)
 
+/// How long the faults of a search last where its plan names no sizes.
+enum class fault_lengths : std::uint8_t {
+    sizes,         ///< as in the table of faults
+    stalls_drawn,  ///< the same, but those of stalls are drawn from a range
+    all_drawn,     ///< those of the faults that a search of programs places are drawn too
+};
+
 struct kind_bounds {
     nullable<std::uint32_t> most;  ///< null if unbounded
     std::optional<std::vector<std::string>> sizes;
 };
 PARTITA_MESSAGE(kind_bounds, most, sizes)
-[[nodiscard]] keyed<kind_bounds> bounds_by_kind(const fault_plan&);
+[[nodiscard]] keyed<kind_bounds> bounds_by_kind(const fault_plan&, fault_lengths);
 
 /// All bounds of a search.
 struct bounds_report : trial_frame {
     const fault_plan& plan;
-    keyed<kind_bounds> kinds = bounds_by_kind(plan);
+    fault_lengths lengths = fault_lengths::sizes;
+    keyed<kind_bounds> kinds = bounds_by_kind(plan, lengths);
     nullable<std::uint32_t> tolerance{
         only_if(plan.tolerance != fault_plan::unbounded, plan.tolerance)};
     bool membership = !overlay || trial_frame::membership;
@@ -90,8 +102,8 @@ PARTITA_PARTIAL_MESSAGE(bounds_report, kinds, nodes, commands, tolerance, member
 /// One line per fault kind, then one for the bound on faulty nodes, which ends in `qualifier`.
 [[nodiscard]] std::vector<std::string> bound_lines(const fault_plan&,
                                                    const std::string& qualifier = "");
-/// The same for a random search of programs, which draws the durations that the plan does not name.
-[[nodiscard]] std::vector<std::string> drawn_bound_lines(const fault_plan&);
+/// The same for a random search.
+[[nodiscard]] std::vector<std::string> random_bound_lines(const fault_plan&, fault_lengths);
 /// The kinds that a plan allows.
 [[nodiscard]] std::vector<fault_kind> kinds_of(const fault_plan&);
 

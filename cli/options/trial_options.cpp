@@ -211,6 +211,8 @@ subject subject_of(const session& invocation, const trial_options& options) {
     value_or_throw(options.lines.empty() ? check_nodes(target.app, target.base)
                                          : check_input(target.app, target.base));
     target.has_schedule = read || !options.lines.empty();
+    target.has_usual_workload =
+        !target.replaces_workload && (!read || read->schedule.steps.empty());
     target.property = options.property;
     if (options.property) target.app = value_or_throw(focused(target.app, *options.property));
     return target;

@@ -46,6 +46,7 @@ struct subject {
     std::string note{};
     bool has_schedule = false;              ///< from a file or from --with
     std::optional<std::string> property{};  ///< the only one that is checked
+    bool has_usual_workload = true;         ///< neither a file nor --with has replaced it
 
     [[nodiscard]] settings config() const;
     /// Whether a scenario's expected output decides the result instead of the verdict.

@@ -60,7 +60,7 @@ std::vector<std::string> stall_lines(const coverage_report& report) {
                         (reached == 1 ? place_names[kind].singular : place_names[kind].plural));
     }
     if (report.stall_places && lines.empty())
-        return {"none: no finished trial ran two threads at once"};
+        return {"none: no survey has seen two threads at once"};
     return lines;
 }
 
@@ -131,6 +131,28 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
     return gaps;
 }
 
+bool has_acted(fault_kind kind, const explore_outcome& result) {
+    return std::ranges::count(result.acting_kinds, kind) != 0;
+}
+
+std::vector<std::string> names_of(const std::vector<fault_kind>& kinds) {
+    std::vector<std::string> names;
+    names.reserve(kinds.size());
+    for (const fault_kind kind : kinds) names.emplace_back(to_text(kind));
+    return names;
+}
+
+/// A line for the kinds that the plan allows, but of which no fault has acted, unless the search
+/// has given a reason.
+std::vector<std::string> idle_kinds(const fault_plan& plan, const explore_outcome& result) {
+    std::vector<fault_kind> kinds = kinds_of(plan);
+    std::erase_if(kinds, [&](fault_kind kind) {
+        return has_acted(kind, result) || std::ranges::count(result.left_out_kinds, kind) != 0;
+    });
+    if (kinds.empty()) return {};
+    return {"kinds that are on, but have not acted: " + joined(names_of(kinds))};
+}
+
 /// A search is saturated if its last tenth showed no new behaviour.
 bool is_saturated(const explore_outcome& result, const std::vector<std::string>& gaps) {
     constexpr std::uint64_t least = 1'000;
@@ -140,8 +162,37 @@ bool is_saturated(const explore_outcome& result, const std::vector<std::string>&
 
 }  // namespace
 
-coverage_report coverage_of(const application& app, const fault_plan& plan,
+fault_plan searched_part_of(fault_plan plan, const explore_outcome& result) {
+    for (const fault_kind kind : kinds_of(plan)) {
+        if (!has_acted(kind, result)) (void)plan.allow(kind, 0);
+    }
+    return plan;
+}
+
+std::optional<violation> lack_of_faults(const fault_plan& plan,
+                                        const std::vector<fault_kind>& named,
+                                        const explore_outcome& result, bool is_out_of_time) {
+    const auto reason = [](const std::string& text) {
+        return violation{"bounds", "no fault acted", text};
+    };
+    if (result.trials == 0 && is_out_of_time)
+        return reason("the budget ended during the first trial");
+    if (is_out_of_time && result.acting_kinds.empty() && !kinds_of(plan).empty())
+        return reason("the budget ended after " + counted(result.trials, "trial") +
+                      ", before any fault had acted");
+    std::vector<fault_kind> allowed = named;
+    std::erase_if(allowed, [&](fault_kind kind) { return !plan.allows(kind); });
+    // A search of one trial is a request for the undisturbed one.
+    if (allowed.empty() || result.trials <= 1 ||
+        std::ranges::any_of(allowed, [&](fault_kind kind) { return has_acted(kind, result); }))
+        return std::nullopt;
+    return reason("none of the kinds that were named has acted in " +
+                  counted(result.trials, "trial") + ": " + joined(names_of(allowed)));
+}
+
+coverage_report coverage_of(const subject& target, const fault_plan& plan,
                             const explore_outcome& result) {
+    const application& app = target.app;
     coverage_report report;
     for (std::size_t index = 0; index < result.commands.size(); ++index) {
         const auto [ok, failed, unknown] = result.commands[index];
@@ -172,6 +223,11 @@ coverage_report coverage_of(const application& app, const fault_plan& plan,
     report.clients_max = result.most.clients;
     report.not_tried = gaps_of(app, plan, result);
     report.saturated = is_saturated(result, report.not_tried);
+    // More trials would not change these, so they do not keep a search from being saturated.
+    std::ranges::move(idle_kinds(plan, result), std::back_inserter(report.not_tried));
+    std::ranges::move(faults_left_off(plan, target), std::back_inserter(report.not_tried));
+    report.disturbed_trials = result.disturbed;
+    report.kinds = names_of(result.acting_kinds);
     return report;
 }
 
@@ -205,8 +261,10 @@ std::string format_coverage(const coverage_report& report) {
            fields("operations", report.operations ? operation_lines(*report.operations)
                                                   : std::vector<std::string>{}) +
            fields("effects", {joined(totals)}) + fields("stalls", stall_lines(report)) +
-           fields("trials", {trials}) + fields("coverage", {coverage}) +
-           fields("not tried", report.not_tried);
+           fields("trials",
+                  {grouped(report.disturbed_trials) + " in which a fault met the running workload",
+                   trials}) +
+           fields("coverage", {coverage}) + fields("not tried", report.not_tried);
 }
 
 }  // namespace partita::cli

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include <cli/options/plan_options.hpp>
 #include <cli/report/json_report.hpp>
 #include <partita/trials/explore.hpp>
 
@@ -16,7 +17,7 @@ struct coverage_report {
     bool saturated = false;
     std::int64_t virtual_ms_max = 0;
     std::uint64_t clients_max = 0;
-    std::vector<std::string> not_tried;  ///< allowed by the plan, but in no trial
+    std::vector<std::string> not_tried;  ///< in no trial, whether or not the plan allows it
     /// By function and outcome, if programs print a history.
     std::optional<keyed<keyed<std::uint64_t>>> operations{};
     /// By kind of place, those with a stall and those reached, if the plan allows stalls.
@@ -24,12 +25,24 @@ struct coverage_report {
     std::uint64_t work = 0;  ///< see trial_report::work
     /// By shape of schedule: its trials, their work, and how many showed a new behaviour.
     keyed<keyed<std::uint64_t>> shapes{};
+    std::uint64_t disturbed_trials = 0;  ///< in which a fault met a running workload
+    std::vector<std::string> kinds{};    ///< of which a fault has acted
 };
 PARTITA_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour, saturated,
-                virtual_ms_max, clients_max, not_tried, operations, stall_places, work, shapes)
+                virtual_ms_max, clients_max, not_tried, operations, stall_places, work, shapes,
+                disturbed_trials, kinds)
 
-[[nodiscard]] coverage_report coverage_of(const application&, const fault_plan&,
+[[nodiscard]] coverage_report coverage_of(const subject&, const fault_plan&,
                                           const explore_outcome&);
 [[nodiscard]] std::string format_coverage(const coverage_report&);
+
+/// The plan without the kinds of which no fault has acted.
+[[nodiscard]] fault_plan searched_part_of(fault_plan, const explore_outcome&);
+
+/// For a search without a failure: the reason why it has tested too little to hold, if there is
+/// one. `named` are the kinds that the user has asked for.
+[[nodiscard]] std::optional<violation> lack_of_faults(const fault_plan&,
+                                                      const std::vector<fault_kind>& named,
+                                                      const explore_outcome&, bool is_out_of_time);
 
 }  // namespace partita::cli

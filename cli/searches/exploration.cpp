@@ -26,20 +26,25 @@ class isolated_search {
                 return count_if_known(failing, report);
             };
             options.keeps_going = [this](const schedule& failing, const trial_report& report) {
-                return add_group(failing, report);
+                trials_.set_deadline(real_clock::time_point::max());
+                const bool continues = add_group(failing, report);
+                set_deadline();
+                return continues;
             };
         }
-        if (request_.budget && request_.overrun)
-            trials_.set_deadline(start_ + *request_.budget + *request_.overrun);
+        set_deadline();
         progress_bar bar(request_.progress);
         result_.outcome = explore(request_.app, request_.reference, request_.plan, options, trials_,
                                   [&](const progress& status) { bar.show(status); });
         trials_.set_deadline(real_clock::time_point::max());
+        note_deadline();
         result_.seconds = bar.seconds() - result_.shrink_seconds;
         if (!result_.outcome.interrupted && !result_.outcome.found &&
             result_.outcome.inconclusive < result_.outcome.trials)
             check_selected_assertion(request_.app, result_.outcome.assertions);
-        if (request_.compares && !result_.outcome.interrupted) trials_.compare_with_twin();
+        // The twin would need as long again as the trials that have used up the budget.
+        if (request_.compares && !result_.outcome.interrupted && !is_sample_slow())
+            trials_.compare_with_twin();
         if (!result_.leak) result_.leak = trials_.leak();
         if (!result_.groups.empty()) {
             result_.outcome.found = result_.groups.front().generated;
@@ -52,6 +57,40 @@ class isolated_search {
     }
 
    private:
+    /// Lets short trials end by themselves after the budget, and abandons long ones.
+    void set_deadline() {
+        constexpr int budgets_per_overrun = 10;
+        constexpr std::chrono::nanoseconds overrun_max = std::chrono::seconds(1);
+        if (!request_.budget) return;
+        const std::chrono::nanoseconds overrun = request_.overrun.value_or(
+            std::min(*request_.budget / budgets_per_overrun, overrun_max));
+        const auto shrinking = std::chrono::duration_cast<real_clock::duration>(
+            std::chrono::duration<double>(result_.shrink_seconds));
+        trials_.set_deadline(start_ + shrinking + *request_.budget + overrun);
+    }
+
+    /// The runner reports its deadline as an interruption.
+    void note_deadline() {
+        explore_outcome& outcome = result_.outcome;
+        if (!outcome.interrupted || !request_.budget || request_.overrun ||
+            interruptions::came() != 0)
+            return;
+        outcome.interrupted = false;
+        result_.is_out_of_time = true;
+        outcome.left_out.emplace_back(
+            "the rest of the trials that were running when the budget ended");
+    }
+
+    /// Whether the budget has ended after so few trials that repeating two of them would exceed it
+    /// by much. If so, says that they were not repeated.
+    bool is_sample_slow() {
+        constexpr std::uint64_t trials_min = 8;
+        if (!result_.is_out_of_time || result_.outcome.trials >= trials_min) return false;
+        result_.outcome.left_out.emplace_back(
+            "a check of determinism in a new process, for which the budget had no time");
+        return true;
+    }
+
     bool is_out_of_time() {
         const std::chrono::duration<double> shrinking(result_.shrink_seconds);
         result_.is_out_of_time = real_clock::now() - start_ - shrinking >= *request_.budget;

@@ -46,9 +46,10 @@ struct exploration_request {
     bool shrinks = true;
     std::string progress = progress_line_form;
     bool compares = true;  ///< check a sample in a twin (twin.hpp); takes up to a second
-    /// Real time after which no more trials begin; shrinking is not limited.
+    /// Real time after which the search ends; shrinking is not limited.
     std::optional<std::chrono::nanoseconds> budget{};
-    /// How long after the budget a running trial is abandoned, which interrupts the search.
+    /// How long after the budget a running trial is abandoned, which then interrupts the search.
+    /// Nothing: after a short time, and the search has only used up its budget.
     std::optional<std::chrono::nanoseconds> overrun{};
     bool keeps_going = false;                     ///< after a failure
     std::vector<failure_cause> skipped_causes{};  ///< their failures are only counted

@@ -86,8 +86,6 @@ std::string details_of(const fault_plan& plan, fault_kind kind) {
     if (plan.reverses(kind)) {
         sizes = kind == fault_kind::order ? "after any later message of the node"
                                           : "after any later event of the node";
-    } else if (kind == fault_kind::stall && plan.sizes[static_cast<std::size_t>(kind)].empty()) {
-        sizes = in_words(plan.size_of(kind)) + " in exhaust, 200us to 2400ms in explore";
     } else {
         sizes = joined_names(plan.sizes_of(kind), [](duration it) { return in_words(it); });
     }

@@ -32,7 +32,7 @@ endfunction()
 partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
 foreach(name assertions cluster debugger disks faults inputs network recovery searches services
-             sockets threads tree)
+             sockets tested threads tree)
     partita_add_process_tests(${name})
 endforeach()
 

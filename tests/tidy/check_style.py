@@ -77,6 +77,10 @@ def library_of(path):
     return None
 
 
+# They declare the members and the function that select the parts for programs.
+SEAM_HEADERS = ("models/trials/include/partita/trials/application.hpp",
+                "models/trials/include/partita/trials/programs.hpp")
+
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
            "runtime/processes/src/machine/guest_process.cpp",
@@ -252,6 +256,15 @@ def ban_findings(path, raw_lines, code_lines):
                 yield number, f"{match.group().strip()} is banned here; use {ban.use}"
 
 
+def seam_findings(path, code_lines):
+    """General code must not ask whether it has actors or programs."""
+    if not path.startswith(TOPS) or path.startswith("models/programs/") or path in SEAM_HEADERS:
+        return
+    for number, code in enumerate(code_lines, 1):
+        if match := re.search(r"\b(runs_programs|has_slow_trials|has_own_clients)\b", code):
+            yield number, f"{match[1]} belongs to models/programs; use a part of system_kind"
+
+
 def include_findings(path, raw_lines):
     """The include rules, for ours and for third parties."""
     top = path.split("/")[0]
@@ -350,6 +363,7 @@ def findings_of(path, text):
     yield from shape_findings(path, raw_lines, lines_of(blanked(text, only_raw_literals=True)))
     code_lines = lines_of(blanked(text))
     yield from ban_findings(path, raw_lines, code_lines)
+    yield from seam_findings(path, code_lines)
     yield from include_findings(path, raw_lines)
     yield from function_findings(code_lines)
     for match in NOT_CODE.finditer(text):
@@ -420,6 +434,8 @@ def self_cases():
     yield "include", True, "cli/report/a.cpp", "#include <cli/options/files.hpp>"
     yield "layer", True, "runtime/processes/guest/tasks/a.cpp", '#include "../files/pipe.hpp"'
     yield "layer", False, "runtime/processes/guest/net/a.cpp", '#include "../files/pipe.hpp"'
+    yield "seam", True, "cli/report/a.cpp", "if (app.runs_programs) f();"
+    yield "seam", False, "models/programs/trial/a.cpp", "if (app.runs_programs) f();"
     yield "umbrella", True, "sim/src/a.cpp", "#include <partita/partita.hpp>"
     yield "third party", True, "schedules/include/a.hpp", guard + "#include <nlohmann/json.hpp>"
     yield "third party", False, "text/src/a.cpp", "#include <nlohmann/json.hpp>"

@@ -117,8 +117,12 @@ std::optional<worker_end> try_once(const application& application, const schedul
     if (const std::string line = source_line(log.crash()); !line.empty())
         problem.explanation += ", at " + line;
     complete_unfinished(result, schedule, std::move(problem));
-    if (auto reason = application.excuse ? application.excuse(result.trace, *result.violation)
-                                         : std::nullopt) {
+    if (end.is_defect) {
+        result.verdict = verdict::inconclusive;
+        result.lost = true;
+    } else if (auto reason = application.excuse
+                                 ? application.excuse(result.trace, *result.violation)
+                                 : std::nullopt) {
         result.verdict = verdict::inconclusive;
         result.violation = std::move(reason);
         result.lost = true;

@@ -328,6 +328,8 @@ struct process_runner::pool {
                                    report_.violation->property != "schedule");
         // Searches end some trials early; those are inconclusive.
         if (!is_selected || !comparable || report_.verdict == verdict::inconclusive) return;
+        // The twin runs ordinary trials, from which a survey may differ.
+        if (requests_[delivered_].what == wanted::survey) return;
         if (sample_.empty()) first_sample_time_ = std::time(nullptr);
         // A full sample has the first trials and the latest.
         if (sample_.size() == detail::system_of(application_).budgets.twin_samples_max)
@@ -416,7 +418,9 @@ struct process_runner::pool {
                                            std::uint64_t trace_hash) {
         ++casualties_;
         trial_report lost = lost_report(request, violation_of(end, options_.watchdog), trace_hash);
-        if (application_.excuse) {
+        if (end.is_defect) {
+            lost.verdict = verdict::inconclusive;
+        } else if (application_.excuse) {
             // An excuse needs the trace, which was lost with the worker.
             const outcome again = run_isolated(application_, local_.describe(request), options_);
             if (again.lost) {

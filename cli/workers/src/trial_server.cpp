@@ -66,9 +66,10 @@ class trial_server {
     void run_one(std::uint64_t number, std::uint32_t sentinel_every) {
         const trial_report report = run_guarded(number);
         // Check only the bulk trials of a search. Where a hang is noticed depends on real time.
+        // A survey is slow to repeat, and may differ from an ordinary trial of its schedule.
         if (sentinel_every != 0 && number % sentinel_every == 0 && request_.what != wanted::sites &&
+            request_.what != wanted::survey &&
             !(report.violation && report.violation->kind == "hang")) {
-            request_.what = std::min(request_.what, wanted::tally);  // a survey is slow
             // Smaller than in check_determinism, because this runs often.
             const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
             if (run_guarded(number, true).trace_hash != report.trace_hash) {

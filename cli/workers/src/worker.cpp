@@ -24,6 +24,7 @@
 #include <partita/runtime/worker_process.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/legible.hpp>
 
 namespace partita::cli {
@@ -31,6 +32,9 @@ namespace {
 
 /// Time allowed for a process to exit after closing its pipe.
 constexpr int exit_wait_ms = 1'000;
+
+/// Set in a worker process.
+heartbeat* own_pulse = nullptr;
 
 heartbeat* map_heartbeat() {
     void* const page =
@@ -87,6 +91,8 @@ void exit_immediately(int status, void*) {
     redirect_output();
     progress_counter = &pulse.beats;
     is_worker_process = true;
+    own_pulse = &pulse;
+    detail::defect_handler = [] { own_pulse->has_defect = true; };
     on_exit(&exit_immediately, nullptr);
     try {
         body(pipe, pulse);
@@ -186,6 +192,7 @@ worker_end worker::collect() {
         const pid_t found = waitpid(process_, &status, WNOHANG);
         if (found != 0) {
             process_ = -1;
+            if (pulse_->has_defect) return {.kind = "defect of Partita", .is_defect = true};
             return end_of(found < 0 ? 0 : status);
         }
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
@@ -219,6 +226,11 @@ void worker_talk::finish(worker_end end) {
 }
 
 violation violation_of(const worker_end& end, std::chrono::milliseconds watchdog) {
+    if (end.is_defect) {
+        return {"no failures", end.kind,
+                "the trial ended at a defect of Partita, not of the system under test; standard "
+                "error has the details to report"};
+    }
     const std::string limit = to_text(std::chrono::nanoseconds(watchdog));
     const std::string cause = end.kind == "hang" ? "made no progress for " + limit + " of real time"
                                                  : "ended with " + end.kind;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <stdexcept>
+#include <utility>
 #include <variant>
 
 #include <partita/faults/fault_row.hpp>
@@ -35,6 +36,11 @@ bool is_inconclusive_by(std::string_view property, const trial_report& report) {
            report.violation->property == property;
 }
 
+bool ends_alike(const trial_report& one, const trial_report& other) {
+    return one.verdict == other.verdict && one.violation && other.violation &&
+           same_failure(*one.violation, *other.violation);
+}
+
 bool has_no_success(const trial_report& report) {
     return is_inconclusive_by("bounds", report) && report.violation->kind == no_success_kind;
 }
@@ -57,6 +63,7 @@ class random_search {
         : bounds_are_findings_(application.bounds_are_findings),
           reports_effort_(detail::system_of(application).wording.shows_effort),
           reference_(reference),
+          plan_(plan),
           options_(options),
           trials_(trials),
           progress_(progress),
@@ -72,7 +79,7 @@ class random_search {
             run_round(1, 1, source_.first());
             while (continues()) {
                 if (auto survey = source_.next_survey()) {
-                    run_round(1, 1, std::move(survey));
+                    run_survey(*survey);
                 } else {
                     run_drawn_round();
                 }
@@ -81,6 +88,10 @@ class random_search {
             outcome_.interrupted = true;
         }
         source_.report(outcome_);
+        for (const fault_kind kind : all_fault_kinds()) {
+            if (plan_.allows(kind) && (acting_kinds_ & kind_bit(kind)) != 0)
+                outcome_.acting_kinds.push_back(kind);
+        }
         return std::move(outcome_);
     }
 
@@ -92,6 +103,49 @@ class random_search {
             outcome_.report.reset();
         }
         return !outcome_.found && !is_over_ && outcome_.trials < options_.trials_max;
+    }
+
+    void amend(schedule& draft) const {
+        for (const auto& [name, value] : amendments_) draft.application.parameters[name] = value;
+    }
+
+    /// Returns nothing if the runner has stopped.
+    [[nodiscard]] std::optional<trial_report> run_alone(const schedule& input, wanted contents) {
+        const trial_request request{&input, {}, contents};
+        std::optional<trial_report> result;
+        trials_.run({&request, 1}, [&](std::size_t, const trial_report& it) { result = it; });
+        return result;
+    }
+
+    /// A survey puts breakpoints into programs, and a program may notice them. So a survey that
+    /// does not hold has a verdict only if its schedule has the same one in an ordinary trial.
+    /// Otherwise the ordinary trial counts in its place, and no stall is drawn from what the survey
+    /// has seen.
+    void run_survey(detail::drawn_trial& survey) {
+        amend(survey.schedule);
+        std::optional<trial_report> report = run_alone(survey.schedule, wanted::survey);
+        if (report && report->verdict != verdict::holds) {
+            const trial_report surveyed = std::move(*report);
+            report = run_alone(survey.schedule, wanted::tally);
+            if (report && ends_alike(*report, surveyed)) {
+                report->tally.places = surveyed.tally.places;
+            } else if (report) {
+                name_dropped_survey(surveyed);
+            }
+        }
+        if (report) take_report(survey, *report);
+        is_over_ = is_over_ || !report || (options_.is_over && options_.is_over());
+    }
+
+    /// Names only the first.
+    void name_dropped_survey(const trial_report& survey) {
+        if (std::exchange(has_dropped_survey_, true)) return;
+        const std::string reason = survey.violation ? ": " + survey.violation->explanation : "";
+        outcome_.left_out.push_back(
+            "stalls at the places of a survey that was dropped, because it fails although its "
+            "schedule does not" +
+            reason);
+        outcome_.left_out_kinds.push_back(fault_kind::stall);
     }
 
     void run_drawn_round() {
@@ -113,8 +167,7 @@ class random_search {
         const auto draw = [&](std::size_t index) {
             if (index >= count) return;
             drawn[index] = only ? std::move(*only) : source_.draw();
-            for (const auto& [name, value] : amendments_)
-                drawn[index].schedule.application.parameters[name] = value;
+            amend(drawn[index].schedule);
             requests[index] = {&drawn[index].schedule, {}, drawn[index].contents};
         };
         for (std::size_t index = 0; index < window; ++index) draw(index);
@@ -206,6 +259,9 @@ class random_search {
     void count(const trial_report& report) {
         ++outcome_.trials;
         outcome_.work += report.work;
+        outcome_.disturbed += report.tally.has_met_workload ? 1 : 0;
+        // The first trial has no fault of the search.
+        if (outcome_.trials > 1) acting_kinds_ |= report.tally.acting_kinds;
         outcome_.digest = mix_bits(outcome_.digest ^ report.trace_hash);
         if (traces_.insert(report.trace_hash).fresh) ++outcome_.executions;
         for (std::size_t index = 0; index < outcome_.occurred.size(); ++index)
@@ -232,7 +288,9 @@ class random_search {
     bool bounds_are_findings_;
     bool reports_effort_;
     bool is_over_ = false;
+    bool has_dropped_survey_ = false;
     const application_reference& reference_;
+    const fault_plan& plan_;
     const explore_options& options_;
     runner& trials_;
     const progress_function& progress_;
@@ -240,6 +298,7 @@ class random_search {
     std::map<std::string, std::string> amendments_;  // later trials need not find them again
     digest_table<std::monostate> traces_;
     std::uint64_t faults_ = 0;
+    std::uint64_t acting_kinds_ = 0;  // see trial_tally
     explore_outcome outcome_;
 };
 

@@ -19,15 +19,18 @@ bool is_among(const std::vector<node_id>& nodes, node_id id) {
 }
 
 /// `NODE at send|receive SOURCE -> DESTINATION TYPE #N`
-std::optional<moment> packet_moment(const site_parts& site, const std::vector<node_id>& nodes) {
+std::optional<moment> packet_moment(const site_parts& site, const std::vector<node_id>& servers) {
     const bool is_sent = site.is_at_send();
     const std::string_view type = site.type();
     if (type != "tcp_data" && type != "udp" && type != "tcp_connect") return std::nullopt;
     moment found;
     found.peer = node_id(site.peer());
-    found.kind = is_among(nodes, found.peer) ? moment_kind::heartbeat
-                 : is_sent                   ? moment_kind::reply
-                                             : moment_kind::request;
+    const bool is_at_server = is_among(servers, node_id(site.node()));
+    const bool is_from_server = is_sent ? is_at_server : is_among(servers, found.peer);
+    const bool is_to_server = is_sent ? is_among(servers, found.peer) : is_at_server;
+    found.kind = is_from_server == is_to_server ? moment_kind::heartbeat
+                 : is_from_server               ? moment_kind::reply
+                                                : moment_kind::request;
     found.series = mix_bits(found.peer.bits() ^ name_hash(type)) + (is_sent ? 1 : 0);
     return found;
 }
@@ -42,12 +45,13 @@ moment disk_moment(const site_parts& site) {
     return found;
 }
 
-std::optional<moment> moment_at(const site_parts& site, const std::vector<node_id>& nodes) {
+std::optional<moment> moment_at(const site_parts& site, const std::vector<node_id>& nodes,
+                                const std::vector<node_id>& servers) {
     const node_id node(site.node());
     const bool is_packet = is_site_of(site_place::packet, site);
     if (!is_among(nodes, node) || (!is_packet && !is_site_of(site_place::disk, site)))
         return std::nullopt;
-    std::optional<moment> found = is_packet ? packet_moment(site, nodes) : disk_moment(site);
+    std::optional<moment> found = is_packet ? packet_moment(site, servers) : disk_moment(site);
     if (!found) return found;
     found->node = node;
     found->site = site_label(site.text());
@@ -86,8 +90,11 @@ void mark_messages(std::vector<moment>& moments) {
 }  // namespace
 
 measured_trial::measured_trial(partita::schedule input, const trial_report& report,
-                               const std::vector<node_id>& nodes)
+                               const std::vector<node_id>& nodes,
+                               const std::vector<node_id>& faulty_clients)
     : schedule(std::move(input)), deviation_times(schedule.deviations.size(), duration::max()) {
+    std::vector<node_id> servers = nodes;
+    std::erase_if(servers, [&](node_id it) { return is_among(faulty_clients, it); });
     const std::vector<duration>& times = report.tally.timeline.site_times;
     std::size_t index = 0;
     for (auto label = report.sites.begin(); index < times.size(); ++label, ++index) {
@@ -97,7 +104,7 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
                 deviation_times[each] = std::min(deviation_times[each], times[index]);
         }
         const site_parts site(*label);
-        std::optional<moment> found = moment_at(site, nodes);
+        std::optional<moment> found = moment_at(site, nodes, servers);
         if (!found) continue;
         found->time = times[index];
         has_datagrams = has_datagrams || (site.names_message() && site.type() == "udp");

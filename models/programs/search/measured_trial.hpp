@@ -11,8 +11,10 @@ namespace partita::detail {
 /// When and where the programs of one trial were active.
 struct measured_trial {
     measured_trial() = default;
-    /// Requires: the report has a timeline. `nodes` are those that can fail.
-    measured_trial(partita::schedule input, const trial_report&, const std::vector<node_id>& nodes);
+    /// Requires: the report has a timeline. `nodes` are those that can fail. The packets of the
+    /// faulty clients among them are requests and replies too.
+    measured_trial(partita::schedule input, const trial_report&, const std::vector<node_id>& nodes,
+                   const std::vector<node_id>& faulty_clients = {});
 
     partita::schedule schedule;
     std::vector<moment> moments;  ///< by time

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include <partita/text/duration.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/stalls.hpp>
 
@@ -29,16 +30,18 @@ void keep(std::deque<Item>& items, Item item) {
 }
 
 /// Faults just after the last reply find what only final clients notice.
-duration last_moment_of(const measured_trial& trial) { return trial.work_end + 100ms; }
+constexpr duration time_after_work = 100ms;
 
 }  // namespace
 
-program_generator::program_generator(const application& app, const schedule& base, fault_plan plan,
-                                     std::uint64_t seed)
+program_generator::program_generator(const application& app, const given_lines& lines,
+                                     fault_plan plan, std::uint64_t seed)
     : application_(app),
-      base_(base),
+      base_(lines.background()),
+      draws_workloads_(app.draw_workload && !lines.has_workload()),
+      given_time_(lines.has_workload() ? lines.length() : duration{0}),
       plan_(std::move(plan)),
-      nodes_(nodes_of(settings_of(app, base.application).value())),
+      nodes_(nodes_of(settings_of(app, base_.application).value())),
       random_(mix_bits(seed ^ name_hash("programs"))),
       placer_(plan_, nodes_, random_) {
     for (const fault_kind kind : all_fault_kinds()) {
@@ -65,7 +68,7 @@ void program_generator::learn_kinds(const measured_trial& world) {
         const program_role& role = row_of(kind).in_programs;
         if (!plan_.allows(kind) || !role.has_other_forms(plan_)) continue;
         if (role.is_hidden_by_tcp && nodes_.size() == 1) {
-            skips_packets_ = true;
+            packet_kinds_.push_back(kind);
             continue;
         }
         const bool has_better_kinds =
@@ -73,7 +76,7 @@ void program_generator::learn_kinds(const measured_trial& world) {
                 return !row_of(it->kind).in_programs.is_hidden_by_tcp;
             });
         if (role.is_hidden_by_tcp && !world.has_datagrams && has_better_kinds) {
-            skips_packets_ = true;
+            packet_kinds_.push_back(kind);
         } else {
             other_kinds_.push_back(kind);
         }
@@ -103,16 +106,16 @@ void program_generator::learn(const schedule& input, const trial_report& report)
         return;
     if (fault_count(input) == 0) {
         if (worlds_.size() == 2) worlds_.pop_back();
-        worlds_.emplace_back(input, report, nodes_);
+        worlds_.emplace_back(input, report, nodes_, application_.faulty_clients);
         if (is_first) learn_kinds(worlds_.front());
         // Another workload has come closer to an assertion.
-        if (!is_first && application_.draw_workload && !news.empty() && can_place_any())
+        if (!is_first && draws_workloads_ && !news.empty() && can_place_any())
             keep(new_output_, {worlds_.back(), std::move(news)});
         return;
     }
     const bool has_restart = report.tally.effects[trial_tally::restarted] != 0;
     if (!can_place_any() || (!has_restart && news.empty())) return;
-    measured_trial trial(input, report, nodes_);
+    measured_trial trial(input, report, nodes_, application_.faulty_clients);
     const timed_faults faults(application_, trial);
     if (faults.size() >= faults_max) return;
     std::erase_if(news, [&](duration it) { return it < faults.last_begin(); });
@@ -123,7 +126,7 @@ void program_generator::learn(const schedule& input, const trial_report& report)
 // ---- when the shapes apply ----
 
 bool program_generator::needs_world() {
-    if (application_.draw_workload && ++turns_ % turns_per_workload == 0) return true;
+    if (draws_workloads_ && ++turns_ % turns_per_workload == 0) return true;
     return can_place_any() && draws_ - draws_at_last_world_ >= draws_per_world &&
            !base_.application.parameters.contains("seed");
 }
@@ -158,25 +161,43 @@ bool program_generator::is_turn_of_first_start() const {
            draws_ >= draws_before_first_start;
 }
 
-std::vector<std::string> program_generator::left_out() const {
-    std::vector<std::string> lines;
+void program_generator::name_gaps(explore_outcome& outcome) const {
+    if (worlds_.empty()) return;
+    std::vector<std::string>& lines = outcome.left_out;
     for (const placement_rule& rule : placement_rules()) {
         const bool is_drawn =
             is_usable(rule.kind) || std::ranges::count(other_kinds_, rule.kind) != 0;
-        if (plan_.allows(rule.kind) && !is_drawn && !row_of(rule.kind).in_programs.is_hidden_by_tcp)
-            lines.push_back(std::string(row_of(rule.kind).plural) + ", which have no place here");
+        if (!plan_.allows(rule.kind) || is_drawn || row_of(rule.kind).in_programs.is_hidden_by_tcp)
+            continue;
+        lines.push_back(std::string(row_of(rule.kind).plural) + ", which have no place here");
+        outcome.left_out_kinds.push_back(rule.kind);
     }
-    if (skips_packets_)
+    if (!packet_kinds_.empty())
         lines.emplace_back(nodes_.size() == 1 ? "faults of single packets, which need two servers"
                                               : "faults of single packets, which TCP hides");
-    if (can_place_any() && worlds_.front().work_begin > duration{0} && !is_turn_of_first_start()) {
+    std::ranges::copy(packet_kinds_, std::back_inserter(outcome.left_out_kinds));
+    if (!can_place_any()) return;
+    const measured_trial& world = worlds_.front();
+    if (application_.prologue) lines.emplace_back("faults during the set-up");
+    if (world.work_begin > duration{0} && !is_turn_of_first_start()) {
         lines.push_back("faults before the first request of a client, which begin after " +
                         std::to_string(draws_before_first_start) + " trials");
     }
-    return lines;
+    const std::string end =
+        to_text(std::chrono::ceil<std::chrono::milliseconds>(last_moment_of(world)));
+    const std::string moment = last_moment_of(world) == given_time_ ? "the end of the given steps"
+                               : world.has_clients ? "just after the last packet of a client"
+                                                   : "just after the last packet or disk operation";
+    lines.push_back("a first fault later than " + moment + " (" + end +
+                    " in the undisturbed trial): later work and final clients run without faults; "
+                    "--with 'sleep N' extends this time");
 }
 
 // ---- placing one fault ----
+
+duration program_generator::last_moment_of(const measured_trial& trial) const {
+    return std::max(trial.work_end + time_after_work, given_time_);
+}
 
 const measured_trial& program_generator::draw_origin() {
     return random_.chance(1, 3) ? worlds_.front() : worlds_.back();
@@ -248,13 +269,15 @@ bool program_generator::add_fault(const rule_list& rules, const measured_trial& 
 /// timed_faults knows when each fault lasts, so only the steps' groups are left for the tolerance.
 schedule program_generator::finish(const timed_faults& faults) {
     ++draws_;
+    // The commands are those of a trial that has run, so all of them stay.
+    constexpr workload_bounds any_commands{.commands = SIZE_MAX, .clients = SIZE_MAX};
     schedule draft = faults.to_schedule();
     std::vector<deviation> deviations = std::exchange(draft.deviations, {});
-    draft = restrict_to_plan(application_, plan_, {}, std::move(draft));
+    draft = restrict_to_plan(application_, plan_, any_commands, std::move(draft));
     draft.deviations = std::move(deviations);
     fault_plan counts_only = plan_;
     counts_only.tolerance = fault_plan::unbounded;
-    return restrict_to_plan(application_, counts_only, {}, std::move(draft));
+    return restrict_to_plan(application_, counts_only, any_commands, std::move(draft));
 }
 
 schedule program_generator::with_one_fault(const rule_list& rules, const measured_trial& trial,
@@ -269,7 +292,7 @@ schedule program_generator::with_one_fault(const rule_list& rules, const measure
 schedule program_generator::draw_world() {
     constexpr std::uint64_t seeds = 1'000'000;
     schedule draft = base_;
-    if (application_.draw_workload) {
+    if (draws_workloads_) {
         application_.draw_workload(draft, random_);
         // With the same seed, the trial shares the set-up.
         if (draws_ - draws_at_last_world_ < draws_per_world && can_place_any()) return draft;

@@ -4,7 +4,10 @@
 #include <map>
 #include <set>
 
+#include <partita/trials/explore.hpp>
+
 #include "fault_placer.hpp"
+#include "given_lines.hpp"
 
 namespace partita::detail {
 
@@ -14,8 +17,9 @@ namespace partita::detail {
 /// and the sequence of calls.
 class program_generator {
    public:
-    /// `base` is the undisturbed schedule. It and the application must outlive this.
-    program_generator(const application&, const schedule& base, fault_plan, std::uint64_t seed);
+    /// All schedules of this class are without the given lines. Those and the application must
+    /// outlive this.
+    program_generator(const application&, const given_lines&, fault_plan, std::uint64_t seed);
     program_generator(const program_generator&) = delete;
     program_generator& operator=(const program_generator&) = delete;
 
@@ -24,7 +28,7 @@ class program_generator {
     // When the shapes apply; see program_shapes.cpp.
     /// Call once before each draw.
     [[nodiscard]] bool needs_world();
-    [[nodiscard]] bool draws_workloads() const { return application_.draw_workload != nullptr; }
+    [[nodiscard]] bool draws_workloads() const { return draws_workloads_; }
     [[nodiscard]] bool can_place(fault_shape) const;
     [[nodiscard]] bool can_place_any() const { return !usable_rules_.empty(); }
     [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
@@ -55,8 +59,9 @@ class program_generator {
     /// A fault before the first request of a client.
     [[nodiscard]] schedule draw_in_first_start();
 
-    /// The faults that the plan allows but that were not drawn, in words.
-    [[nodiscard]] std::vector<std::string> left_out() const;
+    /// Adds the kinds that the plan allows but that were not drawn, and the times without faults,
+    /// to explore_outcome::left_out.
+    void name_gaps(explore_outcome&) const;
 
    private:
     using rule_list = std::vector<const placement_rule*>;
@@ -79,6 +84,8 @@ class program_generator {
     template <typename Field>
     [[nodiscard]] rule_list rules_with(Field fault_placement::*, Field value) const;
     [[nodiscard]] bool is_usable(fault_kind) const;
+    /// The latest time for the first fault of a trial.
+    [[nodiscard]] duration last_moment_of(const measured_trial&) const;
     [[nodiscard]] const measured_trial& draw_origin();
     [[nodiscard]] const moment* draw_moment(const placement_rule&, const measured_trial&,
                                             const moment_filter&, const timed_faults&);
@@ -90,6 +97,8 @@ class program_generator {
 
     const application& application_;
     const schedule& base_;
+    bool draws_workloads_;
+    duration given_time_;  // of a workload that the user has written
     fault_plan plan_;
     std::vector<node_id> nodes_;
     random_source random_;
@@ -103,7 +112,7 @@ class program_generator {
     std::map<std::string, std::int64_t> best_scores_;
     rule_list usable_rules_;
     std::vector<fault_kind> other_kinds_;
-    bool skips_packets_ = false;
+    std::vector<fault_kind> packet_kinds_;  // allowed, but not worth drawing
     bool has_syncs_ = false;
     /// How often each kind was placed in each series of moments, and at each site.
     std::map<std::pair<fault_kind, std::uint64_t>, std::uint32_t> uses_;

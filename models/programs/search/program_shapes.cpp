@@ -6,6 +6,7 @@
 #include <partita/trials/programs.hpp>
 
 #include "actors/actor_shapes.hpp"
+#include "given_lines.hpp"
 #include "program_generator.hpp"
 #include "shapes.hpp"
 #include "stalls/stall_generator.hpp"
@@ -103,19 +104,25 @@ constexpr std::array shapes_of_programs{
                   }}};
 // clang-format on
 
+/// Nothing if the workload consists of commands, which the shapes of actors draw or keep.
+std::optional<given_lines> given_lines_of(const search_setting& search) {
+    if (!has_own_clients(search.app)) return std::nullopt;
+    return given_lines(search.app, search.undisturbed,
+                       !search.options.base || search.options.has_usual_workload);
+}
+
 /// The shapes of actors come first. They apply only if the workload consists of commands.
 class program_shapes final : public shape_table {
    public:
     explicit program_shapes(const search_setting& search)
         : commands_(search),
           command_shapes_(commands_.names().size()),
-          generators_{search.undisturbed},
-          has_own_clients_(has_own_clients(search.app)) {
+          user_lines_(given_lines_of(search)),
+          generators_{user_lines_ ? user_lines_->background() : search.undisturbed} {
         const std::uint64_t seed = search.options.seed;
-        if (has_own_clients_ && !search.options.base)
-            generators_.faults.emplace(search.app, search.undisturbed, search.plan, seed);
+        if (user_lines_) generators_.faults.emplace(search.app, *user_lines_, search.plan, seed);
         if (search.plan.allows(fault_kind::stall))
-            generators_.stalls.emplace(search.app, search.undisturbed, search.plan, seed);
+            generators_.stalls.emplace(search.app, generators_.undisturbed, search.plan, seed);
     }
 
     std::vector<std::string_view> names() const override {
@@ -136,7 +143,9 @@ class program_shapes final : public shape_table {
         if (has_rivals &&
             (drawn.trials < trials_before || drawn.work < work_per_survey_work * surveys.work))
             return std::nullopt;
-        return generators_.stalls->next_survey();
+        std::optional<schedule> survey = generators_.stalls->next_survey();
+        if (!survey) return std::nullopt;
+        return completed(std::move(*survey));
     }
 
     void weigh(std::vector<std::uint32_t>& weights) override {
@@ -150,9 +159,9 @@ class program_shapes final : public shape_table {
 
     schedule draw(std::optional<std::size_t> shape) override {
         if (shape && *shape >= command_shapes_)
-            return shapes_of_programs.at(*shape - command_shapes_).draw(generators_);
+            return completed(shapes_of_programs.at(*shape - command_shapes_).draw(generators_));
         if (needs_world_ || (generators_.faults && generators_.faults->draws_workloads()))
-            return generators_.faults->draw_world();
+            return completed(generators_.faults->draw_world());
         return commands_.draw(shape);
     }
 
@@ -160,28 +169,32 @@ class program_shapes final : public shape_table {
         has_surveyed_ = has_surveyed_ || trial.contents == wanted::survey;
         if (generators_.stalls) generators_.stalls->learn(trial.schedule, report);
         if (!generators_.faults) return commands_.learn(trial, report);
-        generators_.faults->learn(trial.schedule, report);
+        generators_.faults->learn(user_lines_->removed_from(trial.schedule), report);
         return {.is_fresh = commands_.generator().learn_behaviours(report)};
     }
 
     void report(explore_outcome& outcome) const override {
         commands_.report(outcome);
-        outcome.draws_commands = !has_own_clients_;
+        outcome.draws_commands = !user_lines_;
         outcome.draws_lengths = generators_.faults.has_value();
         if (generators_.stalls && has_surveyed_) {
             outcome.stalls = generators_.stalls->coverage();
         } else if (generators_.stalls) {
             outcome.left_out.emplace_back("stalls, which begin after the first trials");
+            outcome.left_out_kinds.push_back(fault_kind::stall);
         }
-        if (generators_.faults)
-            std::ranges::move(generators_.faults->left_out(), std::back_inserter(outcome.left_out));
+        if (generators_.faults) generators_.faults->name_gaps(outcome);
     }
 
    private:
+    [[nodiscard]] schedule completed(schedule draft) const {
+        return user_lines_ ? user_lines_->added_to(std::move(draft)) : std::move(draft);
+    }
+
     actor_shapes commands_;
     std::size_t command_shapes_;
+    std::optional<given_lines> user_lines_;
     program_generators generators_;
-    bool has_own_clients_;
     bool needs_world_ = false;  // for the next draw
     bool has_surveyed_ = false;
 };

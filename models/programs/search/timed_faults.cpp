@@ -104,22 +104,29 @@ std::set<node_id> timed_faults::faulty_at(duration time) const {
 }
 
 schedule timed_faults::to_schedule() const {
-    schedule output{reference_, {}, deviations_};
+    return canonical({reference_, with_waits(steps_, last_end_ + 100ms), deviations_});
+}
+
+std::vector<step> with_waits(const std::multimap<duration, step>& timed_steps, duration end) {
+    std::vector<step> steps;
     duration now{0};
     const auto wait_until = [&](duration time) {
-        // A random search abandons a trial that is busy during one long wait.
+        // A random search abandons a trial that is busy during one long wait. A very long wait is
+        // one that the user has asked for, and would have too many parts.
+        constexpr duration divided_max = 24h;
         while (now < time) {
-            const duration part = std::min<duration>(time - now, long_wait / 2);
-            output.steps.emplace_back(wait_step{part});
+            const duration rest = time - now;
+            const duration part = rest > divided_max ? rest : std::min(rest, long_wait / 2);
+            steps.emplace_back(wait_step{part});
             now += part;
         }
     };
-    for (const auto& [time, each] : steps_) {
+    for (const auto& [time, each] : timed_steps) {
         wait_until(time);
-        output.steps.push_back(each);
+        steps.push_back(each);
     }
-    wait_until(last_end_ + 100ms);
-    return canonical(std::move(output));
+    wait_until(end);
+    return steps;
 }
 
 }  // namespace partita::detail

@@ -11,6 +11,9 @@
 
 namespace partita::detail {
 
+/// The steps in order, with the waits that take each to its time, and the last at least to `end`.
+[[nodiscard]] std::vector<step> with_waits(const std::multimap<duration, step>&, duration end);
+
 /// The faults of a schedule for programs, by their time from the first step. A new fault must not
 /// begin before an earlier one, whose site it could move.
 class timed_faults {

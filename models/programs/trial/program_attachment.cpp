@@ -7,6 +7,7 @@
 #include <partita/text/assert.hpp>
 
 #include "fault_suspension.hpp"
+#include "fault_times.hpp"
 #include "program_records.hpp"
 #include "request_sites.hpp"
 #include "thread_visits.hpp"
@@ -55,7 +56,9 @@ class program_attachment final : public trial_attachment {
     }
 
     bool admits(const read_fault& fault) override {
-        return !has_machines || suspension_.admits(fault, parts_.world.now());
+        if (has_machines && !suspension_.admits(fault, parts_.world.now())) return false;
+        if (faults_) faults_->add(fault);
+        return true;
     }
 
     void on_unsynced(node_id id, const disk_operation& operation) override {
@@ -85,7 +88,7 @@ class program_attachment final : public trial_attachment {
         if (contents_ >= wanted::tally) {
             parts_.resources.output =
                 &timeline_.emplace(parts_.chooser, parts_.world, traffic_ ? &*traffic_ : nullptr);
-            gate.inner = &*timeline_;
+            gate.inner = &faults_.emplace(*timeline_, parts_.world);
             parts_.chooser.thin_out(salt_of(parts_.schedule), listed_sites);
         }
         if (requests_) requests_->inner = std::exchange(gate.inner, &*requests_);
@@ -119,6 +122,11 @@ class program_attachment final : public trial_attachment {
                     static_cast<std::uint32_t>(name_hash(each.name) + (each.was_true ? 1 : 0)));
         }
         if (threads_ && contents_ == wanted::survey) tally.places = threads_->survey();
+        if (tally.has_met_workload && faults_ && app_.workload_time) {
+            const auto workload = app_.workload_time(parts_.world.trace());
+            tally.has_met_workload =
+                workload && faults_->overlaps(workload->first, workload->second);
+        }
         if (app_.operations_in) tally.operations = app_.operations_in(parts_.world.trace());
     }
 
@@ -129,6 +137,7 @@ class program_attachment final : public trial_attachment {
     std::optional<thread_visits> threads_;       // only with machines
     std::optional<traffic_log> traffic_;         // only for the timeline
     std::optional<timeline_recorder> timeline_;  // only for the tally of machines
+    std::optional<fault_times> faults_;          // the same
     std::optional<program_records> records_;     // only for a full trace
     suspension_of_faults suspension_;
 };

@@ -110,6 +110,12 @@ result<void> allow_kinds(fault_plan& plan, const std::string& list, const applic
     return {};
 }
 
+bool names_group(const std::string& list) {
+    return std::ranges::any_of(kind_parts_of(list), [](const kind_part& it) {
+        return it.name == "all" || it.name == "usual";
+    });
+}
+
 bool names_kind(const std::string& list, fault_kind kind) {
     return std::ranges::count(kind_parts_of(list), to_text(kind), &kind_part::name) != 0;
 }

@@ -205,6 +205,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
         if (entry->kind == fault_kind::stall)
             output.stalls.push_back(*thread_site_of(each.site.parts()));
         output.after_others = output.after_others || depends_on_other_node(each);
+        output.deviation_kinds.push_back(entry->kind);
         output.decisions.push_back(output.actions.add(*entry, each.site));
     }
     return output;

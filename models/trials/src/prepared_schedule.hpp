@@ -41,7 +41,8 @@ struct prepared_schedule {
     std::vector<prepared_step> steps;
     action_table actions;  ///< the actions that `decisions` refers to
     decision_set decisions;
-    std::vector<thread_site> stalls;  ///< the sites of its stalls
+    std::vector<fault_kind> deviation_kinds;  ///< one for each of `decisions`
+    std::vector<thread_site> stalls;          ///< the sites of its stalls
     bool names_requests = false;
     bool after_others = false;    ///< a decision depends on another node; see nemesis_environment
     std::vector<node_id> faulty;  ///< nodes that the schedule itself makes faulty

@@ -19,6 +19,12 @@ inline std::uint64_t salt_of(const prepared_schedule& schedule) {
     return salt;
 }
 
+/// Whether the step ends other faults, as `heal` does.
+inline bool lifts_faults(const read_fault& fault) {
+    return std::ranges::any_of(lifting_forms,
+                               [&](const window_form& it) { return &it == fault.form; });
+}
+
 inline race_log* races_for(const trial_query& query) {
     if (query.contents != wanted::offers) return nullptr;
     for (const fault_kind each :

@@ -43,6 +43,12 @@ std::uint32_t overlapping_in(const history& commands) {
     return count;
 }
 
+/// A fault of messages or of a disk acts only when one passes, which the nemesis records.
+bool acts_at_once(const read_fault& fault) {
+    return !fault.ends && !lifts_faults(fault) && !fault.acts<on_messages>() &&
+           !fault.acts<on_disk>();
+}
+
 /// One trial: a world, its nemesis, and a driver that takes the steps one after the other.
 class trial_run final : private venue, private trial_control {
    public:
@@ -244,9 +250,21 @@ class trial_run final : private venue, private trial_control {
         return hooks;
     }
 
+    /// Requires: the report says which deviations have met their sites.
+    [[nodiscard]] std::uint64_t acting_kinds(const trial_report& report) const {
+        std::uint64_t kinds = step_kinds_ | nemesis_.acting_kinds();
+        for (std::size_t index = 0; index < schedule_.decisions.size(); ++index) {
+            if (report.met[index]) kinds |= kind_bit(schedule_.deviation_kinds[index]);
+        }
+        return kinds;
+    }
+
     void fill_tally(outcome& report) {
         report.tally = meter_->take_tally(nemesis_.programs());
         report.tally.time = world_.now().time_since_epoch();
+        report.tally.acting_kinds = acting_kinds(report);
+        // The workload of actors is their commands and all that follows from them.
+        report.tally.has_met_workload = report.tally.acting_kinds != 0;
         const std::vector<command_definition>& commands = schedule_.application->commands;
         report.tally.commands.resize(commands.size());
         for (const operation& each : report.history) {
@@ -369,6 +387,7 @@ class trial_run final : private venue, private trial_control {
         begin_step();
         world_.deliver_released();
         if (attachment_ && !attachment_->admits(fault)) return {};
+        if (acts_at_once(fault)) step_kinds_ |= kind_bit(fault.kind);
         return nemesis_.inject(fault);
     }
 
@@ -500,8 +519,9 @@ class trial_run final : private venue, private trial_control {
     time_point steps_start_{};
     bool has_begun_steps_ = !schedule_.application->prologue;
     std::optional<std::string> bad_argument_;
-    bool only_repeats_ = false;   // quiescent except for periodic timers
-    std::uint64_t position_ = 0;  // of the last invocation or response
+    bool only_repeats_ = false;     // quiescent except for periodic timers
+    std::uint64_t step_kinds_ = 0;  // the kind_bit() of each fault step that has acted at once
+    std::uint64_t position_ = 0;    // of the last invocation or response
 };
 
 }  // namespace

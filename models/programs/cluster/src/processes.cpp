@@ -19,11 +19,13 @@
 #include <partita/trials/stalls.hpp>
 
 #include "cluster_actor.hpp"
+#include "cluster_control.hpp"
 #include "cluster_file.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "recovery.hpp"
 #include "verdicts.hpp"
+#include "workload_time.hpp"
 
 namespace partita {
 namespace detail {
@@ -241,6 +243,10 @@ application runnable_cluster(const shared_file& file) {
     }
     app.epilogue = [file](live_trial& trial, const settings& it) {
         finish_cluster(trial, *file->layout(it), *recovery_bound(it.value("recovers")));
+    };
+    app.faulty_clients = nodes_where(usual, [](const cluster_host& it) { return it.is_faulty; });
+    app.workload_time = [file](const trace& log) {
+        return workload_time_in(file->usual_layout(), log);
     };
     app.incomplete = incomplete_trial;
     app.excuse = [file, hosts = app.host_names](const trace& log, const violation& failure) {

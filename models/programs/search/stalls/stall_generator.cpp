@@ -4,6 +4,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/thread_site.hpp>
+#include <partita/text/assert.hpp>
 
 namespace partita::detail {
 namespace {
@@ -94,8 +95,10 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
 
 duration stall_generator::draw_length(duration scale) {
     const auto& sizes = plan_.sizes[static_cast<std::size_t>(fault_kind::stall)];
-    if (sizes.empty()) return draw_stall_length(scale, random_);
-    return sizes[random_.below(sizes.size())];
+    if (!sizes.empty()) return sizes[random_.below(sizes.size())];
+    const duration length = draw_stall_length(scale, random_);
+    PARTITA_ASSERT(length >= drawn_stall_min && length <= drawn_stall_max);
+    return length;
 }
 
 /// Many stalls hide each other, so most trials have few places. Among thousands, a trial takes

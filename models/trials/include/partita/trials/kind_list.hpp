@@ -13,5 +13,7 @@ namespace partita {
 
 /// Whether the list names the kind, other than through `all` or `usual`.
 [[nodiscard]] bool names_kind(const std::string& list, fault_kind);
+/// Whether the list names `all` or `usual`.
+[[nodiscard]] bool names_group(const std::string& list);
 
 }  // namespace partita

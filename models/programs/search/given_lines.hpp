@@ -1,0 +1,56 @@
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include <partita/trials/application.hpp>
+
+namespace partita::detail {
+
+/// The steps and deviations that the user has given to a search of programs, with `--with` or
+/// `--schedule`. The generators know only schedules without them. This class adds them to what is
+/// drawn, each step at its own time, and removes them from what is learned.
+///
+///     given   fault kill db, wait 2s, fault restart db
+///     drawn   wait 1s, fault clock web +5s, wait 3s
+///     trial   fault kill db, wait 1s, fault clock web +5s, wait 1s, fault restart db, wait 2s
+class given_lines {
+   public:
+    /// `base` is valid for the application, which must outlive this. For `has_usual_workload`, see
+    /// explore_options.
+    given_lines(const application&, const schedule& base, bool has_usual_workload);
+
+    /// The base without the given lines.
+    [[nodiscard]] const schedule& background() const { return background_; }
+    /// Whether the given steps are the whole workload, so that no other may be drawn.
+    [[nodiscard]] bool has_workload() const { return has_workload_; }
+    /// The time from the first given step to the last.
+    [[nodiscard]] duration length() const { return fixed_steps_.length; }
+
+    /// A drawn deviation gives way to a given one at the same site.
+    [[nodiscard]] schedule added_to(schedule drawn) const;
+    /// The inverse, apart from the waits.
+    [[nodiscard]] schedule removed_from(schedule trial) const;
+
+   private:
+    /// Steps by their time from the first.
+    struct timed_steps {
+        std::multimap<duration, step> steps;  ///< without those that only let time pass
+        duration length{0};
+        /// From the step that runs the epilogue on. No drawn fault may follow that.
+        std::vector<step> tail;
+    };
+
+    [[nodiscard]] timed_steps timed(const std::vector<step>&) const;
+    [[nodiscard]] static std::vector<step> in_order(const timed_steps&);
+    [[nodiscard]] bool has_given_site(const deviation&) const;
+
+    const application& application_;
+    schedule background_;
+    bool has_workload_ = true;
+    bool has_steps_ = false;
+    timed_steps fixed_steps_;
+    std::vector<deviation> deviations_;
+};
+
+}  // namespace partita::detail
