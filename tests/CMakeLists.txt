@@ -22,6 +22,15 @@ set(CMAKE_CXX_CLANG_TIDY "")  # GoogleTest's macros drown the findings
 # Paths of the test files and the program, independent of the working directory.
 configure_file(test_paths.hpp.in ${CMAKE_CURRENT_BINARY_DIR}/generated/test_paths.hpp @ONLY)
 
+# A test that cannot run here still appears in the results, as skipped.
+function(partita_add_skipped_test name reason)
+    add_test(NAME ${name} COMMAND ${CMAKE_COMMAND} -E echo "skipped: ${reason}")
+    set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "^skipped: ")
+endfunction()
+
+# The result of CTest must depend only on the commit. `tools/soak properties` draws other seeds.
+set(partita_property_seed 1)
+
 function(partita_add_tests name)
     file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cpp)
     if(NOT sources)
@@ -78,7 +87,8 @@ function(partita_add_tests name)
     gtest_discover_tests(
         ${target} TEST_PREFIX ${name}. DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
         NO_PRETTY_VALUES TEST_FILTER "-*DISABLED_*"
-        WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} PROPERTIES LABELS ${name} TIMEOUT 600)
+        WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+        PROPERTIES LABELS ${name} TIMEOUT 600 ENVIRONMENT RC_PARAMS=seed=${partita_property_seed})
 endfunction()
 
 file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}

@@ -229,7 +229,7 @@ TEST_F(corpus_command, a_file_that_is_not_a_corpus_is_refused_and_unchanged) {
     for (const char* file : {"text.db", "short.db"}) {
         const std::string before = text_of(here / file);
         for (const char* command : {"corpus list", "regress", "replay abcd", "exhaust lampson-2pc",
-                                    "corpus add lost.schedule", "explore lampson-2pc"}) {
+                                    "corpus add lost.schedule", "explore lampson-2pc --seed 1"}) {
             const auto run = call(std::string(command) + " --corpus " + file);
             EXPECT_EQ(run.code, 2) << command << run;
             EXPECT_TRUE(contains(run.err, file)) << run;

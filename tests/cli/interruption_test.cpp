@@ -47,7 +47,7 @@ TEST(interruption, exhaust_reports_and_saves_its_findings) {
 
 TEST(interruption, every_search_reports_the_interruption) {
     for (const char* line :
-         {"explore raft --kinds omission --trials 1000000000 --progress json --json",
+         {"explore raft --kinds omission --seed 1 --trials 1000000000 --progress json --json",
           "exhaust skeen-3pc --nodes 5 --kinds delay,omission --progress json --json",
           "zoo raft --trials 1000000000 --progress json --json"}) {
         const test_directory here;

@@ -212,7 +212,7 @@ class Fidelity(CommandTest):
 
     def test_a_mistake_on_n1_is_not_excused_by_the_numbering(self) -> None:
         self.partita(f"maelstrom {self.BROADCAST} wrong-on-n1 --node-count 3 --nemesis none "
-                     "--trials 1 --no-shrink --with 'n1 broadcast 1'", 1)
+                     "--seed 1 --trials 1 --no-shrink --with 'n1 broadcast 1'", 1)
 
     def test_a_search_that_starts_again_can_be_resumed(self) -> None:
         for _ in range(2):

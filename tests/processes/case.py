@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from collections.abc import Sequence
 from typing import Any
 
 PARTITA = os.path.abspath(sys.argv.pop(1))
@@ -21,6 +22,14 @@ PROGRESS = re.compile(r"^.*: [\d,]+ (trials?, .* faults?|of .* failing)\n", re.M
 os.environ["PATH"] = "/usr/bin:/bin"
 
 
+def with_seed(words: Sequence[str]) -> list[str]:
+    """Gives a random search a fixed seed if it has none, so that no test depends on chance."""
+    is_random = bool(words) and words[0] in ("explore", "maelstrom") and "--exhaust" not in words
+    if not is_random or any(str(it).partition("=")[0] == "--seed" for it in words):
+        return list(words)
+    return [words[0], "--seed=1", *words[1:]]
+
+
 class Case(unittest.TestCase):
     maxDiff = None
 
@@ -28,7 +37,7 @@ class Case(unittest.TestCase):
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
 
     def partita(self, *words: str, code: int = 0) -> str:
-        result = subprocess.run([PARTITA, *words], capture_output=True, text=True)
+        result = subprocess.run([PARTITA, *with_seed(words)], capture_output=True, text=True)
         self.assertEqual(result.returncode, code, result.stdout + result.stderr)
         return result.stdout + PROGRESS.sub("", result.stderr)
 

@@ -123,7 +123,7 @@ class Isolation(Case):
                     pass
             return total
 
-        with subprocess.Popen([PARTITA, "explore", file, "--watchdog=5m"]) as search:
+        with subprocess.Popen([PARTITA, "explore", file, "--seed=1", "--watchdog=5m"]) as search:
             while count() < 2:
                 self.assertIsNone(search.poll())
             search.kill()

@@ -124,7 +124,7 @@ class Defaults(SearchCase):
 
     def test_a_budget_ends_the_search_and_a_pipe_shows_progress(self) -> None:
         result = subprocess.run([PARTITA, "explore", self.stores(db="safe"), "--budget=12s",
-                                 "--jobs=1", "--json"],
+                                 "--seed=1", "--jobs=1", "--json"],
                                 capture_output=True, text=True, check=True)
         self.assertTrue(json.loads(result.stdout)["out_of_time"])
         self.assertRegex(result.stderr, r"trials.* faults")

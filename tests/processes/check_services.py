@@ -3,6 +3,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import unittest
@@ -23,7 +24,10 @@ class ServiceCase(ClusterCase):
 
 class NewService(ServiceCase):
     def test_its_pytest_file_fails_with_a_page_and_passes_after_the_fix(self):
-        environment = os.environ | {"PATH": os.path.dirname(PARTITA) + ":" + os.environ["PATH"]}
+        # The project draws a seed in each run, and this test must not.
+        wrapper = write("bin/partita", "#!/bin/sh", f'exec {shlex.quote(PARTITA)} "$@" --seed=1')
+        os.chmod(wrapper, 0o755)
+        environment = os.environ | {"PATH": os.path.abspath("bin") + ":" + os.environ["PATH"]}
         test = subprocess.run(["python3", "-m", "pytest"], env=environment, capture_output=True,
                               text=True)
         self.assertEqual(test.returncode, 1, test.stdout + test.stderr)
@@ -131,7 +135,9 @@ class Failover(ClusterCase):
                       "redis-1: * MASTER <-> REPLICA sync: Flushing old data"):
             self.assertIn(words, text)
         self.assertLess(os.path.getsize("why.html"), 1_500_000)
-        for sender, receiver in re.findall(r"(\S+) -> (\S+): reply for", text):
+        replies = re.findall(r"(\S+) -> (\S+): reply for", text)
+        self.assertNotEqual(replies, [])
+        for sender, receiver in replies:
             self.assertIn(f"{receiver} -> {sender}: ", text)
 
     def test_the_picture_has_the_events_of_the_text(self):
