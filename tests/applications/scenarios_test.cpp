@@ -38,9 +38,6 @@ std::vector<std::string> files() {
         if (each.path().extension() == ".scenario")
             all.push_back(std::filesystem::relative(each.path(), root).string());
     }
-#if !__has_include(<partita/applications/libraft.hpp>)
-    std::erase_if(all, [](const std::string& each) { return each.starts_with("libraft/"); });
-#endif
     std::sort(all.begin(), all.end());
     return all;
 }
@@ -62,6 +59,11 @@ std::string test_name(const testing::TestParamInfo<std::string>& entry) {
 
 class scenarios : public testing::TestWithParam<std::string> {
    protected:
+    void SetUp() override {
+        if (GetParam().starts_with("libraft/") && !applications().contains("libraft"))
+            GTEST_SKIP() << "needs libraft-dev";
+    }
+
     [[nodiscard]] scenario read() const {
         auto loaded = parse_scenario(text_of(GetParam()), "tests/scenarios/" + GetParam());
         if (!loaded) throw std::runtime_error(loaded.error().message);

@@ -60,6 +60,7 @@ if __name__ == "__main__":
     if sys.argv[2:] == ["--inside"]:
         check(sys.argv[1])
     elif subprocess.call([*UNSHARE, "true"]) != 0:
+        print("skipped: no right to make namespaces")
         sys.exit(77)
     else:
         sys.exit(subprocess.call([*UNSHARE, sys.executable, *sys.argv, "--inside"]))

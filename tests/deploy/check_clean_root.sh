@@ -3,7 +3,7 @@
 # Exits with 77 if the test cannot run here.
 set -euo pipefail
 source=$1 build=$2 folder=$3
-if ! command -v mmdebstrap dpkg-shlibdeps >/dev/null || [ "$(id -u)" -ne 0 ]; then
+if ! type mmdebstrap dpkg-shlibdeps >/dev/null 2>&1 || [ "$(id -u)" -ne 0 ]; then
     echo "needs root and the packages of the group 'package' in tools/packages.txt"
     exit 77
 fi

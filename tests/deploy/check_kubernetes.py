@@ -29,6 +29,7 @@ def call(folder, environment, *words):
 def main():
     root, program = map(pathlib.Path, sys.argv[1:])
     if importlib.util.find_spec("yaml") is None:
+        print(f"skipped: {sys.executable} has no module yaml")
         sys.exit(77)
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)

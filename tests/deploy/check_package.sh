@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # check_package.sh BUILD FOLDER: unpacks the Debian packages, and runs their examples for
 # programs, for actors and for histories with nothing from the checkout.
-# Exits with 77 if the test cannot run here.
+# Exits with 77 if the test, or a part of it, cannot run here.
 set -euo pipefail
 build=$1 folder=$2
 if ! command -v dpkg-deb >/dev/null; then
@@ -39,10 +39,6 @@ test -x examples/processes/redis_client.py
 
 violates "No purchase is charged twice" partita explore examples/service/test.cluster --seed 1 \
     --jobs 1 --no-shrink --no-save
-# Only CI installs the servers.
-if command -v redis-sentinel >/dev/null; then
-    violates "lost element" partita run examples/processes/failover.schedule
-fi
 
 cmake -S examples/two_phase_commit -B actors -G Ninja \
     "-DCMAKE_PREFIX_PATH=$folder/root/usr" >/dev/null
@@ -54,4 +50,11 @@ cat >history.jsonl <<'END'
 {"process": 0, "type": "ok", "f": "read", "value": 7}
 END
 violates "violated" partita check --model register history.jsonl
+
+if ! command -v redis-sentinel >/dev/null; then
+    echo "skipped: the example of a failover needs redis-sentinel; all others have passed"
+    rm -rf "$folder"
+    exit 77
+fi
+violates "lost element" partita run examples/processes/failover.schedule
 rm -rf "$folder"

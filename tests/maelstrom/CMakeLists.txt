@@ -11,5 +11,7 @@ foreach(group Workloads Findings Faults Fidelity Options)
     add_test(NAME maelstrom.${group}
              COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_command.py
                      $<TARGET_FILE:partita_program> ${CMAKE_CURRENT_BINARY_DIR}/gossip ${group})
-    set_tests_properties(maelstrom.${group} PROPERTIES LABELS maelstrom TIMEOUT 600)
+    set_tests_properties(
+        maelstrom.${group}
+        PROPERTIES LABELS maelstrom TIMEOUT 600 SKIP_REGULAR_EXPRESSION "OK \\(skipped")
 endforeach()

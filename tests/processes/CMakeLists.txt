@@ -12,7 +12,8 @@ add_custom_command(
             ${CMAKE_CURRENT_SOURCE_DIR}/programs/edited_store.cpp -o edited_store)
 add_custom_target(partita_process_programs ALL DEPENDS edited_store random_calls)
 
-# Adds a test for each class of check_NAME.py that has test cases.
+# Adds a test for each class of check_NAME.py that has test cases. CTest reports the whole
+# class as skipped if one case is, so a case that may be skipped has a class of its own.
 function(partita_add_process_tests name)
     set(script ${CMAKE_CURRENT_SOURCE_DIR}/check_${name}.py)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
@@ -41,7 +42,9 @@ function(partita_add_short_form name class case)
     add_test(NAME processes.${name}.${class}.short
              COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_${name}.py
                      $<TARGET_FILE:partita_program> ${class}.test_${case})
-    set_tests_properties(processes.${name}.${class}.short PROPERTIES LABELS processes TIMEOUT 600)
+    set_tests_properties(
+        processes.${name}.${class}.short
+        PROPERTIES LABELS processes TIMEOUT 600 SKIP_REGULAR_EXPRESSION "OK \\(skipped")
 endfunction()
 
 partita_add_short_form(searches Defaults a_missing_sync_is_found_in_few_trials)

@@ -20,22 +20,29 @@ SUBJECTS = [it.stem for it in SOURCES if it.stem != "main" and not it.stem.endsw
 
 
 class Conformance(Case):
-    def assert_passed(self, command: list[str], user: int | None = None) -> None:
+    def assert_passed(self, command: list[str], user: int | None = None) -> set[str]:
+        """Returns the names of the tests that were skipped."""
         result = subprocess.run(command, user=user, group=user, text=True, errors="replace",
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         problems = [it for it in result.stdout.splitlines() if " OK ]" not in it]
         self.assertEqual(result.returncode, 0, "\n" + "\n".join(problems))
         self.assertRegex(result.stdout, r"\d+ tests, 0 failed")
+        return set(re.findall(r"\[ SKIPPED +\] (\S+)", result.stdout))
+
+    def report_skipped(self, names: set[str]) -> None:
+        if names:
+            print("skipped:", *sorted(names))
+            self.skipTest("all other tests have passed")
 
 
 class Linux(Conformance):
     def test_the_tests_pass_for_this_user(self) -> None:
-        self.assert_passed([CALLS])
+        self.report_skipped(self.assert_passed([CALLS]))
 
+    @unittest.skipUnless(os.geteuid() == 0, "the other test has no privileges")
     def test_the_tests_pass_without_privileges(self) -> None:
-        if os.geteuid() == 0:  # otherwise the other test shows it
-            os.chown(".", PLAIN_USER, PLAIN_USER)
-            self.assert_passed([shutil.copy(CALLS, "./calls")], user=PLAIN_USER)
+        os.chown(".", PLAIN_USER, PLAIN_USER)
+        self.assert_passed([shutil.copy(CALLS, "./calls")], user=PLAIN_USER)
 
 
 class Simulated(Conformance):
@@ -43,10 +50,12 @@ class Simulated(Conformance):
 
     def check_subject(self, subject: str) -> None:
         client = f"client: sh -c '{CALLS} --gtest_filter={subject}.* >&2'"
+        skipped: list[set[str]] = []
         for settings in [], ["user: root"]:
             with self.subTest(settings=settings):
                 file = self.cluster(*settings, "node: sleep 100000", client)
-                self.assert_passed([PARTITA, "run", file, "--set=logs=on"])
+                skipped.append(self.assert_passed([PARTITA, "run", file, "--set=logs=on"]))
+        self.report_skipped(skipped[0] & skipped[-1] if skipped else set())
 
 
 for name in SUBJECTS:

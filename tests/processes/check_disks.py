@@ -28,7 +28,9 @@ else: disk_rules.show()""")
                 lines = self.printed(file, "crash n1 at create ended: #1 for 1ms", "sleep 20")
                 self.assertEqual(lines, [f"files: {files}".strip()])
 
-    @unittest.skipUnless(os.environ.get("PARTITA_MOUNT_EXT4"), "mounts an image")
+
+@unittest.skipUnless(os.environ.get("PARTITA_MOUNT_EXT4"), "mounts an image")
+class RealExt4(Case):
     def test_the_expected_files_are_those_of_a_real_ext4(self) -> None:
         os.mkdir("disk")
         for name, (_, files) in CASES.items():

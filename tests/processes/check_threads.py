@@ -67,6 +67,11 @@ class ThreadCase(ClusterCase):
     def trial(self, *options, code=0):
         return self.text("run", *options, "--", "./test", code=code)
 
+    def expect_race(self, *command, trials):
+        self.report("run", "program", f"--set=command={' '.join(command)}", code=0)
+        report = self.search(*command, code=1, trials=trials, options=["--no-shrink"])
+        self.assertIn("stall", [it["action"] for it in report["schedule"]["deviations"]])
+
 
 class Sites(ThreadCase):
     def test_a_stall_at_a_call_holds_only_its_thread(self):
@@ -113,6 +118,20 @@ class Sites(ThreadCase):
                       self.text("run", file, "--set=logs=on", "--set=processor-count=4"))
 
 
+@unittest.skipUnless(shutil.which("go"), "needs go")
+class Go(ThreadCase):
+    def test_a_race_is_found(self):
+        subprocess.run(["go", "build", "-o", "races", EXAMPLES / "races.go"], check=True)
+        self.expect_race("./races", "gap", trials=2000)
+
+
+@unittest.skipUnless(shutil.which("javac"), "needs javac")
+class Java(ThreadCase):
+    def test_a_race_is_found(self):
+        subprocess.run(["javac", "-d", ".", EXAMPLES / "Races.java"], check=True)
+        self.expect_race("java", "-cp", ".", "Races", "gap", trials=2000)
+
+
 class Searches(ThreadCase):
     def test_the_mistakes_of_the_example_are_found_and_their_fixes_hold(self):
         subprocess.run(["g++", "-std=c++20", "-O2", EXAMPLES / "races.cpp", "-o", "races"],
@@ -129,21 +148,6 @@ class Searches(ThreadCase):
         report = self.search("/usr/bin/python3", str(EXAMPLES / "races.py"), "wake-up", code=1,
                              trials=2000, options=["--no-shrink"])
         self.assertEqual(report["violation"]["kind"], "deadlock")
-
-    def expect_race(self, *command, trials):
-        self.report("run", "program", f"--set=command={' '.join(command)}", code=0)
-        report = self.search(*command, code=1, trials=trials, options=["--no-shrink"])
-        self.assertIn("stall", [it["action"] for it in report["schedule"]["deviations"]])
-
-    def test_a_race_in_go_is_found(self):
-        if shutil.which("go"):
-            subprocess.run(["go", "build", "-o", "races", EXAMPLES / "races.go"], check=True)
-            self.expect_race("./races", "gap", trials=2000)
-
-    def test_a_race_in_java_is_found(self):
-        if shutil.which("javac"):
-            subprocess.run(["javac", "-d", ".", EXAMPLES / "Races.java"], check=True)
-            self.expect_race("java", "-cp", ".", "Races", "gap", trials=2000)
 
     def test_the_example_of_sqlite_holds_without_stalls(self):
         subprocess.run(["g++", "-std=c++20", EXAMPLES / "wal.cpp", "-o", "test", "-lsqlite3"],

@@ -156,9 +156,10 @@ TEST(failure, an_exception_in_a_monitored_actor_is_its_exit_reason) {
     }));
 }
 
-// AddressSanitizer detects the overflow itself, and its frames are larger than the stack.
-#if !defined(PARTITA_TEST_SANITIZED)
 TEST(failure, a_fiber_stack_overflow_is_detected) {
+#if defined(PARTITA_TEST_SANITIZED)
+    GTEST_SKIP() << "a sanitizer detects the overflow itself, and its frames exceed the stack";
+#endif
     workspace space(stack_pool::options{.stack_bytes = 32 * 1024, .guarded_max = 0});
     world it(world_options{}, space);
     it.start({node_id("n1")}, [](node& here) {
@@ -172,6 +173,5 @@ TEST(failure, a_fiber_stack_overflow_is_detected) {
     ASSERT_TRUE(it.end());
     EXPECT_EQ(it.end()->text, "stack overflow in a fiber actor");
 }
-#endif
 
 }  // namespace bounds_test

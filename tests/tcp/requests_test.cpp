@@ -7,7 +7,6 @@ namespace partita::detail::requests::requests_test {
 
 using namespace std::string_literals;
 using enum side;
-using testing::Each;
 using testing::ElementsAre;
 
 using conversation = std::vector<std::pair<side, std::string>>;
@@ -158,7 +157,7 @@ TEST(requests, endless_input_falls_back_to_bytes) {
 
 TEST(requests, a_name_cannot_break_a_label) {
     EXPECT_THAT(labels_in({{client, "GET /\"a\"{b}\\> HTTP/1.1\r\n\r\n"}}),
-                Each(testing::MatchesRegex("[^\"{}>\\]* #1")));
+                ElementsAre(testing::MatchesRegex("[^\"{}>\\]* #1")));
 }
 
 }  // namespace partita::detail::requests::requests_test

@@ -39,7 +39,9 @@ function(partita_add_conformance_test name selection)
     add_test(NAME processes.calls.${name}
              COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/../check_conformance.py
                      $<TARGET_FILE:partita_program> ${CMAKE_CURRENT_BINARY_DIR}/calls ${selection})
-    set_tests_properties(processes.calls.${name} PROPERTIES LABELS processes TIMEOUT 600)
+    set_tests_properties(
+        processes.calls.${name}
+        PROPERTIES LABELS processes TIMEOUT 600 SKIP_REGULAR_EXPRESSION "OK \\(skipped")
 endfunction()
 
 partita_add_conformance_test(on_linux Linux)
