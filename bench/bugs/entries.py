@@ -29,6 +29,7 @@ class Entry:
     fixed: str = ""
     packages: list[str] = field(default_factory=list)
     npm: list[str] = field(default_factory=list)
+    is_planted: bool = False
     is_control: bool = False
     skips_others: bool = False
 

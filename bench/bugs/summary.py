@@ -2,7 +2,7 @@
 
 import statistics
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 
 from entries import Entry
 from searches import Result
@@ -30,11 +30,25 @@ def median_of(rows: list[Row], key: str) -> float | None:
 
 
 @dataclass
-class Totals:
+class Finds:
     bugs: int
     bugs_found_by_most_seeds: int
     searches: int
     searches_that_found: int
+
+
+def finds_of(bugs: list[Row]) -> Finds:
+    return Finds(
+        bugs=len(bugs),
+        bugs_found_by_most_seeds=sum(2 * row.count("found") > len(row.results) for row in bugs),
+        searches=sum(len(row.results) for row in bugs),
+        searches_that_found=sum(row.count("found") for row in bugs))
+
+
+@dataclass
+class Totals(Finds):
+    released: Finds  # a planted bug says less about a search than one that its authors missed
+    planted: Finds
     false_alarms: int
     errors: int
     median_shrink_seconds: float | None
@@ -52,10 +66,9 @@ def totals_of(rows: list[Row]) -> Totals:
     shapes = Counter(each.shape for row in bugs for each in row.results
                      if each.outcome == "found" and each.shape)
     return Totals(
-        bugs=len(bugs),
-        bugs_found_by_most_seeds=sum(2 * row.count("found") > len(row.results) for row in bugs),
-        searches=sum(len(row.results) for row in bugs),
-        searches_that_found=sum(row.count("found") for row in bugs),
+        **asdict(finds_of(bugs)),
+        released=finds_of([row for row in bugs if not row.entry.is_planted]),
+        planted=finds_of([row for row in bugs if row.entry.is_planted]),
         false_alarms=sum(row.count("other") for row in rows if row.entry.is_control),
         errors=sum(row.count("error") for row in rows),
         median_shrink_seconds=median_of(programs, "shrink_seconds"),
@@ -78,9 +91,12 @@ def format_cell(row: Row) -> str:
 
 
 def format_totals(totals: Totals) -> str:
-    text = (f"{totals.searches_that_found} of {totals.searches} searches found their bug; "
-            f"{totals.bugs_found_by_most_seeds} of {totals.bugs} bugs by most seeds; "
-            f"false alarms: {totals.false_alarms}")
+    text = "".join(
+        f"{origin} bugs: {finds.searches_that_found} of {finds.searches} searches found theirs; "
+        f"{finds.bugs_found_by_most_seeds} of {finds.bugs} bugs by most seeds\n    "
+        for origin, finds in (("released", totals.released), ("planted", totals.planted))
+        if finds.bugs)
+    text += f"false alarms: {totals.false_alarms}"
     if totals.median_shrink_seconds is not None and totals.median_why_seconds is not None:
         text += (f"\n    median: shrunk in {totals.median_shrink_seconds:.1f} s, "
                  f"explained in {totals.median_why_seconds:.1f} s")
