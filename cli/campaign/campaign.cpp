@@ -64,7 +64,8 @@ exhaustive_search read_exhaust(const session& invocation, const line_arguments& 
     const fault_plan plan = exhaustive_plan_of(args.plan, target);
     if (kinds_of(plan).empty())
         throw failure("expected --kinds and its bounds to allow at least one fault");
-    return {std::move(target), plan, args.parts};
+    const bool expects_faults = names_faults(args.plan, target);
+    return {std::move(target), plan, args.parts, expects_faults};
 }
 
 regression_search read_regress(const line_arguments& args) {

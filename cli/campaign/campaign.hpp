@@ -38,6 +38,7 @@ struct exhaustive_search {
     subject target;
     fault_plan plan;
     std::uint64_t parts = 1;
+    bool expects_faults = false;  ///< see names_faults()
 };
 
 /// `regress`: one unit per counterexample.

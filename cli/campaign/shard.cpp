@@ -7,6 +7,7 @@
 #include <cli/campaign/working_directory.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
+#include <cli/report/certificate_text.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -44,6 +45,11 @@ void record_nondeterminism(const std::optional<nondeterminism>& leak, unit_outco
 void record_empty_search(const violation& reason, unit_outcome& result) {
     result.unit.end = unit_end::cut_short;
     result.unit.note = "proves nothing: " + reason.kind + ": " + reason.explanation;
+}
+
+void record_no_fault(unit_outcome& result) {
+    result.unit.end = unit_end::cut_short;
+    result.unit.note = "proves nothing: none of its faults could act";
 }
 
 /// Returns the command of a line with `added` in place of the named flags and their values.
@@ -134,6 +140,8 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
     } catch (const trial_diverged& problem) {
         cause = cause_of(setup, trials, problem);
     }
+    // The first part has all schedules with one fault; the others have no trial then.
+    if (found.failing == 0 && search.expects_faults && has_no_fault(found)) record_no_fault(result);
     if (found.failing == 0 && found.first_inconclusive && found.inconclusive == found.trials)
         record_empty_search(*found.first_inconclusive, result);
     if (found.lost != 0) {

@@ -118,7 +118,7 @@ PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part
 
 std::string text_of(const application& app, const search_result& result,
                     const certificate_frame& frame, const findings& store) {
-    std::string text = headline(result.found);
+    std::string text = headline(result.found, frame);
     if (const auto& first = result.found.first_inconclusive; first && !app.bounds_are_findings)
         text += format_first_inconclusive(first);
     if (!result.minimal.empty())
@@ -151,12 +151,12 @@ std::string model_line(const subject& target, const search_result& result,
                              isolation_of(args.workers));
 }
 
-int exit_code_for(const search_result& result) {
+int exit_code_for(const search_result& result, const certificate_frame& frame) {
     if (result.leak) return exit_code::nondeterministic;
     if (interruptions::came() != 0 || result.defect) return exit_code::inconclusive;
-    if (result.found.failing > 0) return exit_code::violated;
-    const bool open = result.found.inconclusive > 0 || result.found.stopped;
-    return open ? exit_code::inconclusive : exit_code::holds;
+    const verdict overall = verdict_of(result.found, frame);
+    if (overall == verdict::violated) return exit_code::violated;
+    return overall == verdict::holds ? exit_code::holds : exit_code::inconclusive;
 }
 
 std::string workload_of(const subject& target) {
@@ -233,6 +233,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
 
 int exhaust(const session& invocation, exhaust_arguments args) {
     const subject target = subject_of(invocation, args.trial);
+    const bool expects_faults = names_faults(args.plan, target) && args.deviations != 0U;
     if (has_default_program_faults(args.plan, target)) {
         // Programs have thousands of sites, so pairs of faults would take days.
         if (args.space == "dynamic" && !args.deviations)
@@ -261,7 +262,8 @@ int exhaust(const session& invocation, exhaust_arguments args) {
     // The file has reports that another run would contradict.
     if (result.leak && args.resume) std::filesystem::remove(*args.resume);
     const trial_frame scope = frame_of(target, args.plan, workload_of(target));
-    const certificate_frame frame = frame_of(args, target, result, plan, scope);
+    certificate_frame frame = frame_of(args, target, result, plan, scope);
+    frame.expects_faults = expects_faults;
     if (args.json) {
         print_json(exhaust_report{
             result, args, frame, {scope, plan}, store.stored_ids(), uncontrolled_in(target.app)});
@@ -277,7 +279,7 @@ int exhaust(const session& invocation, exhaust_arguments args) {
               closing_line(invocation, target, result, store));
     }
     store.warn_if_unsaved();
-    return exit_code_for(result);
+    return exit_code_for(result, frame);
 }
 
 }  // namespace

@@ -170,24 +170,26 @@ search_result search_exhaustively(const exhaust_arguments& args, const subject& 
         if (store.leak()) cause = cause_of(setup, each, *store.leak());
         storing_seconds += bar.seconds() - start;
     };
-    // The budget excludes the time spent reading the --resume file.
-    double reading_seconds = 0;
+    const auto start_budget = [&] {
+        if (args.budget) trials.set_deadline(progress_bar::clock::now() + *args.budget);
+    };
+    const auto end_budget = [&] { trials.set_deadline(progress_bar::clock::time_point::max()); };
     std::uint64_t trials_read = 0;
     const auto show = [&](const progress& status) {
         bar.show(status);
-        if (resumable && resumable->is_reading()) {
-            reading_seconds = bar.seconds();
-            trials_read = status.trials;
-        } else if (args.budget && bar.seconds() - reading_seconds >=
-                                      std::chrono::duration<double>(*args.budget).count())
-            throw interrupted("out of time");
+        if (!resumable || !resumable->is_reading()) return;
+        trials_read = status.trials;
+        start_budget();  // it excludes the time spent reading the --resume file
     };
     try {
+        start_budget();
         // Which findings of a part are minimal is known only when it ends.
         result = run_search(args, target, options, target.app.assertions_in ? counter : source,
                             show, args.part ? failing_function{} : failing);
+        end_budget();
         if (args.part) std::ranges::for_each(result.found.minimal_failing, failing);
     } catch (const trial_diverged& error) {
+        end_budget();
         cause = cause_of(setup, trials, error);
     }
     result.leak = cause.leak;

@@ -11,6 +11,18 @@
 namespace partita::cli {
 namespace {
 
+/// Sums and products saturate at 2^64 - 1, the pruned schedules are a few less, and estimates
+/// are capped at this number. A count from here on is therefore only a lower bound.
+constexpr std::uint64_t inexact_min = 10'000'000'000'000'000'000U;
+
+std::string count_text(std::uint64_t count) {
+    return count < inexact_min ? grouped(count) : "at least 10^19";
+}
+
+std::string schedules_text(std::uint64_t count) {
+    return count_text(count) + (count == 1 ? " schedule" : " schedules");
+}
+
 std::string right_aligned(const std::string& text, std::size_t width) {
     return std::string(width - std::min(width, text.size()), ' ') + text;
 }
@@ -20,29 +32,34 @@ std::uint64_t count_at(const std::vector<std::uint64_t>& counts, std::size_t ind
 }
 
 std::string table_by_decisions(const certificate& result, const certificate_frame& frame) {
-    constexpr std::size_t width = 12;
-    std::string text = right_aligned(frame.decision_name, width) +
-                       right_aligned(frame.counted, width) + right_aligned("failing", width) +
-                       right_aligned("minimal", width) + "\n";
-    for (std::size_t number = 0; number < result.by_decisions.size(); ++number) {
-        text += right_aligned(std::to_string(number), width);
-        for (const auto* counts :
-             {&result.by_decisions, &result.failing_by_decisions, &result.minimal_by_decisions}) {
-            text += right_aligned(grouped(count_at(*counts, number)), width);
-        }
-        text += "\n";
-    }
-    return text;
+    constexpr std::size_t width_min = 12;
+    constexpr std::size_t gap = 2;
+    const std::size_t rows = result.by_decisions.size();
+    std::vector<std::string> lines{right_aligned(frame.decision_name, width_min)};
+    for (std::size_t row = 0; row < rows; ++row)
+        lines.push_back(right_aligned(std::to_string(row), width_min));
+    const auto add_column = [&](const std::string& heading,
+                                const std::vector<std::uint64_t>& counts) {
+        std::vector<std::string> cells{heading};
+        for (std::size_t row = 0; row < rows; ++row)
+            cells.push_back(count_text(count_at(counts, row)));
+        std::size_t width = width_min;
+        for (const std::string& cell : cells) width = std::max(width, cell.size() + gap);
+        for (std::size_t index = 0; index < cells.size(); ++index)
+            lines[index] += right_aligned(cells[index], width);
+    };
+    add_column(frame.counted, result.by_decisions);
+    add_column("failing", result.failing_by_decisions);
+    add_column("minimal", result.minimal_by_decisions);
+    return joined(lines, "\n") + "\n";
 }
 
 std::string coverage_text(const certificate& result, const certificate_frame& frame) {
+    if (has_no_fault(result)) return "NOTHING TO EXPLORE: these faults cannot act in this workload";
     if (frame.space == "sampled")
         return result.stopped ? result.bound : "all: there is one schedule";
     if (frame.space == "worklist")
         return result.stopped ? result.bound : "all schedules of the work list";
-    if (result.complete && result.by_decisions.size() == 1 &&
-        result.commuting + result.unobservable == 0)
-        return "NOTHING TO EXPLORE: these faults cannot occur in this workload";
     const bool is_all = result.complete && !frame.limited;
     std::string text = result.stopped ? "not all explored, but "
                        : is_all       ? "all explored: "
@@ -69,6 +86,7 @@ std::string next_bound(const certificate& result, const certificate_frame& frame
     if (result.deviations_next <= tried)
         return text + counted(tried, "schedule") + " tried, number remaining unknown";
     if (tried != 0) text += grouped(tried) + " tried of ";
+    if (result.deviations_next >= inexact_min) return text + schedules_text(result.deviations_next);
     text += "about " + counted(result.deviations_next, "schedule");
     if (frame.trials_per_second > 0) {
         const auto left = static_cast<double>(result.deviations_next - tried);
@@ -136,13 +154,42 @@ std::string passed_and_failed(const certificate& result) {
     return std::to_string(result.passed) + " passed, " + std::to_string(result.failed) + " failed";
 }
 
-std::string headline(const certificate& result) {
-    const bool is_open = result.stopped || result.inconclusive != 0 || result.lost != 0;
-    std::string line = result.failing != 0 ? "violated: " : is_open ? "inconclusive: " : "holds: ";
-    line += counted(result.schedules, "schedule") + ", " + counted(result.executions, "execution") +
-            ", " + grouped(result.failing) + " failing, " + grouped(result.minimal) + " minimal";
-    if (result.inconclusive != 0) line += ", " + grouped(result.inconclusive) + " inconclusive";
-    if (result.pruned != 0) line += ", " + grouped(result.pruned) + " pruned";
+bool has_no_fault(const certificate& result) {
+    return result.complete && result.by_decisions.size() == 1 && result.commuting == 0;
+}
+
+verdict verdict_of(const certificate& result, const certificate_frame& frame) {
+    if (result.failing != 0) return verdict::violated;
+    const bool is_open = result.stopped || result.inconclusive != 0 || result.lost != 0 ||
+                         (frame.expects_faults && has_no_fault(result));
+    return is_open ? verdict::inconclusive : verdict::holds;
+}
+
+std::uint64_t schedules_covered(const certificate& result, const certificate_frame& frame) {
+    if (frame.space != "static" || !result.stopped) return result.schedules;
+    // This cannot overflow: a search that prunes has subtracted its trials, and has no vain ones.
+    return result.trials + result.vain + result.pruned;
+}
+
+nullable<std::uint64_t> exact_count(std::uint64_t count) {
+    return {only_if(count < inexact_min, count)};
+}
+
+std::vector<nullable<std::uint64_t>> exact_counts(const std::vector<std::uint64_t>& counts) {
+    std::vector<nullable<std::uint64_t>> all;
+    all.reserve(counts.size());
+    for (const std::uint64_t count : counts) all.push_back(exact_count(count));
+    return all;
+}
+
+std::string headline(const certificate& result, const certificate_frame& frame) {
+    std::string line = std::string(to_text(verdict_of(result, frame))) + ": ";
+    if (const std::uint64_t covered = schedules_covered(result, frame); covered != result.schedules)
+        line += count_text(covered) + " of ";
+    line += schedules_text(result.schedules) + ", " + counted(result.executions, "execution") +
+            ", " + count_text(result.failing) + " failing, " + grouped(result.minimal) + " minimal";
+    if (result.inconclusive != 0) line += ", " + count_text(result.inconclusive) + " inconclusive";
+    if (result.pruned != 0) line += ", " + count_text(result.pruned) + " pruned";
     return line + "\n";
 }
 

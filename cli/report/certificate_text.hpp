@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +23,7 @@ struct certificate_frame {
     std::string counted = "executions";       ///< heading for the counts
     bool limited = false;                     ///< the plan excludes schedules that its kinds allow
     bool is_part = false;                     ///< covers one part of a search
+    bool expects_faults = false;              ///< the user has asked for faults; see has_no_fault()
     double trials_per_second = 0;             ///< 0: not known
     std::vector<std::string> never_crashed;   ///< kinds of events: `receive commit`
     std::vector<std::string> settings;        ///< that all trials share
@@ -31,28 +34,52 @@ struct certificate_frame {
     [[nodiscard]] bool is_by_deviations() const { return space == "dynamic" || space == "static"; }
 };
 
+/// Whether a search has ended with the undisturbed trial alone, because no site offered a fault
+/// that could act. Orders that --commuting has compared count as tried.
+[[nodiscard]] bool has_no_fault(const certificate&);
+/// A search that found no failure holds only if it ran to its end, decided every trial, and
+/// injected a fault if the user has asked for some.
+[[nodiscard]] verdict verdict_of(const certificate&, const certificate_frame&);
+
+/// The schedules whose verdict is known. A static search that has stopped early has more in its
+/// space: certificate::schedules.
+[[nodiscard]] std::uint64_t schedules_covered(const certificate&, const certificate_frame&);
+
+/// A static search computes its counts, and they saturate near 2^64. Such a count is null.
+[[nodiscard]] nullable<std::uint64_t> exact_count(std::uint64_t);
+[[nodiscard]] std::vector<nullable<std::uint64_t>> exact_counts(const std::vector<std::uint64_t>&);
+
 struct certificate_report : certificate {
     const certificate_frame& frame;
+    nullable<std::uint64_t> schedules = exact_count(schedules_covered(*this, frame));
+    /// The size of a static space, which is known once the undisturbed trial has ended.
+    std::optional<nullable<std::uint64_t>> schedules_total =
+        only_if(frame.space == "static" && trials != 0, exact_count(certificate::schedules));
+    nullable<std::uint64_t> failing = exact_count(certificate::failing);
+    nullable<std::uint64_t> inconclusive = exact_count(certificate::inconclusive);
+    nullable<std::uint64_t> pruned = exact_count(certificate::pruned);
+    bool nothing_to_explore = has_no_fault(*this);
     std::string not_tried = joined(frame.not_tried);
     std::vector<std::string> not_tried_lines = frame.not_tried;
     bool complete = certificate::complete && !frame.limited;
     std::string bound = frame.bound + (certificate::bound.empty() ? "" : "; ") + certificate::bound;
     std::optional<std::uint32_t> deviations_completed =
         only_if(frame.is_by_deviations(), certificate::deviations_completed);
-    std::optional<std::uint64_t> deviations_next =
-        only_if(frame.is_by_deviations(), certificate::deviations_next);
+    std::optional<nullable<std::uint64_t>> deviations_next =
+        only_if(frame.is_by_deviations(), exact_count(certificate::deviations_next));
     duration virtual_time_max_ns = virtual_time_max;
     std::vector<std::string> never_crashed = frame.never_crashed;
     std::vector<std::string> assumptions = frame.assumptions;
-    std::vector<std::uint64_t> by_omissions = by_decisions;
-    std::vector<std::uint64_t> failing_by_omissions = failing_by_decisions;
+    std::vector<nullable<std::uint64_t>> by_omissions = exact_counts(by_decisions);
+    std::vector<nullable<std::uint64_t>> failing_by_omissions = exact_counts(failing_by_decisions);
     std::vector<std::uint64_t> minimal_by_omissions = minimal_by_decisions;
 };
 PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, minimal, passed, failed,
                         pruned, inconclusive, symmetric, commuting, unobservable, vain, uncontested,
                         not_tried, not_tried_lines, trials, complete, bound, deviations_completed,
                         deviations_next, virtual_time_max_ns, overlapping_max, never_crashed,
-                        by_omissions, failing_by_omissions, minimal_by_omissions, assumptions)
+                        by_omissions, failing_by_omissions, minimal_by_omissions, assumptions,
+                        schedules_total, nothing_to_explore)
 
 /// Returns the kinds of events (`receive commit`, `timer retry`) at which a search could have
 /// crashed a node, but never did.
@@ -60,7 +87,7 @@ PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, mini
                                                             const std::vector<decision>& tried);
 
 /// `violated: 4,096 schedules, 53 executions, 56 failing, 3 minimal`.
-[[nodiscard]] std::string headline(const certificate&);
+[[nodiscard]] std::string headline(const certificate&, const certificate_frame&);
 /// Formats the scope and coverage of a search in 80 columns, then a table of the counts by number
 /// of decisions.
 [[nodiscard]] std::string format_certificate(const certificate&, const certificate_frame&);

@@ -104,8 +104,7 @@ static std::string progress_line(const progress_report& status, std::size_t colu
         line += " (" + std::to_string(static_cast<int>(100 * part)) + " %)";
     }
     line += ", " + grouped(static_cast<std::uint64_t>(status.trials_per_second)) + "/s";
-    if (const auto left = status.seconds_left)
-        line += ", " + grouped(static_cast<std::uint64_t>(std::round(*left))) + " s left";
+    if (const auto left = status.seconds_left) line += ", " + rough_duration(*left) + " left";
     line.resize(std::min(line.size(), columns_max));
     return line;
 }

@@ -169,7 +169,9 @@ void recorder::report_progress() const {
     const std::uint64_t total = std::min(trials_expected_, options_.trials_max);
     const auto decisions = static_cast<std::uint32_t>(summary.by_decisions.size() - 1);
     const bool is_next = decisions > summary.deviations_completed;
-    on_progress_({summary.trials, total == UINT64_MAX ? std::nullopt : std::optional(total),
+    // The expected number can be an estimate, which says nothing once the search has passed it.
+    const bool is_total_known = total != UINT64_MAX && total >= summary.trials;
+    on_progress_({summary.trials, is_total_known ? std::optional(total) : std::nullopt,
                   summary.failed, decisions, summary.deviations_completed, summary.deviations_next,
                   is_next ? summary.by_decisions.back() : 0});
 }

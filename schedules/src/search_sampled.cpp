@@ -62,6 +62,7 @@ std::string estimate(const std::vector<double>& sizes, std::uint64_t trials) {
         sums[index % groups] += sizes[index];
     const double mean =
         std::accumulate(sums.begin(), sums.end(), 0.0) / static_cast<double>(group_size * groups);
+    if (!std::isfinite(mean)) return "a sample of too many schedules to estimate their number";
     const double lower_bound =
         *std::min_element(sums.begin(), sums.end()) / static_cast<double>(group_size) / 2;
     return "a sample of about " + roughly(std::max(mean, static_cast<double>(trials))) +

@@ -189,7 +189,7 @@ class Phases(ClusterCase):
         file = self.cluster("setup db: sh -c 'echo a > data'", "node db: cat")
         report = self.report("run", file, "--with=crash db at write data #1")
         self.assertEqual(report["not_met"], ["crash n1 at write data #1"])
-        self.assertEqual(self.report("exhaust", file, "--kinds=disk")["trials"], 1)
+        self.assertEqual(self.report("exhaust", file, "--kinds=disk", code=4)["trials"], 1)
 
     def test_a_fault_that_begins_after_the_last_step_ends(self) -> None:
         file = self.cluster("node db: sh -c 'sleep 3; echo a > data; cat'", "client: sleep 30")

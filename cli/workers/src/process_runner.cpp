@@ -64,8 +64,8 @@ struct process_runner::pool {
         idle_deaths_ = 0;
         try {
             while (delivered_ < requests_.size()) {
-                if (interruptions::came() != 0 || std::chrono::steady_clock::now() >= deadline_)
-                    throw interrupted();
+                if (interruptions::came() != 0) throw interrupted();
+                if (std::chrono::steady_clock::now() >= deadline_) throw interrupted("out of time");
                 dispatch();
                 if (!any_outstanding()) break;  // dispatch has stopped at a leak
                 wait();
