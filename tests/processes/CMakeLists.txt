@@ -32,8 +32,17 @@ endfunction()
 
 partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
-foreach(name assertions cluster debugger disks faults inputs network recovery searches services
-             sockets tested threads tree)
+# One application of actors, with its bug (0) and with the fix (1).
+foreach(is_fixed 0 1)
+    add_executable(partita_tickets_${is_fixed} ../support/tickets_program.cpp)
+    target_compile_definitions(partita_tickets_${is_fixed} PRIVATE PARTITA_TEST_FIXED=${is_fixed})
+    target_link_libraries(partita_tickets_${is_fixed} PRIVATE partita::main)
+    partita_set_build_options(partita_tickets_${is_fixed})
+endforeach()
+partita_add_process_tests(
+    entrances $<TARGET_FILE:partita_tickets_0> $<TARGET_FILE:partita_tickets_1>)
+foreach(name assertions certificates cluster debugger disks faults inputs network recovery searches
+             services sockets tested threads tree)
     partita_add_process_tests(${name})
 endforeach()
 
