@@ -56,7 +56,8 @@ random_search read_explore(const session& invocation, const line_arguments& args
     subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
     const auto [first, last] = parse_seeds(args.seeds);
-    return {std::move(target), plan, first, last, args.trials, args.commands};
+    std::vector<fault_kind> named = named_kinds(args.plan, target);
+    return {std::move(target), plan, first, last, args.trials, args.commands, std::move(named)};
 }
 
 exhaustive_search read_exhaust(const session& invocation, const line_arguments& args) {
@@ -64,7 +65,7 @@ exhaustive_search read_exhaust(const session& invocation, const line_arguments& 
     const fault_plan plan = exhaustive_plan_of(args.plan, target);
     if (kinds_of(plan).empty())
         throw failure("expected --kinds and its bounds to allow at least one fault");
-    const bool expects_faults = names_faults(args.plan, target);
+    const bool expects_faults = !named_kinds(args.plan, target).empty();
     return {std::move(target), plan, args.parts, expects_faults};
 }
 

@@ -31,6 +31,7 @@ struct random_search {
     std::uint64_t last_seed = 1;
     std::uint64_t trials = 10'000;  ///< per seed
     std::uint64_t commands = 0;
+    std::vector<fault_kind> named{};  ///< see named_kinds()
 };
 
 /// `exhaust`: one unit per part; see search_part.
@@ -38,7 +39,7 @@ struct exhaustive_search {
     subject target;
     fault_plan plan;
     std::uint64_t parts = 1;
-    bool expects_faults = false;  ///< see names_faults()
+    bool expects_faults = false;  ///< the line or the cluster file names kinds
 };
 
 /// `regress`: one unit per counterexample.

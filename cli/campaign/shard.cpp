@@ -14,6 +14,7 @@
 #include <partita/workers/interruptions.hpp>
 
 #include <cli/options/input_files.hpp>
+#include <cli/searches/coverage.hpp>
 #include <cli/searches/divergence.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
@@ -45,11 +46,6 @@ void record_nondeterminism(const std::optional<nondeterminism>& leak, unit_outco
 void record_empty_search(const violation& reason, unit_outcome& result) {
     result.unit.end = unit_end::cut_short;
     result.unit.note = "proves nothing: " + reason.kind + ": " + reason.explanation;
-}
-
-void record_no_fault(unit_outcome& result) {
-    result.unit.end = unit_end::cut_short;
-    result.unit.note = "proves nothing: none of its faults could act";
 }
 
 /// Returns the command of a line with `added` in place of the named flags and their values.
@@ -92,7 +88,14 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
     result.unit.inconclusive = summary.outcome.inconclusive;
     result.unit.digest = summary.outcome.digest;
     result.unit.failing = summary.outcome.found ? 1 : 0;
-    if (const auto& shrunk = summary.smallest) {
+    if (const auto& shrunk = summary.smallest; !shrunk) {
+        // A campaign has no budget of time.
+        if (const auto reason = lack_of_faults(search.plan, search.named, summary.outcome, false))
+            record_empty_search(*reason, result);
+    } else if (shrunk->report.verdict == verdict::holds) {
+        record_empty_search(
+            {"bounds", "failure did not repeat", "its schedule holds when it runs again"}, result);
+    } else {
         result.found = {undated(counterexample_of(app, shrunk->smallest, shrunk->report, "random",
                                                   std::to_string(seed)))};
     }
@@ -141,7 +144,9 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
         cause = cause_of(setup, trials, problem);
     }
     // The first part has all schedules with one fault; the others have no trial then.
-    if (found.failing == 0 && search.expects_faults && has_no_fault(found)) record_no_fault(result);
+    if (found.failing == 0 && search.expects_faults && has_no_fault(found))
+        record_empty_search({"bounds", "no fault acted", "no site offers one of its kinds"},
+                            result);
     if (found.failing == 0 && found.first_inconclusive && found.inconclusive == found.trials)
         record_empty_search(*found.first_inconclusive, result);
     if (found.lost != 0) {

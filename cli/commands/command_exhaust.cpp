@@ -233,7 +233,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
 
 int exhaust(const session& invocation, exhaust_arguments args) {
     const subject target = subject_of(invocation, args.trial);
-    const bool expects_faults = names_faults(args.plan, target) && args.deviations != 0U;
+    const bool expects_faults = !named_kinds(args.plan, target).empty() && args.deviations != 0U;
     if (has_default_program_faults(args.plan, target)) {
         // Programs have thousands of sites, so pairs of faults would take days.
         if (args.space == "dynamic" && !args.deviations)

@@ -227,11 +227,6 @@ fault_plan exhaustive_plan_of(const plan_options& options, const subject& target
     return with_usual_bounds(plan);
 }
 
-bool names_faults(const plan_options& options, const subject& target) {
-    return options.kinds || options.omissions.value_or(0) != 0 ||
-           options.crashes.value_or(0) != 0 || !declared_faults_of(target).kinds.empty();
-}
-
 std::uint32_t decisions_most(const fault_plan& plan) {
     std::uint64_t sum = 0;
     for (const fault_kind kind : kinds_of(plan)) sum += plan.most_of(kind);

@@ -38,9 +38,6 @@ void declare(declaration&, plan_options&);
 /// Whether the plan of an exhaustive search has one of each fault that can harm a program over TCP,
 /// because neither the options nor the cluster file name any.
 [[nodiscard]] bool has_default_program_faults(const plan_options&, const subject&);
-/// Whether the user has chosen kinds of faults, with an option or in the cluster file. A search in
-/// which none of them acts is then inconclusive.
-[[nodiscard]] bool names_faults(const plan_options&, const subject&);
 /// The maximum number of decisions per schedule under a plan.
 [[nodiscard]] std::uint32_t decisions_most(const fault_plan&);
 /// Returns the plan for the runner. With a single kind, the search applies the bound itself so that
