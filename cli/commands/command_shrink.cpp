@@ -1,7 +1,4 @@
-#include <partita/schedules/shrink.hpp>
-#include <partita/trials/explore.hpp>
-#include <partita/trials/neighbourhood.hpp>
-#include <partita/trials/requests.hpp>
+#include <partita/trials/shrinking.hpp>
 
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
@@ -9,7 +6,6 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/power_loss.hpp>
 #include <partita/text/list.hpp>
@@ -72,21 +68,12 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     if (baseline.outcome.report.verdict == verdict::holds) {
         throw failure(input.name + ": the schedule holds, so there is nothing to shrink");
     }
-    shrink_options options = isolated_shrink_options(*baseline.app, baseline.outcome.replayed,
-                                                     baseline.outcome.report, std::nullopt);
-    if (args.trials) {
-        options.trials_max = *args.trials;
-        options.work_max = UINT64_MAX;
-    }
-    process_runner trials(*baseline.app, {}, isolation);
     const application& app = *baseline.app;
-    // Shrinking moves faults among packets.
-    schedule start = baseline.outcome.replayed;
-    if (names_request(app, start))
-        start = with_packet_sites(app, start, run_isolated(app, start, isolation).trace);
-    shrink_outcome result = centred_in_windows(app, shrink(start, trials, options), trials);
-    const auto power_loss = power_loss_of(app, result.smallest, result.report.verdict, trials);
-    name_requests(app, result.smallest, result.report, isolation);
+    process_runner trials(app, {}, isolation);
+    const auto [result, by_packets] =
+        shrink_failure(app, baseline.outcome.replayed, trials,
+                       {.trials_max = args.trials, .traced = traced_in_worker(app, isolation)});
+    const auto power_loss = power_loss_of(app, by_packets, result.report.verdict, trials);
     shrink_report report{result, before, baseline.outcome.edits, power_loss};
     std::string name;
     findings store(*baseline.app, isolation, {args.corpus, args.save, 1, "shrink", {}});

@@ -9,9 +9,6 @@
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/neighbourhood.hpp>
-#include <partita/trials/requests.hpp>
-#include <partita/trials/stalls.hpp>
-#include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
 namespace {
@@ -31,152 +28,17 @@ result<void> check(const application& app, const schedule& input) {
     return check_nodes(app, input);
 }
 
-/// Replays one counterexample in the forms in which it may still fail.
-class finding_replay {
-   public:
-    finding_replay(const application& app, const counterexample& finding, runner& trials,
-                   const isolation_options& isolation, std::optional<std::size_t> neighbours_max)
-        : app_(app), finding_(finding), trials_(trials), isolation_(isolation) {
-        if (const auto stored = finding.inputs.find(landmarks_input);
-            stored != finding.inputs.end())
-            nearby_.landmarks = stored->second;
-        nearby_.trials_max = neighbours_max;
+stored_failure failure_of(const application& app, const counterexample& finding, schedule input) {
+    stored_failure stored{std::move(input), finding.violation, finding.trace_hash,
+                          stored_input(finding, landmarks_input)};
+    // A counterexample that was stored under a stricter default may fail only with that. Later ones
+    // record the value that they had, so that a fixed bug does not return through the stricter
+    // model.
+    for (const auto& [name, value] : app.former_defaults) {
+        if (!finding.inputs.contains(name)) stored.former_defaults.emplace(name, value);
     }
-
-    [[nodiscard]] replay_outcome run(const schedule& input) {
-        std::vector<replay_outcome> forms{repaired(input)};
-        std::vector<std::string> additions{""};
-        // A counterexample that was stored under a stricter default may fail only with that. Later
-        // ones record the value that they had, so that a fixed bug does not return through the
-        // stricter model.
-        for (const auto& [name, value] : app_.former_defaults) {
-            schedule stricter = input;
-            if (fails_as_stored(forms.back()) || finding_.inputs.contains(name) ||
-                !stricter.application.parameters.emplace(name, value).second)
-                continue;
-            forms.push_back(repaired(stricter));
-            additions.push_back("added " + name + "=" + value +
-                                ", the former default: the failure does not occur without it");
-        }
-        nearby_.shares = forms.size();
-        const auto failing = [&] {
-            return std::ranges::find_if(forms, [&](const auto& it) { return fails_as_stored(it); });
-        };
-        for (replay_outcome& each : forms) {
-            if (failing() == forms.end()) search_near(each);
-        }
-        const auto chosen =
-            static_cast<std::size_t>(failing() == forms.end() ? 0 : failing() - forms.begin());
-        replay_outcome outcome = forms[chosen];
-        for (std::size_t index = 0; index < forms.size(); ++index) {
-            if (index == chosen) continue;
-            outcome.trials += forms[index].trials;
-            if (fails_as_stored(outcome)) continue;
-            outcome.neighbours += forms[index].neighbours;
-            outcome.undecided += forms[index].undecided;
-            outcome.overlapping += forms[index].overlapping;
-        }
-        if (outcome.report.verdict == verdict::holds && outcome.neighbours != 0 &&
-            outcome.undecided == outcome.neighbours) {
-            outcome.report.verdict = verdict::inconclusive;
-            outcome.report.violation = {"bounds", "no neighbour holds",
-                                        "the schedule holds, but none near it does"};
-        }
-        if (chosen == 0) return outcome;
-        outcome.fit = replay_fit::repaired;
-        outcome.edits.insert(outcome.edits.begin(), additions[chosen]);
-        return outcome;
-    }
-
-   private:
-    [[nodiscard]] bool fails_as_stored(const replay_outcome& outcome) const {
-        return outcome.fit != replay_fit::stale && outcome.report.violation &&
-               same_failure(*outcome.report.violation, finding_.violation);
-    }
-
-    [[nodiscard]] replay_outcome repaired(const schedule& input) const {
-        replay_options options{.trace_hash = finding_.trace_hash};
-        if (app_.has_slow_trials) {
-            // Only the obvious repairs: search_near() gets further with each trial.
-            options.trials_max = 1 + 2 * input.deviations.size();
-            options.neighbours_max = 0;
-        }
-        return replay(input, finding_.violation, trials_, options);
-    }
-
-    /// In another trace, a fault may miss the moment at which it does harm.
-    void search_near(replay_outcome& outcome) const {
-        const bool is_stale = outcome.fit == replay_fit::stale;
-        if (!outcome.trace_changed || (!is_stale && outcome.report.verdict == verdict::violated))
-            return;
-        if (stall_count(outcome.replayed) != 0 && !search_near_stalls(outcome)) return;
-        neighbourhood_outcome found = search_neighbourhood(
-            app_, by_packets(outcome.replayed), finding_.violation,
-            [&](const schedule& it) {
-                if (interruptions::came() != 0) throw interrupted{};
-                return run_isolated(app_, it, isolation_);
-            },
-            nearby_);
-        outcome.trials += found.trials;
-        outcome.neighbours = found.failing ? 0 : outcome.neighbours + found.neighbours;
-        outcome.undecided = found.failing ? 0 : outcome.undecided + found.undecided;
-        outcome.overlapping = found.failing ? 0 : found.overlapping;
-        // A fix often removes the very event at which a fault was placed. The fault has then been
-        // tried at the other events of the program.
-        const bool is_moved = is_stale && app_.has_slow_trials && found.fitting &&
-                              outcome.report.verdict == verdict::holds;
-        if (!found.failing && !is_moved) return;
-        nearby_schedule& edited = found.failing ? *found.failing : *found.fitting;
-        outcome.fit = replay_fit::repaired;
-        outcome.replayed = std::move(edited.schedule);
-        outcome.edits = std::move(edited.edits);
-        outcome.report = std::move(edited.report);
-        if (found.failing) name_requests(app_, outcome.replayed, outcome.report, isolation_);
-    }
-
-    /// The search moves faults among packets. The landmarks place one that has no request.
-    [[nodiscard]] schedule by_packets(schedule input) const {
-        if (!names_request(app_, input)) return input;
-        const outcome trial = run_isolated(app_, input, isolation_);
-        input = with_packet_sites(app_, std::move(input), trial.trace);
-        for (deviation& each : input.deviations) {
-            if (!names_request(each.site) || each.action == "omit") continue;
-            const message_label_parts request = message_in_label(each.site.text()).value();
-            each.site = site_label(with_message(request, "tcp_data", request.ordinal));
-        }
-        return input;
-    }
-
-    /// Returns whether other faults remain to be moved.
-    bool search_near_stalls(replay_outcome& outcome) const {
-        nearby_stalls found = search_nearby_stalls(outcome.replayed, finding_.violation, trials_,
-                                                   {.trials_max = nearby_.trials_max});
-        outcome.trials += found.trials;
-        if (found.failing) {
-            outcome.fit = replay_fit::repaired;
-            outcome.edits = {"chose other stalls: the stored ones no longer cause the failure"};
-            outcome.replayed = std::move(*found.failing);
-            outcome.report = std::move(found.report);
-            return false;
-        }
-        outcome.neighbours += found.trials;
-        outcome.undecided += found.undecided;
-        if (stall_count(outcome.replayed) != fault_count(outcome.replayed)) return true;
-        // A fix moves the instructions of its function, and stalls were tried all over it.
-        if (outcome.fit == replay_fit::stale && found.has_places && found.trials != 0 &&
-            outcome.report.verdict == verdict::holds) {
-            outcome.fit = replay_fit::repaired;
-            outcome.edits = {"moved the stalls within their functions (sites not met)"};
-        }
-        return false;
-    }
-
-    const application& app_;
-    const counterexample& finding_;
-    runner& trials_;
-    const isolation_options& isolation_;
-    neighbourhood_options nearby_;
-};
+    return stored;
+}
 
 /// An assertion that was renamed must not pass as fixed, so a trial without it checks the others.
 void check_others_if_missing(application& restricted, const application& whole) {
@@ -228,10 +90,12 @@ replayed replay_stored(const session& invocation, stored_schedule input,
     replayed result = prepare_replay(*input.app, input);
     process_runner trials(*result.app, {}, isolation);
     const schedule whole = effective_schedule(*result.app, input);
-    result.outcome = input.finding ? finding_replay(*result.app, *input.finding, trials, isolation,
-                                                    neighbours_max)
-                                         .run(whole)
-                                   : replay(whole, {}, trials);
+    result.outcome =
+        input.finding
+            ? replay_failure(*result.app, failure_of(*result.app, *input.finding, whole), trials,
+                             {neighbours_max, traced_in_worker(*result.app, isolation)})
+                  .result
+            : replay(whole, {}, trials);
     const auto& now = result.outcome.report.violation;
     result.fails_differently =
         input.finding && now && !same_failure(input.finding->violation, *now);

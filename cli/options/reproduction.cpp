@@ -13,7 +13,6 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
-#include <partita/trials/requests.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>
 
@@ -58,34 +57,11 @@ counterexample counterexample_of(const application& app, schedule input, const t
     return finding;
 }
 
-void name_requests(const application& app, schedule& failing, trial_report& report,
-                   const isolation_options& isolation) try {
-    if (!app.read_requests || failing.deviations.empty() || !report.violation ||
-        may_kill_worker(report) || interruptions::came() != 0)
-        return;
-    const schedule named =
-        with_request_sites(app, failing, run_isolated(app, failing, isolation).trace);
-    const auto adopt = [&](const schedule& candidate) {
-        if (candidate == failing) return true;
-        const outcome result = run_isolated(app, candidate, isolation);
-        if (!result.violation || !same_failure(*result.violation, *report.violation) ||
-            std::count(result.met.begin(), result.met.end(), true) !=
-                std::count(report.met.begin(), report.met.end(), true))
-            return false;
-        failing = candidate;
-        report = static_cast<const trial_report&>(result);
-        return true;
+traced_trial traced_in_worker(const application& app, const isolation_options& isolation) {
+    return [&app, isolation](const schedule& input) {
+        if (interruptions::came() != 0) throw interrupted{};
+        return run_isolated(app, input, isolation);
     };
-    if (adopt(named) || named.deviations.size() == 1) return;
-    // A fault may need a packet in the middle of its request.
-    constexpr std::size_t attempts_max = 8;
-    for (std::size_t index = 0; index < std::min(named.deviations.size(), attempts_max); ++index) {
-        schedule candidate = failing;
-        candidate.deviations[index] = named.deviations[index];
-        (void)adopt(candidate);
-    }
-} catch (const interrupted&) {
-    return;
 }
 
 counterexample for_corpus(const application& app, const counterexample& finding,
@@ -155,9 +131,7 @@ std::string run_document(const session& invocation, const schedule& whole,
     return legible_command(words) + " <<'.'\n" + to_text(whole) + ".\n";
 }
 
-bool may_kill_worker(const trial_report& report) {
-    return report.lost || (report.violation && report.violation->property == "no failures");
-}
+bool may_kill_worker(const trial_report& report) { return may_end_process(report); }
 
 std::optional<nondeterminism> find_nondeterminism(const application& app, const schedule& input,
                                                   const trial_report& report,

@@ -6,6 +6,7 @@
 
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/schedule.hpp>
+#include <partita/trials/shrinking.hpp>
 #include <partita/workers/messages.hpp>
 
 #include <cli/options/trial_options.hpp>
@@ -21,8 +22,9 @@ namespace partita::cli {
 [[nodiscard]] counterexample counterexample_of(const application&, schedule, const trial_report&,
                                                std::string strategy, std::string seed = {});
 
-/// Names the sites of a failing schedule by their requests, where it still fails in the same way.
-void name_requests(const application&, schedule& failing, trial_report&, const isolation_options&);
+/// Runs each trial in a worker of its own, and throws interrupted after a signal. The application
+/// must outlive the result.
+[[nodiscard]] traced_trial traced_in_worker(const application&, const isolation_options&);
 
 /// Returns the counterexample as a corpus at this path stores it: the path of its application's
 /// file is relative to the corpus.

@@ -32,11 +32,6 @@ std::map<std::string, std::string> surroundings_for(const application& app, cons
     return app.surroundings(*config);
 }
 
-std::string stored_input(const counterexample& finding, const char* name) {
-    const auto entry = finding.inputs.find(name);
-    return entry == finding.inputs.end() ? "" : entry->second;
-}
-
 /// The files of the project come first, because they change most often.
 std::string changed_file(const application& app, const counterexample& finding) {
     std::vector<std::string> changed;
@@ -73,6 +68,11 @@ std::string changed_feature(const std::string& stored, const std::string& presen
 }
 
 }  // namespace
+
+std::string stored_input(const counterexample& finding, const char* name) {
+    const auto entry = finding.inputs.find(name);
+    return entry == finding.inputs.end() ? "" : entry->second;
+}
 
 void add_program_inputs(const application& app, counterexample& finding) try {
     finding.inputs.merge(surroundings_for(app, finding.schedule));

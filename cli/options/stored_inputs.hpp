@@ -13,6 +13,9 @@ namespace partita::cli {
 /// The key of counterexample::inputs that holds the result of landmarks_of().
 inline constexpr const char* landmarks_input = "landmarks";
 
+/// Returns that entry of counterexample::inputs, or an empty text.
+[[nodiscard]] std::string stored_input(const counterexample&, const char* name);
+
 /// Runs the trial again, and adds the digests of its files, its surroundings and its landmarks.
 /// After an interruption it adds only the surroundings.
 void add_program_inputs(const application&, counterexample&);

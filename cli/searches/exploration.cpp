@@ -4,7 +4,7 @@
 #include <map>
 
 #include <cli/options/reproduction.hpp>
-#include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/shrinking.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -105,20 +105,19 @@ class isolated_search {
     bug_group shrunk(const schedule& failing, const trial_report& report) {
         const real_clock::time_point start = real_clock::now();
         const application& app = request_.app;
-        shrink_options options = isolated_shrink_options(app, failing, report, request_.plan);
-        if (!request_.shrinks) options.trials_max = 1;
         bug_group group{failing, {failing, report, 0, false}};
         try {
-            const schedule plain =
-                request_.shrinks ? steadied(failing, trials_, &request_.plan) : failing;
-            group.shrunk = centred_in_windows(
-                app, with_fewer_stalls(shrink(plain, trials_, options), trials_, options), trials_);
+            const shrunk_failure smallest =
+                shrink_failure(app, failing, trials_,
+                               {.plan = request_.plan,
+                                .trials_max = only_if<std::size_t>(!request_.shrinks, 1),
+                                .traced = traced_in_worker(app, isolation_)});
+            group.shrunk = smallest.result;
+            group.power_loss =
+                power_loss_of(app, smallest.by_packets, group.shrunk.report.verdict, trials_);
         } catch (const interrupted&) {
             // It stays as it was generated.
         }
-        group.power_loss =
-            power_loss_of(app, group.shrunk.smallest, group.shrunk.report.verdict, trials_);
-        name_requests(app, group.shrunk.smallest, group.shrunk.report, isolation_);
         result_.shrink_seconds += std::chrono::duration<double>(real_clock::now() - start).count();
         return group;
     }
@@ -181,13 +180,6 @@ class isolated_search {
 };
 
 }  // namespace
-
-shrink_options isolated_shrink_options(const application& app, const schedule& failing,
-                                       const trial_report& report, std::optional<fault_plan> plan) {
-    shrink_options options = usual_shrink_options(app, failing, report, std::move(plan));
-    if (may_kill_worker(report)) options.weaken = {};
-    return options;
-}
 
 exploration explore_isolated(const exploration_request& request,
                              const isolation_options& isolation) {

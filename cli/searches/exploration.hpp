@@ -58,11 +58,6 @@ struct exploration_request {
     std::function<void(const shrink_outcome*)> on_shrunk{};
 };
 
-/// usual_shrink_options(), without those that would run a fatal trial in this process.
-[[nodiscard]] shrink_options isolated_shrink_options(const application&, const schedule& failing,
-                                                     const trial_report&,
-                                                     std::optional<fault_plan>);
-
 /// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if
 /// interrupted.
 [[nodiscard]] exploration explore_isolated(const exploration_request&, const isolation_options&);

@@ -42,7 +42,7 @@ void findings::add(const failing_trial& failing, const describe_function& descri
     if (leak_ || again.verdict == verdict::holds) return;
     schedule named = with_named_events(described, again);
     trial_report report = static_cast<const trial_report&>(again);
-    name_requests(application_, named, report, isolation_);
+    name_requests(application_, named, report, traced_in_worker(application_, isolation_));
     (void)add(std::move(named), report);
 }
 

@@ -1,11 +1,13 @@
 // Places the faults of a counterexample so that small edits of its program do not move them out of
 // the window in which it fails.
 
+#include "anchoring.hpp"
+
 #include <algorithm>
 
 #include <partita/faults/fault.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
-#include <partita/trials/neighbourhood.hpp>
 
 #include "placements.hpp"
 #include "schedule_points.hpp"
@@ -143,13 +145,6 @@ void add_earlier(const schedule& stored, std::size_t index, std::vector<schedule
 
 // ---- in the middle of the window ---------------------------------------------------------------
 
-/// Returns the duration with the fewest digits from `low` to `high`.
-duration roundest_between(duration low, duration high) {
-    duration unit = 1s;
-    while (high / unit * unit < low) unit /= 10;
-    return std::max((low + high) / 2 / unit * unit, (low + unit - 1ns) / unit * unit);
-}
-
 class window_centring {
    public:
     window_centring(const application& app, shrink_outcome& result, runner& trials)
@@ -205,6 +200,24 @@ class window_centring {
 };
 
 }  // namespace
+
+duration roundest_between(duration low, duration high) {
+    PARTITA_ASSERT(duration{0} <= low && low <= high);
+    duration unit = 1s;
+    while (high / unit * unit < low) unit /= 10;
+    return std::max((low + high) / 2 / unit * unit, (low + unit - 1ns) / unit * unit);
+}
+
+shrink_outcome centred(const application& app, shrink_outcome result, runner& trials) {
+    if (!result.minimal || !result.report.violation) return result;
+    try {
+        window_centring(app, result, trials).run();
+    } catch (const interrupted&) {
+        result.minimal = false;
+    }
+    return result;
+}
+
 }  // namespace detail::nearby
 
 std::vector<schedule> with_anchored_faults(const application& app, const schedule& failing,
@@ -223,16 +236,6 @@ std::vector<schedule> with_anchored_faults(const application& app, const schedul
         add_earlier(failing, each.index, candidates);
     }
     return candidates;
-}
-
-shrink_outcome centred_in_windows(const application& app, shrink_outcome result, runner& trials) {
-    if (!app.has_slow_trials || !result.minimal || !result.report.violation) return result;
-    try {
-        detail::nearby::window_centring(app, result, trials).run();
-    } catch (const interrupted&) {
-        result.minimal = false;
-    }
-    return result;
 }
 
 }  // namespace partita

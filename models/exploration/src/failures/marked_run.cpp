@@ -4,6 +4,7 @@
 #include <set>
 
 #include <partita/faults/event_site.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/list.hpp>
 
 namespace partita::detail::nearby {
@@ -140,6 +141,7 @@ void marked_run::add_mark(mark next, std::string_view stem, std::string_view con
 }
 
 void marked_run::add_steps(const schedule& input, const outcome& result) {
+    PARTITA_ASSERT(result.step_starts.size() <= input.steps.size());
     const auto events = result.trace.events();
     duration time{0};
     for (std::size_t index = 0; index < result.step_starts.size(); ++index) {
@@ -211,6 +213,7 @@ std::vector<landmark> marked_run::landmarks(position place, const node_focus& fo
     constexpr std::size_t latest_count = 4;
     constexpr std::size_t of_clients_count = 4;
     constexpr std::size_t landmarks_max = 12;
+    PARTITA_ASSERT(place.marks <= marks_.size());
     std::vector<landmark> chosen;  // like `others`: the last member of a class, the latest first
     std::vector<landmark> others;
     std::set<std::uint32_t> digests;

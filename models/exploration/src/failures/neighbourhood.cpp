@@ -1,3 +1,28 @@
+// Looks for a stored failure near its schedule, after its program was edited.
+//
+// An example. A server acknowledges a write at 1503 ms and syncs it 200 ms later. The schedule
+//
+//     wait 1504ms
+//     fault crash n1
+//
+// loses the write. It has two *points*, the respects in which it depends on timing: the gap before
+// the crash, and the gap after it, which is 0. The *landmarks* of the first are the events that
+// preceded it in the stored run, such as "the first reply of n1, 1 ms earlier".
+//
+// An edit adds a sleep of 40 ms before the reply. The crash now comes first, and the trial holds.
+//
+// 1. The stored schedule runs. Other events now precede the first point, so its task is the
+//    cheapest.
+// 2. That task runs a *probe*, in which the crash is 30 s later. The probe shows what the server
+//    does if it is left alone: it replies at 1543 ms.
+// 3. times_for() ranks the *placements* of the point in the probe. 1544 ms agrees best with the
+//    landmarks; times next to other events and on other scales follow.
+// 4. The *variant* with `wait 1544ms` runs. It fails as stored, and the search ends.
+//
+// If the server had been fixed, that variant would hold and add two tasks: the next placement of
+// the same point, and the first placement of the second point with the crash at 1544 ms. The search
+// takes the cheapest task until its budget is spent.
+
 #include <partita/trials/neighbourhood.hpp>
 
 #include <algorithm>
@@ -8,7 +33,9 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 
+#include "neighbour_search.hpp"
 #include "placements.hpp"
+#include "reductions.hpp"
 #include "schedule_points.hpp"
 
 namespace partita {
@@ -83,49 +110,6 @@ bool is_same_place(std::span<const landmark> one, std::span<const landmark> othe
            (one.empty() || is_same_age(one[0].age, other[0].age));
 }
 
-// ---- the budget --------------------------------------------------------------------------------
-
-/// Counts the work of trials in events and system calls. Real time would make the verdict depend on
-/// the computer.
-class work_budget {
-   public:
-    explicit work_budget(const neighbourhood_options& options) : options_(options) {}
-
-    /// Takes the events of one trial, without and with its system calls.
-    void calibrate(std::uint64_t events, std::uint64_t with_calls) {
-        usual_events_ = std::max<std::uint64_t>(events, 1);
-        usual_calls_ = std::max(with_calls, events) - events;
-    }
-
-    void charge(const outcome& trial) {
-        ++trials_;
-        const std::uint64_t events = trial.counters.events;
-        // Half of the calls are taken to start the programs, and the others to follow the events.
-        const std::uint64_t calls = usual_calls_ / 2 * (usual_events_ + events) / usual_events_;
-        work_ += trial_work + event_work * events + calls;
-    }
-
-    [[nodiscard]] bool is_spent() const {
-        if (options_.trials_max) return trials_ >= *options_.trials_max;
-        return trials_ >= trials_max ||
-               (trials_ >= trials_min && work_ * options_.shares >= work_max);
-    }
-
-   private:
-    static constexpr std::size_t trials_min = 8;
-    static constexpr std::size_t trials_max = 300;
-    // In system calls.
-    static constexpr std::uint64_t event_work = 3;
-    static constexpr std::uint64_t trial_work = 1'500;
-    static constexpr std::uint64_t work_max = 1'000'000;
-
-    const neighbourhood_options& options_;
-    std::uint64_t usual_events_ = 1;
-    std::uint64_t usual_calls_ = 0;
-    std::uint64_t work_ = 0;
-    std::size_t trials_ = 0;
-};
-
 // ---- the search --------------------------------------------------------------------------------
 
 /// Best-first search over variants. A variant that holds is extended by moving one of its later
@@ -134,18 +118,20 @@ class work_budget {
 /// combinations share the budget.
 class neighbourhood_search {
    public:
-    neighbourhood_search(const application& app, const schedule& stored, const violation& expected,
-                         const traced_trial& trial, const neighbourhood_options& options)
+    neighbourhood_search(const application& app, const stored_failure& stored,
+                         const traced_trial& trial, work_budget& budget)
         : app_(app),
-          points_(app, stored),
-          expected_(expected),
+          moves_among_events_(
+              reductions_of(app).scope_near(app, stored.schedule).moves_among_events),
+          points_(app, stored.schedule),
+          expected_(stored.violation),
           trial_(trial),
-          budget_(options),
-          order_(decode_points(options.landmarks, points_.all().size())),
+          budget_(budget),
+          order_(decode_points(stored.landmarks, points_.all().size())),
           has_landmarks_(!order_.empty()) {}
 
     neighbourhood_outcome run() {
-        if (!app_.has_slow_trials && !depends_on_time()) return {};
+        if (budget_.is_spent() || (!moves_among_events_ && !depends_on_time())) return {};
         begin();
         while (!tasks_.empty() && !result_.failing && !budget_.is_spent()) {
             const task next = std::move(tasks_.extract(tasks_.begin()).mapped());
@@ -196,12 +182,6 @@ class neighbourhood_search {
         const schedule& stored = points_.stored();
         const outcome first = trial_(stored);
         ++result_.trials;
-        if (app_.has_slow_trials && !app_.detail_parameter.empty()) {
-            schedule detailed = stored;
-            detailed.application.parameters[app_.detail_parameter] = "on";
-            budget_.calibrate(first.counters.events, trial_(detailed).counters.events);
-            ++result_.trials;
-        }
         const marked_run run(app_, stored, first);
         if (!has_landmarks_) {
             order_ = describe_points(points_, run);
@@ -210,11 +190,13 @@ class neighbourhood_search {
         const run_summary summary = summary_of(points_.original(), run);
         summaries_.emplace(to_text(stored), summary);
         first_shape_ = summary.shape;
+        misses_site_ = std::count(first.met.begin(), first.met.end(), false) != 0;
+        is_first_in_place_ = is_in_place(summary);
         extend(points_.original(), summary, 0, 1);
         // An edit can change which random numbers a program draws, and thus its leader.
         const bool has_seed = stored.application.parameters.contains("seed");
         const std::uint64_t weight = has_seed ? 4 : 10;
-        if (has_seed || app_.has_slow_trials) add({nullptr, seed_place, 0, weight, weight});
+        if (has_seed || moves_among_events_) add({nullptr, seed_place, 0, weight, weight});
     }
 
     void add(task next) { tasks_.emplace(next.cost, std::move(next)); }
@@ -243,7 +225,7 @@ class neighbourhood_search {
         bool follows_difference = false;
         for (std::size_t place = first; place < order_.size(); ++place) {
             const point& each = point_at(place);
-            if (!each.is_timed() && !app_.has_slow_trials) continue;
+            if (!each.is_timed() && !moves_among_events_) continue;
             const std::uint64_t weight =
                 base * weight_of(each, values) * (follows_difference ? 3 : 1);
             // The first difference explains the later ones, so it is corrected first.
@@ -384,7 +366,7 @@ class neighbourhood_search {
     marked_run run_variant(const variant& values) {
         const schedule input = points_.schedule_of(values);
         const outcome report = trial_(input);
-        budget_.charge(report);
+        budget_.charge(1, report.work);
         ++result_.trials;
         ++result_.neighbours;
         marked_run run(app_, input, report);
@@ -392,19 +374,38 @@ class neighbourhood_search {
             // NOLINTNEXTLINE(cppcoreguidelines-slicing): the trace is not kept
             return nearby_schedule{input, points_.edits_of(values), report};
         };
+        const bool is_whole = !values.last_gap &&
+                              input.deviations.size() == values.deviations.size() &&
+                              std::count(report.met.begin(), report.met.end(), false) == 0;
         if (report.verdict == verdict::holds) {
-            const bool is_whole = !values.last_gap &&
-                                  input.deviations.size() == values.deviations.size() &&
-                                  std::count(report.met.begin(), report.met.end(), false) == 0;
             if (is_whole && !result_.fitting) result_.fitting = described();
         } else if (!report.violation || !same_failure(*report.violation, expected_)) {
             ++result_.undecided;
+            if (is_whole && report.verdict == verdict::violated && !result_.failing_differently &&
+                replaces_stored(values, run))
+                result_.failing_differently = described();
         } else if (adds_overlap(values, run)) {
             ++result_.overlapping;
         } else {
             result_.failing = described();
         }
         return run;
+    }
+
+    /// Whether each fault begins after the same events as in the stored run.
+    [[nodiscard]] bool is_in_place(const run_summary& summary) const {
+        for (std::size_t place = 0; place < order_.size(); ++place) {
+            if (point_at(place).begins_fault && summary.fits[place] != fit::same) return false;
+        }
+        return true;
+    }
+
+    /// Whether the variant does to the edited program what the stored schedule no longer does.
+    /// Other variants explore, and may meet any other bug of the program.
+    [[nodiscard]] bool replaces_stored(const variant& values, const marked_run& run) const {
+        if (adds_overlap(values, run)) return false;
+        const bool is_nearest_repair = misses_site_ && !result_.fitting;
+        return is_nearest_repair || (!is_first_in_place_ && is_in_place(summary_of(values, run)));
     }
 
     /// Whether a fault begins before the end of one that it followed in the stored run. The system
@@ -422,13 +423,17 @@ class neighbourhood_search {
     }
 
     const application& app_;
+    bool moves_among_events_;
     schedule_points points_;
     const violation& expected_;
     const traced_trial& trial_;
-    work_budget budget_;
+    work_budget& budget_;
     std::vector<described_point> order_;  // as in the stored run, or else in the first one
     bool has_landmarks_;
+    // Of the run of the stored schedule.
     std::uint64_t first_shape_ = 0;
+    bool misses_site_ = false;
+    bool is_first_in_place_ = false;
     std::multimap<std::uint64_t, task> tasks_;      // by cost, then in the order added
     std::map<std::string, run_summary> summaries_;  // by schedule
     std::map<std::pair<std::size_t, std::string>, std::vector<placement>> placements_;  // by probe
@@ -436,6 +441,12 @@ class neighbourhood_search {
 };
 
 }  // namespace
+
+neighbourhood_outcome search_within(work_budget& budget, const application& app,
+                                    const stored_failure& stored, const traced_trial& trial) {
+    return neighbourhood_search(app, stored, trial, budget).run();
+}
+
 }  // namespace detail::nearby
 
 std::string landmarks_of(const application& app, const schedule& input, const outcome& result) {
@@ -446,7 +457,13 @@ std::string landmarks_of(const application& app, const schedule& input, const ou
 neighbourhood_outcome search_neighbourhood(const application& app, const schedule& stored,
                                            const violation& expected, const traced_trial& trial,
                                            const neighbourhood_options& options) {
-    return detail::nearby::neighbourhood_search(app, stored, expected, trial, options).run();
+    using namespace detail;
+    const work_budget whole(reductions_of(app).scope_near(app, stored).neighbours);
+    work_budget budget(options.trials_max ? work_allowance::of_trials(*options.trials_max)
+                                          : whole.share(std::max<std::size_t>(options.shares, 1)));
+    return nearby::search_within(
+        budget, app, {.schedule = stored, .violation = expected, .landmarks = options.landmarks},
+        trial);
 }
 
 }  // namespace partita

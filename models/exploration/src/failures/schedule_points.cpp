@@ -4,7 +4,10 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
+
+#include "reductions.hpp"
 
 namespace partita::detail::nearby {
 namespace {
@@ -13,11 +16,7 @@ namespace {
 std::optional<duration> idle_time_of(const application& app, const step& each) {
     if (const auto* const wait = std::get_if<wait_step>(&each)) return wait->duration;
     const auto* const call = std::get_if<command>(&each);
-    if (call == nullptr || !app.runs_programs || call->name != "sleep" || call->background ||
-        call->arguments.size() != 1)
-        return std::nullopt;
-    const auto time = parse_duration(call->arguments.front() + "s");
-    return time ? std::optional(*time) : std::nullopt;
+    return call == nullptr ? std::nullopt : reductions_of(app).idle_time_of(app, *call);
 }
 
 }  // namespace
@@ -91,6 +90,7 @@ void schedule_points::add_targets(const std::vector<node_id>& nodes) {
 }
 
 std::vector<step> schedule_points::steps_through(const variant& values, std::size_t gap) const {
+    PARTITA_ASSERT(gap < gaps_.size() && values.gaps.size() == gaps_.size());
     std::vector<step> steps;
     std::size_t next = 0;
     for (std::size_t index = 0; index <= gap; ++index) {
@@ -152,11 +152,13 @@ std::optional<position> schedule_points::position_of(const point& place, const v
 }
 
 duration length_of(const point& place, const variant& values) {
+    PARTITA_ASSERT(place.is_timed());
     if (place.kind == point::form::gap) return values.gaps[place.index];
     return parse_duration(values.deviations[place.index].value().arguments.back()).value();
 }
 
 variant with_length(variant values, const point& place, duration length) {
+    PARTITA_ASSERT(place.is_timed());
     if (place.kind == point::form::gap) {
         values.gaps[place.index] = length;
     } else {

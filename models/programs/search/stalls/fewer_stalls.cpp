@@ -36,15 +36,19 @@ void lengthen_stall(std::size_t index, shrink_outcome& current, runner& trials) 
     }
 }
 
-void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options& options) {
+void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options& options,
+                   const parameter_names& fixed) {
     // Many failures need two stalls, so a search for fewer than that would often be in vain.
     constexpr std::size_t few = 2;
     constexpr std::size_t trials_max = 128;
     for (const std::size_t places : {1U, 1U, 2U}) {
         if (stall_count(current.smallest) <= few) break;
-        const nearby_stalls other = search_nearby_stalls(
-            current.smallest, *current.report.violation, trials,
-            {.places_max = places, .trials_max = trials_max, .seed = current.trials});
+        const nearby_stalls other =
+            search_nearby_stalls(current.smallest, *current.report.violation, trials,
+                                 {.places_max = places,
+                                  .trials_max = trials_max,
+                                  .seed = current.trials,
+                                  .keeps_world_seed = fixed.contains("seed")});
         current.trials += other.trials;
         if (!other.failing) continue;
         shrink_outcome shrunk = shrink(*other.failing, trials, options);
@@ -59,6 +63,7 @@ void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options
     std::vector<std::string_view> parameters{start_parameter, processors_parameter};
     if (stall_count(current.smallest) != 0) parameters.emplace_back("seed");
     for (const std::string_view name : parameters) {
+        if (fixed.contains(std::string(name))) continue;
         schedule candidate = current.smallest;
         if (candidate.application.parameters.erase(std::string(name)) != 0)
             (void)try_instead(std::move(candidate), current, trials);
@@ -68,10 +73,10 @@ void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options
 }  // namespace
 
 shrink_outcome with_fewer_stalls(shrink_outcome current, runner& trials,
-                                 const shrink_options& options) {
+                                 const shrink_options& options, const parameter_names& fixed) {
     if (current.trials <= 1 || !current.report.violation) return current;
     try {
-        reduce_stalls(current, trials, options);
+        reduce_stalls(current, trials, options, fixed);
     } catch (const interrupted&) {
         current.minimal = false;
     }

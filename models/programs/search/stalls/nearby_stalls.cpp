@@ -1,11 +1,12 @@
 // Searches for other stalls that cause a known failure. A stall changes all that follows it, so
 // removing or moving one at a time often loses a failure that another choice shows again.
 
-#include <partita/trials/stalls.hpp>
+#include "nearby_stalls.hpp"
 
 #include <algorithm>
 
 #include <partita/faults/thread_site.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 
 #include "place_table.hpp"
@@ -31,12 +32,7 @@ class nearby_stall_search {
         // With its stalls, because a place may be reached only after another stall.
         const trial_report report = trials.run_one({&input, {}, wanted::survey});
         base_ = with_named_events(std::move(base_), report);
-        work_ = report.tally.events;
-        for (const place_visits& each : report.tally.places) {
-            tables_[each.node].add(each);
-            if (each.thread == 0 && static_cast<place_kind>(each.kind) == place_kind::call)
-                work_ += each.last;
-        }
+        for (const place_visits& each : report.tally.places) tables_[each.node].add(each);
         for (const deviation& each : input.deviations) {
             if (each.action == "stall") stalls_.push_back(locate(each));
         }
@@ -51,18 +47,12 @@ class nearby_stall_search {
                                    [](const stored_stall& it) { return it.table != nullptr; });
     }
 
-    [[nodiscard]] std::size_t affordable_trials() const {
-        constexpr std::uint64_t work_max = 6'000'000;
-        constexpr std::uint64_t trials_min = 24;
-        constexpr std::uint64_t trials_max = 512;
-        return std::clamp(work_max / (work_ + 1), trials_min, trials_max);
-    }
-
     /// Requires: can_draw().
-    [[nodiscard]] schedule draw(std::size_t places_max) {
+    [[nodiscard]] schedule draw(const nearby_stall_options& options) {
+        PARTITA_ASSERT(can_draw());
         constexpr std::uint64_t seeds = 1'000'000;
         schedule draft = base_;
-        if (random_.chance(1, 2))
+        if (!options.keeps_world_seed && random_.chance(1, 2))
             draft.application.parameters["seed"] = std::to_string(1 + random_.below(seeds));
         std::vector<const stored_stall*> order;
         for (const stored_stall& each : stalls_) {
@@ -70,9 +60,9 @@ class nearby_stall_search {
         }
         random_.shuffle(order);
         // After a shrink, the longest stall is usually the cause, and the others only set it up.
-        if (order.size() > places_max && random_.chance(2, 3))
+        if (order.size() > options.places_max && random_.chance(2, 3))
             std::ranges::stable_sort(order, std::greater{}, &stored_stall::length);
-        order.resize(std::min(order.size(), places_max));
+        order.resize(std::min(order.size(), options.places_max));
         for (const stored_stall* const each : order) {
             if (each->same != nullptr && order.size() > 1 && random_.chance(1, 2)) {
                 add_stall(draft, each->line.site, each->length);
@@ -120,34 +110,28 @@ class nearby_stall_search {
     schedule base_;
     std::map<std::string, place_table> tables_;
     std::vector<stored_stall> stalls_;
-    std::uint64_t work_ = 0;
     random_source random_;
 };
 
 }  // namespace
-}  // namespace detail
 
-std::size_t stall_count(const schedule& input) {
-    return static_cast<std::size_t>(
-        std::ranges::count(input.deviations, "stall", &deviation::action));
-}
-
-nearby_stalls search_nearby_stalls(const schedule& input, const violation& expected, runner& trials,
+nearby_stalls search_stalls_within(work_budget& budget, const schedule& input,
+                                   const violation& expected, runner& trials,
                                    const nearby_stall_options& options) {
     constexpr std::size_t trials_at_once = 4;
-    detail::nearby_stall_search search(input, trials, options.seed);
+    nearby_stall_search search(input, trials, options.seed);
     nearby_stalls found{.failing = {}, .has_places = search.has_places()};
-    const std::size_t trials_max = options.trials_max.value_or(search.affordable_trials());
-    while (search.can_draw() && !found.failing && found.trials < trials_max) {
-        std::vector<schedule> batch(std::min(trials_at_once, trials_max - found.trials));
+    while (search.can_draw() && !found.failing && !budget.is_spent()) {
+        std::vector<schedule> batch(std::min(trials_at_once, budget.trials_left()));
         std::vector<trial_request> requests;
         requests.reserve(batch.size());
         for (schedule& each : batch) {
-            each = search.draw(options.places_max);
+            each = search.draw(options);
             requests.push_back({&each, {}, wanted::verdict});
         }
         found.trials += batch.size();
         trials.run(requests, [&](std::size_t index, const trial_report& report) {
+            budget.charge(1, report.work);
             if (found.failing || !report.violation) return;
             if (!same_failure(*report.violation, expected)) return void(++found.undecided);
             schedule failing = with_named_events(batch[index], report);
@@ -159,6 +143,21 @@ nearby_stalls search_nearby_stalls(const schedule& input, const violation& expec
     }
     if (found.failing) found.report = trials.run_one({&*found.failing, {}, wanted::sites});
     return found;
+}
+
+}  // namespace detail
+
+std::size_t stall_count(const schedule& input) {
+    return static_cast<std::size_t>(
+        std::ranges::count(input.deviations, "stall", &deviation::action));
+}
+
+nearby_stalls search_nearby_stalls(const schedule& input, const violation& expected, runner& trials,
+                                   const nearby_stall_options& options) {
+    detail::work_budget budget(options.trials_max
+                                   ? detail::work_allowance::of_trials(*options.trials_max)
+                                   : detail::nearby_stall_allowance);
+    return detail::search_stalls_within(budget, input, expected, trials, options);
 }
 
 }  // namespace partita

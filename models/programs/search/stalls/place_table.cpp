@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include <partita/faults/thread_site.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 
 namespace partita::detail {
@@ -23,6 +24,7 @@ std::size_t draw_weighted(const std::array<std::uint64_t, Size>& weights, random
 }  // namespace
 
 std::uint64_t draw_offset(std::uint64_t count, random_source& random) {
+    PARTITA_ASSERT(count != 0);
     if (random.chance(1, 2)) return random.below(count);
     return random.below(
         std::min(count, std::uint64_t{1} << random.below(std::bit_width(count) + 1U)));
@@ -52,6 +54,7 @@ bool place_table::has_own_code() const {
 }
 
 place_kind place_table::draw_kind(random_source& random) const {
+    PARTITA_ASSERT(!places_.empty());
     std::array<std::uint64_t, place_kinds> weights{3, 2, 2, 3};
     for (std::size_t kind = 0; kind < place_kinds; ++kind) {
         if (lists_[kind].empty()) weights[kind] = 0;
@@ -60,6 +63,7 @@ place_kind place_table::draw_kind(random_source& random) const {
 }
 
 const surveyed_place& place_table::draw_place(place_kind kind, random_source& random) const {
+    PARTITA_ASSERT(count(kind) != 0);
     const place_groups& own = own_groups_.at(index_of(kind));
     const place_groups& groups =
         !own.empty() && random.chance(1, 2) ? own : groups_.at(index_of(kind));
@@ -76,6 +80,7 @@ const surveyed_place& place_table::draw_place(place_kind kind, random_source& ra
 }
 
 const surveyed_place& place_table::draw_any_place(place_kind kind, random_source& random) const {
+    PARTITA_ASSERT(count(kind) != 0);
     const auto& list = lists_.at(index_of(kind));
     return *list[random.below(list.size())];
 }
@@ -98,6 +103,7 @@ duration draw_stall_length(duration scale, random_source& random) {
 std::vector<site_label> draw_visits(const surveyed_place& place, std::uint64_t count_max,
                                     random_source& random) {
     constexpr std::uint64_t uncounted_doublings = 8;
+    PARTITA_ASSERT(!place.empty());
     const bool of_one_thread = place.size() > 1 && random.chance(2, 3);
     const place_visits& visits = place[of_one_thread ? 1 + random.below(place.size() - 1) : 0];
     std::uint64_t range = visits.last - visits.first + 1;

@@ -34,6 +34,9 @@ struct replay_outcome {
     bool trace_changed = false;
     /// Neighbours that fail as stored, but only because faults overlap that did not before.
     std::size_t overlapping = 0;
+    /// Unless `report` is violated: the first neighbour that was violated in another way.
+    std::optional<partita::violation> nearby_violation{};
+    std::optional<schedule> nearby_failing{};
 };
 
 struct replay_options {

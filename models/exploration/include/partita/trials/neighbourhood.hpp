@@ -2,16 +2,50 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include <partita/schedules/replay.hpp>
 #include <partita/schedules/shrink.hpp>
+#include <partita/trials/assertion_counts.hpp>
 #include <partita/trials/run.hpp>
+#include <partita/trials/shrinking.hpp>
 
 /// Keeps a counterexample failing when its program is edited but not fixed.
 namespace partita {
+
+/// What was recorded of a trial that failed.
+struct stored_failure {
+    partita::schedule schedule;
+    partita::violation violation;
+    std::uint64_t trace_hash = 0;  ///< neighbours are tried only if the trace has changed
+    std::string landmarks{};       ///< see landmarks_of(); ignored if empty or damaged
+    /// The application::former_defaults that it may have been stored under.
+    std::map<std::string, std::string> former_defaults{};
+};
+
+struct failure_replay_options {
+    /// Without a number, a budget of work ends the search; see trial_report::work.
+    std::optional<std::size_t> neighbours_max{};
+    traced_trial traced{};  ///< empty: such trials run in this process
+    /// The report of the stored schedule with its sites, if the caller has run it.
+    std::optional<trial_report> first{};
+};
+
+struct failure_replay {
+    replay_outcome result;
+    assertion_counts assertions;  ///< of all its trials
+};
+
+/// Runs a stored failure again. If it no longer occurs, repairs the schedule with replay(), and
+/// searches near it with search_nearby_stalls() and search_neighbourhood(), all within one budget.
+/// A schedule that fails in another way is not stale. The result depends only on the arguments.
+[[nodiscard]] failure_replay replay_failure(const application&, const stored_failure&, runner&,
+                                            const failure_replay_options& = {});
+
+// ---- its stages, and those of a shrink that prepare for it ----
 
 /// For shrink_options::weaken: moves a fault that begins after a wait, at a timer or at an
 /// acknowledgement to a nearby message or disk operation of its node, and then to one of the first
@@ -31,7 +65,7 @@ namespace partita {
 struct neighbourhood_options {
     /// The result of landmarks_of() for the stored failure. Ignored if empty or damaged.
     std::string landmarks{};
-    /// Without a number, the work that trials do determines it: their events and system calls.
+    /// Without a number, the work that trials do determines it; see trial_report::work.
     std::optional<std::size_t> trials_max{};
     /// The number of searches that share that work.
     std::size_t shares = 1;
@@ -52,10 +86,10 @@ struct neighbourhood_outcome {
     std::size_t undecided = 0;   ///< neighbours that were inconclusive or failed in another way
     /// Neighbours that failed as expected, but with faults that overlap and did not before.
     std::size_t overlapping = 0;
+    /// Fails in another way, and takes the place of the stored schedule: its faults follow the
+    /// landmarks or meet their sites, and the stored ones no longer do.
+    std::optional<nearby_schedule> failing_differently{};
 };
-
-/// Runs one trial, with a full trace and its sites.
-using traced_trial = std::function<outcome(const schedule&)>;
 
 /// Looks for a schedule near `stored` that fails as expected. Takes the faults and waits in their
 /// order, moves each to the events that preceded it in the stored run, and then tries it at other

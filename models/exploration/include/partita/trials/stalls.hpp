@@ -43,9 +43,10 @@ struct nearby_stalls {
 
 struct nearby_stall_options {
     std::size_t places_max = SIZE_MAX;  ///< a schedule may stall at several visits of each
-    /// Without a number, the visits and events of a trial determine it.
+    /// Without a number, the work that trials do determines it.
     std::optional<std::size_t> trials_max{};
     std::uint64_t seed = 0;
+    bool keeps_world_seed = false;
 };
 
 /// Replaces the stalls of a schedule by others, mostly in the same functions and calls, and varies

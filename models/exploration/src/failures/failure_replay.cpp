@@ -1,0 +1,231 @@
+// The stages of a replay of a stored failure, and their one budget.
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include <partita/schedules/codec.hpp>
+#include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/requests.hpp>
+
+#include "metered_runner.hpp"
+#include "neighbour_search.hpp"
+#include "reductions.hpp"
+
+namespace partita {
+namespace detail {
+namespace {
+
+/// A stale schedule that is violated has shown a failure without the faults that it missed.
+void leave_out_unmet(replay_outcome& replay) {
+    std::vector<deviation> met;
+    replay.edits.clear();
+    for (std::size_t index = 0; index < replay.replayed.deviations.size(); ++index) {
+        const deviation& line = replay.replayed.deviations[index];
+        if (index < replay.report.met.size() && replay.report.met[index]) {
+            met.push_back(line);
+        } else {
+            replay.edits.push_back("left out " + to_text(line) + " (site not met)");
+        }
+    }
+    replay.fit = replay_fit::repaired;
+    replay.report.met.assign(met.size(), true);
+    replay.replayed.deviations = std::move(met);
+}
+
+/// Replays one failure in the forms in which it may still fail: as stored, and then with each
+/// former default.
+class failure_search {
+   public:
+    failure_search(const application& app, const stored_failure& stored, runner& trials,
+                   const failure_replay_options& options)
+        : app_(app),
+          stored_(stored),
+          options_(options),
+          reductions_(reductions_of(app)),
+          scope_(reductions_.scope_near(app, stored.schedule)),
+          budget_(options.neighbours_max ? work_allowance::of_trials(*options.neighbours_max)
+                                         : scope_.neighbours),
+          trials_(trials) {
+        trials_.on_trial = [this](const schedule& input, const trial_report& report) {
+            observe(input, report);
+        };
+    }
+
+    [[nodiscard]] failure_replay run() {
+        const trial_report first = options_.first
+                                       ? *options_.first
+                                       : trials_.run_one({&stored_.schedule, {}, wanted::sites});
+        if (options_.first) trials_.count(stored_.schedule, first);
+        trials_.remember(stored_.schedule, first);
+        first_work_ = first.work;
+        add_forms();
+        for (std::size_t index = 0; index < forms_.size() && failing_form() == nullptr; ++index) {
+            is_as_stored_ = index == 0;
+            work_budget part(budget_.share(forms_.size() - index));
+            search_near(forms_[index].result, part);
+            budget_.charge(part);
+        }
+        replay_outcome result = failing_form() != nullptr ? reproduction() : without_failure();
+        result.trials = trials_.trials();
+        return {std::move(result), std::move(assertions_)};
+    }
+
+   private:
+    struct form {
+        replay_outcome result;
+        std::string addition;  ///< describes it as an edit; empty for the stored form
+    };
+
+    void observe(const schedule& input, const trial_report& report) {
+        count_assertions(assertions_, report);
+        // A failure that needs a former default is no failure of today's model.
+        if (is_as_stored_ && !other_failure_ && report.verdict == verdict::violated &&
+            report.violation && !same_failure(*report.violation, stored_.violation))
+            other_failure_.emplace(with_named_events(input, report), *report.violation);
+    }
+
+    [[nodiscard]] outcome run_traced(const schedule& input) {
+        outcome report = options_.traced ? options_.traced(input) : partita::run(app_, input);
+        trials_.count(input, report);
+        return report;
+    }
+
+    [[nodiscard]] const form* failing_form() const {
+        const auto match = std::ranges::find_if(forms_, [&](const form& it) {
+            const auto& problem = it.result.report.violation;
+            return it.result.fit != replay_fit::stale && problem &&
+                   same_failure(*problem, stored_.violation);
+        });
+        return match == forms_.end() ? nullptr : &*match;
+    }
+
+    void add_forms() {
+        forms_.push_back({repaired(stored_.schedule), ""});
+        is_as_stored_ = false;
+        for (const auto& [name, value] : stored_.former_defaults) {
+            schedule stricter = stored_.schedule;
+            if (failing_form() != nullptr ||
+                !stricter.application.parameters.emplace(name, value).second)
+                continue;
+            forms_.push_back({repaired(stricter),
+                              "added " + name + "=" + value +
+                                  ", the former default: the failure does not occur without it"});
+        }
+    }
+
+    /// Where edits only shift ordinals, other ordinals get half of the budget, and times the rest.
+    [[nodiscard]] replay_outcome repaired(const schedule& input) {
+        const std::size_t ordinals_max =
+            scope_.moves_among_events ? 0 : budget_.share(2).trials_at(first_work_);
+        const std::uint64_t work_before = trials_.work();
+        replay_outcome result = replay(input, stored_.violation, trials_,
+                                       {.trials_max = scope_.repairs_max,
+                                        .neighbours_max = ordinals_max,
+                                        .trace_hash = stored_.trace_hash});
+        if (result.neighbours != 0) budget_.charge(result.neighbours, trials_.work() - work_before);
+        return result;
+    }
+
+    /// In another trace, a fault may miss the moment at which it does harm.
+    void search_near(replay_outcome& result, work_budget& budget) {
+        const bool is_stale = result.fit == replay_fit::stale;
+        if (!result.trace_changed || (!is_stale && result.report.verdict == verdict::violated) ||
+            !reductions_.redraw_faults(result, stored_.violation, trials_, budget))
+            return;
+        const traced_trial traced = [this](const schedule& it) { return run_traced(it); };
+        stored_failure moved = stored_;
+        moved.schedule = by_packets(result.replayed);
+        neighbourhood_outcome found = nearby::search_within(budget, app_, moved, traced);
+        result.neighbours += found.neighbours;
+        result.undecided += found.undecided;
+        result.overlapping = found.overlapping;
+        // A fix often removes the very event at which a fault was placed. The fault has then been
+        // tried at the other events of the program.
+        const bool is_moved =
+            is_stale && scope_.moves_among_events && result.report.verdict == verdict::holds;
+        std::optional<nearby_schedule> edited = std::move(found.failing);
+        if (!edited) edited = std::move(found.failing_differently);
+        if (!edited && is_moved) edited = std::move(found.fitting);
+        if (!edited) return;
+        result.fit = replay_fit::repaired;
+        result.replayed = std::move(edited->schedule);
+        result.edits = std::move(edited->edits);
+        result.report = std::move(edited->report);
+        name_requests(app_, result.replayed, result.report, traced);
+    }
+
+    /// The search moves faults among packets. The landmarks place one that has no request.
+    [[nodiscard]] schedule by_packets(schedule input) {
+        if (!names_request(app_, input)) return input;
+        const outcome trial = run_traced(input);
+        input = with_packet_sites(app_, std::move(input), trial.trace);
+        for (deviation& each : input.deviations) {
+            if (!names_request(each.site) || each.action == "omit") continue;
+            const message_label_parts request = message_in_label(each.site.text()).value();
+            each.site = site_label(with_message(request, "tcp_data", request.ordinal));
+        }
+        return input;
+    }
+
+    /// Requires: a form fails as stored.
+    [[nodiscard]] replay_outcome reproduction() const {
+        const form& failing = *failing_form();
+        replay_outcome result = failing.result;
+        result.neighbours = 0;
+        result.undecided = 0;
+        result.overlapping = 0;
+        if (failing.addition.empty()) return result;
+        result.fit = replay_fit::repaired;
+        result.edits.insert(result.edits.begin(), failing.addition);
+        return result;
+    }
+
+    /// The result of the stored form, with the neighbours of all.
+    [[nodiscard]] replay_outcome without_failure() const {
+        replay_outcome result = forms_.front().result;
+        for (const form& each : std::span(forms_).subspan(1)) {
+            result.neighbours += each.result.neighbours;
+            result.undecided += each.result.undecided;
+            result.overlapping += each.result.overlapping;
+        }
+        if (result.report.verdict == verdict::violated) {
+            if (result.fit == replay_fit::stale) leave_out_unmet(result);
+            return result;
+        }
+        if (other_failure_) {
+            result.nearby_failing = other_failure_->first;
+            result.nearby_violation = other_failure_->second;
+        }
+        if (result.report.verdict == verdict::holds && result.neighbours != 0 &&
+            result.undecided == result.neighbours) {
+            result.report.verdict = verdict::inconclusive;
+            result.report.violation = {"bounds", "no neighbour holds",
+                                       "the schedule holds, but none near it does"};
+        }
+        return result;
+    }
+
+    const application& app_;
+    const stored_failure& stored_;
+    const failure_replay_options& options_;
+    const reductions& reductions_;
+    nearby_scope scope_;
+    work_budget budget_;
+    metered_runner trials_;
+    std::uint64_t first_work_ = 0;
+    std::vector<form> forms_;
+    bool is_as_stored_ = true;  // the trials are those of the first form
+    assertion_counts assertions_;
+    std::optional<std::pair<schedule, violation>> other_failure_;
+};
+
+}  // namespace
+}  // namespace detail
+
+failure_replay replay_failure(const application& app, const stored_failure& stored, runner& trials,
+                              const failure_replay_options& options) {
+    return detail::failure_search(app, stored, trials, options).run();
+}
+
+}  // namespace partita

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string>
+
+#include <partita/trials/neighbourhood.hpp>
+
+#include "work_budget.hpp"
+
+namespace partita::detail::nearby {
+
+/// search_neighbourhood(), with a budget in place of the options that give one.
+[[nodiscard]] neighbourhood_outcome search_within(work_budget&, const application&,
+                                                  const stored_failure&, const traced_trial&);
+
+}  // namespace partita::detail::nearby
