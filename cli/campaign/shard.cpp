@@ -77,10 +77,15 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
     options.commands_max = search.commands;
     if (search.target.has_schedule) options.base = search.target.base;
     options.has_usual_workload = search.target.has_usual_workload;
-    const exploration summary =
-        explore_isolated({app, search.target.base.application, search.plan, options, true,
-                          progress_no_form, position.index == 0},
-                         isolation);
+    search_origin origin = origin_of(search.target, search.plan);
+    const exploration summary = explore_isolated({.app = app,
+                                                  .reference = search.target.base.application,
+                                                  .plan = search.plan,
+                                                  .options = options,
+                                                  .progress = progress_no_form,
+                                                  .compares = position.index == 0,
+                                                  .assertions = &origin.assertions},
+                                                 isolation);
     unit_outcome result;
     result.unit.command =
         command_of(*position.line, {"--seeds", "--seed"}, {"--seed", std::to_string(seed)});
@@ -97,7 +102,7 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
             {"bounds", "failure did not repeat", "its schedule holds when it runs again"}, result);
     } else {
         result.found = {undated(counterexample_of(app, shrunk->smallest, shrunk->report, "random",
-                                                  std::to_string(seed)))};
+                                                  std::to_string(seed), origin))};
     }
     // The first trial has no fault of the search.
     const auto& undecided = summary.outcome.first_inconclusive;
@@ -116,7 +121,13 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
                            static_cast<std::uint32_t>(search.parts)};
     const search_setup setup{search.target.app, plan_for_search(search.plan), isolation, base};
     process_runner trials(setup.app, setup.plan, isolation);
-    findings store(search.target.app, isolation, {"", false, findings_max, "dynamic", {}});
+    findings store(search.target.app, isolation,
+                   {.corpus_file = "",
+                    .save = false,
+                    .save_most = findings_max,
+                    .strategy = "dynamic",
+                    .seed = "",
+                    .origin = {.property = search.target.property}});
     unit_outcome result;
     std::vector<std::string> part_flag;
     if (part.count != 1)

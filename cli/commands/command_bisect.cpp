@@ -19,9 +19,10 @@ struct bisect_arguments {
 
 struct program_replay : replay_fields {
     std::string program;
+    bool fails_differently = false;
 };
 PARTITA_PARTIAL_MESSAGE(program_replay, program, replay, edits, trace_changed, neighbours, verdict,
-                        violation)
+                        violation, fails_differently, nearby_violation)
 
 struct bisect_report {
     nullable<std::string> fixed_by;
@@ -62,9 +63,8 @@ int bisect(const session& invocation, const bisect_arguments& args) {
     const auto replay_at = [&](std::size_t index) {
         const replayed result = replay_in(invocation, programs[index], inputs).front();
         if (!args.json)
-            print(programs[index] + "  " + replay_summary(result) + "\n" +
-                  details_of(result.outcome));
-        report.asked.push_back({{result.outcome}, programs[index]});
+            print(programs[index] + "  " + replay_summary(result) + "\n" + details_of(result));
+        report.asked.push_back({{result.outcome}, programs[index], result.fails_differently});
         return exit_code_of(result);
     };
     const int first = replay_at(0);

@@ -252,9 +252,14 @@ int exhaust(const session& invocation, exhaust_arguments args) {
             if (plan.reverses(each)) plan.sized(each, plan.size_of(each));
     }
     check(args, plan);
-    findings store(
-        target.app, isolation_of(args.workers),
-        {args.corpus, !args.no_save, args.save_most, args.space, {}, invocation.extension});
+    findings store(target.app, isolation_of(args.workers),
+                   {args.corpus,
+                    !args.no_save,
+                    args.save_most,
+                    args.space,
+                    {},
+                    invocation.extension,
+                    {.property = target.property}});
     if (invocation.extension != nullptr)
         (void)invocation.extension->prepare(target, isolation_of(args.workers));
     const interruptions signal_guard;

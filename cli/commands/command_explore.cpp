@@ -71,7 +71,8 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
                           .keeps_going = args.keeps_going,
                           .skipped_causes = args.skips_known ? known_causes(target, args.corpus)
                                                              : std::vector<failure_cause>{},
-                          .on_shrunk = on_shrunk},
+                          .on_shrunk = on_shrunk,
+                          .assertions = &store.assertions()},
                          isolation);
     if (!setup.suspect || result.outcome.found || result.leak || interruptions::came() != 0)
         return result;
@@ -242,11 +243,14 @@ std::string format_result(const explore_report& report) {
     }
     if (report.interrupted) text += "interrupted: the results are partial\n";
     if (finding) {
-        text += "found with " + counted(fault_count(finding->generated), "fault") + ", shrunk to " +
-                grouped(fault_count(finding->schedule)) + " in " +
-                counted(finding->shrink_trials, "trial") + ":\n" +
-                indented(report.target.app, finding->schedule) +
+        text += "found with " + counted(fault_count(finding->generated), "fault");
+        if (finding->shrink_trials != 0) {
+            text += ", shrunk to " + grouped(fault_count(finding->schedule)) + " in " +
+                    counted(finding->shrink_trials, "trial");
+        }
+        text += ":\n" + indented(report.target.app, finding->schedule) +
                 format_power_loss(report.power_loss);
+        if (report.args.no_shrink) return text;  // the rest takes further trials
         const application& app = report.target.app;
         const isolation_options isolation = isolation_of(report.args.workers);
         if (!app.told.empty())
@@ -346,9 +350,9 @@ int explore_with(const session& invocation, explore_arguments args) {
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     const isolation_options isolation = isolation_of(args.workers);
     search_extension* const extension = invocation.extension;
-    findings store(
-        target.app, isolation,
-        {args.corpus, !args.no_save, 1, "random", std::to_string(*args.seed), extension});
+    findings store(target.app, isolation,
+                   {args.corpus, !args.no_save, 1, "random", std::to_string(*args.seed), extension,
+                    origin_of(target, plan)});
     const auto setup = extension != nullptr ? extension->prepare(target, isolation)
                                             : search_extension::preparation{};
     if (!args.json) print(target.note + "seed: " + std::to_string(*args.seed) + "\n");

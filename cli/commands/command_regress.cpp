@@ -50,13 +50,14 @@ std::string line_of(const regression& regression) {
     std::string line = regression.program + (regression.program.empty() ? "" : "  ") +
                        regression.input.name + "  " + replay_summary(regression.replay);
     const auto& found = regression.input.finding;
-    if (regression.replay.reproduces() && found && found->status == counterexample_status::fixed)
+    if (regression.replay.reproduces() && !regression.replay.fails_differently && found &&
+        found->status == counterexample_status::fixed)
         line += " again";
     if (found) line += "  " + found->violation.property + ": " + found->violation.kind;
     for (const std::string& each : regression.replay.notices) line += "\n    " + each;
     if (!found && exit_code_of(regression.replay) == exit_code::holds)
         line += "\n    only this schedule was tried: the file stores no failure to look for";
-    return line + "\n" + details_of(regression.replay.outcome) + regression.page;
+    return line + "\n" + details_of(regression.replay) + regression.page;
 }
 
 struct regression_report : replay_fields {
@@ -66,10 +67,11 @@ struct regression_report : replay_fields {
     std::string name = entry.input.name;
     std::string application = entry.input.schedule.application.name;
     counterexample_status status = status_of(entry.replay);
+    bool fails_differently = entry.replay.fails_differently;
 };
 PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
                         trace_changed, neighbours, undecided, overlapping, verdict, violation,
-                        status)
+                        status, fails_differently, nearby_violation, nearby_failing)
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
@@ -94,6 +96,7 @@ junit_case test_case_of(const session& invocation, const regression& regression,
         entry.outcome = junit_case::result::failed;
         const auto& problem = regression.replay.outcome.report.violation;
         entry.message = problem ? problem->property + ": " + problem->kind : "inconclusive";
+        if (regression.replay.fails_differently) entry.message.insert(0, "fails differently: ");
         entry.details = (problem ? problem->explanation + "\n" : "") +
                         to_text(regression.replay.outcome.replayed) + regression.page +
                         replay_line(invocation, regression, corpus_file);
@@ -199,14 +202,16 @@ int exit_code_for(const std::vector<regression>& all) {
 void print_text(const session& invocation, const std::vector<regression>& all,
                 const std::string& corpus_file) {
     for (const regression& each : all) print(line_of(each));
-    const auto count = [&](int code) {
-        return std::to_string(std::ranges::count(all, code, entry_code));
-    };
-    const std::string failing = count(exit_code::violated);
+    const auto others =
+        std::ranges::count_if(all, &replayed::fails_differently, &regression::replay);
+    const auto same = std::ranges::count(all, exit_code::violated, entry_code) - others;
     const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::replay);
+    std::string failing = std::to_string(same) + (same == 1 ? " reproduces, " : " reproduce, ");
+    if (others != 0)
+        failing += std::to_string(others) + (others == 1 ? " fails" : " fail") + " differently, ";
     print(counted(all.size(), all.empty() || all[0].program.empty() ? "counterexample" : "replay") +
-          ": " + failing + (failing == "1" ? " reproduces, " : " reproduce, ") +
-          count(exit_code::holds) + " fixed, " + std::to_string(stale) + " stale\n");
+          ": " + failing + std::to_string(std::ranges::count(all, exit_code::holds, entry_code)) +
+          " fixed, " + std::to_string(stale) + " stale\n");
     if (stale != 0)
         print("if a stale one is fixed, remove it, or edit its file and delete the # lines\n");
     if (const int code = exit_code_for(all); code != exit_code::holds)
@@ -221,7 +226,8 @@ std::size_t update(corpus& store, const std::vector<regression>& all) {
         const counterexample& stored = *each.input.finding;
         value_or_throw(store.set_status(stored.id, status_of(each.replay)));
         const std::uint64_t hash = each.replay.outcome.report.trace_hash;
-        const bool same = each.replay.reproduces() && each.replay.outcome.fit == replay_fit::exact;
+        const bool same = each.replay.reproduces() && !each.replay.fails_differently &&
+                          each.replay.outcome.fit == replay_fit::exact;
         if (!same || hash == stored.trace_hash) continue;
         value_or_throw(store.set_trace_hash(stored.id, hash));
         ++updated;

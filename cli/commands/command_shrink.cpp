@@ -6,6 +6,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/assertion_counter.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/power_loss.hpp>
 #include <partita/text/list.hpp>
@@ -34,7 +35,7 @@ std::string counts(const schedule& schedule) {
 std::string text_of(const schedule& before, const replayed& replay, const shrink_outcome& result) {
     return format_verdict(result.report.verdict, result.report.violation) +
            "before: " + counts(before) + "\n" + indented(*replay.app, before) + replay.note +
-           (replay.outcome.edits.empty() ? "" : "repaired:\n" + details_of(replay.outcome)) +
+           (replay.outcome.edits.empty() ? "" : "repaired:\n" + details_of(replay)) +
            "after: " + counts(result.smallest) + ", in " + std::to_string(result.trials) +
            " trials" + (interruptions::came() != 0 ? ", interrupted" : "") +
            (result.minimal ? "" : ", not minimal yet") + "\n" +
@@ -56,6 +57,19 @@ struct shrink_report : shrink_outcome {
 PARTITA_PARTIAL_MESSAGE(shrink_report, before, after, faults_before, faults_after, trials, minimal,
                         verdict, violation, trace_hash, edits, power_loss, id)
 
+/// A search checks all properties in their order unless the user has selected one, and its shrink
+/// must end at the same schedule here. If another property now hides the failure, the application
+/// of the replay is the one that shows it.
+const application& application_to_shrink(const stored_schedule& input, const search_origin& origin,
+                                         const replayed& baseline,
+                                         const isolation_options& isolation) {
+    const auto& failure = baseline.outcome.report.violation;
+    if (origin.property || !input.finding || !failure || may_kill_worker(baseline.outcome.report))
+        return *baseline.app;
+    const outcome usual = run_isolated(*input.app, baseline.outcome.replayed, isolation);
+    return usual.violation && same_failure(*usual.violation, *failure) ? *input.app : *baseline.app;
+}
+
 int shrink_one(const session& invocation, const shrink_arguments& args) {
     stored_schedule input = find_schedule(args.target, args.corpus);
     (void)resolve(invocation, input);  // replay_stored() reports an error
@@ -68,15 +82,20 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     if (baseline.outcome.report.verdict == verdict::holds) {
         throw failure(input.name + ": the schedule holds, so there is nothing to shrink");
     }
-    const application& app = *baseline.app;
+    search_origin origin = input.finding ? origin_of(*input.finding) : search_origin{};
+    if (!input.finding) origin.fixed_parameters = parameters_in(before.application);
+    const application& app = application_to_shrink(input, origin, baseline, isolation);
+    findings store(app, isolation, {args.corpus, args.save, 1, "shrink", {}, nullptr, origin});
     process_runner trials(app, {}, isolation);
-    const auto [result, by_packets] =
-        shrink_failure(app, baseline.outcome.replayed, trials,
-                       {.trials_max = args.trials, .traced = traced_in_worker(app, isolation)});
+    assertion_counter counter(trials, &store.assertions());
+    const auto [result, by_packets] = shrink_failure(app, baseline.outcome.replayed, counter,
+                                                     {.plan = origin.plan,
+                                                      .fixed_parameters = *origin.fixed_parameters,
+                                                      .trials_max = args.trials,
+                                                      .traced = traced_in_worker(app, isolation)});
     const auto power_loss = power_loss_of(app, by_packets, result.report.verdict, trials);
     shrink_report report{result, before, baseline.outcome.edits, power_loss};
     std::string name;
-    findings store(*baseline.app, isolation, {args.corpus, args.save, 1, "shrink", {}});
     if (args.save) {
         const counterexample& saved = store.add(result.smallest, result.report);
         store.warn_if_unsaved();
@@ -88,7 +107,7 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     } else {
         print(text_of(before, baseline, result) + format_power_loss(report.power_loss));
         if (interruptions::came() == 0)
-            print(format_model_need(*baseline.app, result.smallest, result.report, isolation));
+            print(format_model_need(app, result.smallest, result.report, isolation));
         print(name.empty() ? "replay: " + run_document(invocation,
                                                        with_host_names(baseline.app->host_names,
                                                                        result.smallest),

@@ -154,7 +154,7 @@ search_result search_exhaustively(const exhaust_arguments& args, const subject& 
         resumable.emplace(trials, *args.resume, identity_of(args, target, plan),
                           project_of(target.app));
     runner& source = resumable ? static_cast<runner&>(*resumable) : trials;
-    assertion_counter counter(source);
+    assertion_counter counter(source, &store.assertions());
     search_result result;
     progress_bar bar(args.progress);
     const auto describe = [&](const decision_set& set) {

@@ -21,7 +21,7 @@ namespace {
 
 struct sent_outcome : replay_outcome {};
 PARTITA_PARTIAL_MESSAGE(sent_outcome, fit, replayed, edits, report, trials, neighbours, undecided,
-                        trace_changed, overlapping)
+                        trace_changed, overlapping, nearby_violation, nearby_failing)
 
 /// The parts of a replay that its process has computed.
 struct replay_answer {
@@ -31,8 +31,9 @@ struct replay_answer {
     bool fails_differently = false;
     std::vector<std::string> notices;
     double seconds = 0;
+    std::optional<std::string> property;
 };
-PARTITA_MESSAGE(replay_answer, error, outcome, note, fails_differently, notices, seconds)
+PARTITA_MESSAGE(replay_answer, error, outcome, note, fails_differently, notices, seconds, property)
 
 /// Loads each application once, and refuses a bad file before any replay has taken time.
 void load_applications(const session& invocation, std::vector<stored_schedule>& inputs) {
@@ -53,6 +54,7 @@ replay_answer answer_for(const session& invocation, const stored_schedule& input
     try {
         replayed replay = replay_stored(invocation, input, isolation, neighbours_max);
         answer.outcome = {std::move(replay.outcome)};
+        answer.property = std::move(replay.property);
         answer.note = std::move(replay.note);
         answer.fails_differently = replay.fails_differently;
         answer.notices = std::move(replay.notices);
@@ -67,7 +69,8 @@ replay_answer answer_for(const session& invocation, const stored_schedule& input
 }
 
 replayed replay_from(const stored_schedule& input, const replay_answer& answer) {
-    replayed replay = input.app != nullptr ? prepare_replay(*input.app, input) : replayed{};
+    replayed replay =
+        input.app != nullptr ? prepare_replay(*input.app, input, answer.property) : replayed{};
     replay.outcome = answer.outcome;
     replay.note = answer.note;
     replay.fails_differently = answer.fails_differently;

@@ -1,14 +1,22 @@
 #include <cli/options/replaying.hpp>
 
 #include <algorithm>
+#include <sstream>
 
+#include <cli/options/lost_checks.hpp>
 #include <cli/options/reproduction.hpp>
+#include <cli/options/search_origin.hpp>
 #include <cli/options/site_check.hpp>
 #include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <partita/runtime/node.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/assert.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/one_property.hpp>
 
 namespace partita::cli {
 namespace {
@@ -40,17 +48,103 @@ stored_failure failure_of(const application& app, const counterexample& finding,
     return stored;
 }
 
-/// An assertion that was renamed must not pass as fixed, so a trial without it checks the others.
-void check_others_if_missing(application& restricted, const application& whole) {
-    const auto others = std::ranges::find(whole.properties, "assertions", &property::name);
-    if (others == whole.properties.end()) return;
-    property& selected = restricted.properties.front();
-    selected.check = [own = selected, others = *others,
-                      statuses_in = whole.assertions_in](const evidence& facts) {
-        const bool is_missing =
-            std::ranges::count(statuses_in(facts.trace), own.name, &assertion_status::name) == 0;
-        return (is_missing ? others : own).check(facts);
+/// A trial reports its first violation only, so the stored property goes first. It is checked even
+/// if it is not by default: an earlier release did not record that the user had selected it.
+application with_stored_property_first(application app, const stored_schedule& input) {
+    const std::string& name = input.finding->violation.property;
+    const auto alone = with_one_property(app, name);
+    if (!alone || is_switched_off(app, *input.finding, input.schedule)) return app;
+    for (property& each : app.properties) {
+        if (each.name == name) each.usual = nullptr;
+    }
+    const auto check_early = [own = alone->properties.front()](const evidence& facts) {
+        std::optional<finding> failure;
+        try {
+            failure = own.check(facts);
+        } catch (const bound_reached&) {
+            return failure;  // another property may have the reason; this one has its turn again
+        } catch (const unusable_output&) {
+            return failure;
+        }
+        if (failure && failure->property.empty()) failure->property = own.name;
+        return failure;
     };
+    app.properties.insert(app.properties.begin(), {"stored property", "", check_early});
+    return app;
+}
+
+bool fails_as_stored(const replayed& result, const counterexample& finding) {
+    const auto& problem = result.outcome.report.violation;
+    return problem && same_failure(*problem, finding.violation);
+}
+
+replayed after_one_trial(const stored_schedule& input, const std::optional<std::string>& property,
+                         const isolation_options& isolation) {
+    replayed result = prepare_replay(*input.app, input, property);
+    process_runner trials(*result.app, {}, isolation);
+    result.outcome.report = trials.run_one({&input.schedule, {}, wanted::sites});
+    result.outcome.trace_changed = result.outcome.report.trace_hash != input.finding->trace_hash;
+    return result;
+}
+
+replayed replay_finding(const session& invocation, stored_schedule& input,
+                        const isolation_options& isolation,
+                        std::optional<std::size_t> neighbours_max) {
+    if (const auto found = resolve(invocation, input); !found)
+        return stale(input, found.error().message);
+    const counterexample& finding = *input.finding;
+    restore_surroundings(*input.app, finding, input.schedule);
+    if (auto checked = check(*input.app, input.schedule); !checked)
+        return stale(input, checked.error().message);
+    replayed result = begin_replay(input, isolation);
+    const trial_report first = result.outcome.report;
+    // Only a trial shows that an argument, such as a command of a template, no longer exists.
+    if (first.violation && first.violation->property == "schedule" &&
+        !fails_as_stored(result, finding))
+        return stale(input, first.violation->explanation);
+    const application& app = *result.app;
+    process_runner trials(app, {}, isolation);
+    failure_replay replay =
+        replay_failure(app, failure_of(app, finding, input.schedule), trials,
+                       {neighbours_max, traced_in_worker(app, isolation), first});
+    result.outcome = std::move(replay.result);
+    judge_replay(invocation, input, replay.assertions, isolation, result);
+    if (result.outcome.trace_changed) {
+        std::ranges::move(changed_inputs(app, finding, input.schedule),
+                          std::back_inserter(result.notices));
+    }
+    return result;
+}
+
+replayed replay_plain(const session& invocation, stored_schedule& input,
+                      const isolation_options& isolation) {
+    const application& app = application_of(invocation, input);
+    check_file(app, input);
+    replayed result = prepare_replay(app, input);
+    process_runner trials(app, {}, isolation);
+    result.outcome = replay(effective_schedule(app, input), {}, trials);
+    result.note = note_on_steps(app, input);
+    if (result.is_stale()) {
+        const auto types = check_message_types(app, input.schedule, result.outcome.report, trials);
+        if (!types) throw failure(input.name + ": " + types.error().message);
+    }
+    return result;
+}
+
+std::string failure_in_words(const violation& problem) {
+    return problem.property + ": " + problem.kind;
+}
+
+std::string neighbours_in_words(const replay_outcome& outcome) {
+    if (outcome.neighbours == 0) return "";
+    const std::string text =
+        "    tried " + counted(outcome.neighbours, "neighbouring schedule") + ": the failure " +
+        (outcome.overlapping == 0 ? "does not occur\n"
+                                  : "occurs only in " + grouped(outcome.overlapping) +
+                                        " whose faults overlap, unlike the stored ones\n");
+    if (outcome.undecided == 0) return text;
+    return text + "    inconclusive or failing in another way: " + grouped(outcome.undecided) +
+           " of them\n";
 }
 
 /// `exact` would suggest the stored run, so it is kept for that.
@@ -61,74 +155,84 @@ std::string fit_in_words(const replay_outcome& outcome) {
 
 }  // namespace
 
-replayed prepare_replay(const application& app, const stored_schedule& input) {
+replayed prepare_replay(const application& app, const stored_schedule& input,
+                        const std::optional<std::string>& property) {
     replayed result;
-    result.app = app;
     result.notices = input.notices;
-    if (!input.finding) return result;
-    if (auto restricted = focused(app, input.finding->violation.property)) {
-        if (restricted->selected_assertion) check_others_if_missing(*restricted, app);
-        result.app = std::move(*restricted);
-        result.property = input.finding->violation.property;
+    if (property) result.app = with_one_property(app, *property);
+    if (result.app) {
+        result.property = property;
+    } else {
+        result.app = input.finding ? with_stored_property_first(app, input) : app;
     }
     return result;
+}
+
+// The properties can change a trial: one of programs ends at the first violation that is checked,
+// and runs only the checkers that are. So the stored trace may be that of the stored property alone
+// or that of all, and another violation may end the trial before the stored one occurs.
+replayed begin_replay(const stored_schedule& input, const isolation_options& isolation) {
+    PARTITA_ASSERT(input.app != nullptr);
+    if (!input.finding) return prepare_replay(*input.app, input);
+    const counterexample& finding = *input.finding;
+    const std::optional<std::string> selected = origin_of(finding).property;
+    if (selected || is_switched_off(*input.app, finding, input.schedule))
+        return after_one_trial(input, selected, isolation);
+    replayed alone = after_one_trial(input, finding.violation.property, isolation);
+    const bool fails_alone = fails_as_stored(alone, finding);
+    if (!alone.property || (fails_alone && !alone.outcome.trace_changed)) return alone;
+    replayed all = after_one_trial(input, std::nullopt, isolation);
+    return fails_alone && !fails_as_stored(all, finding) ? alone : all;
+}
+
+void judge_replay(const session& invocation, const stored_schedule& input,
+                  const assertion_counts& assertions, const isolation_options& isolation,
+                  replayed& result) {
+    if (!input.finding || fails_as_stored(result, *input.finding)) return;
+    replay_outcome& outcome = result.outcome;
+    result.fails_differently = outcome.report.verdict == verdict::violated;
+    if (result.fails_differently) return;
+    auto reason = lost_property(invocation, *input.app, *input.finding, input.schedule);
+    if (!reason && !result.is_stale() && outcome.report.verdict == verdict::holds)
+        reason = lost_assertion(*input.app, *input.finding, input.schedule, assertions, isolation);
+    if (!reason) return;
+    outcome.fit = replay_fit::stale;
+    outcome.replayed = input.schedule;
+    outcome.edits = {std::move(*reason)};
+    outcome.report.verdict = verdict::inconclusive;
+    outcome.report.violation.reset();
+    outcome.neighbours = 0;  // they have shown nothing
 }
 
 replayed replay_stored(const session& invocation, stored_schedule input,
                        const isolation_options& isolation,
                        std::optional<std::size_t> neighbours_max) {
-    const bool may_be_stale = input.finding.has_value();
-    if (!may_be_stale) {
-        check_file(application_of(invocation, input), input);
-    } else if (const auto found = resolve(invocation, input); !found) {
-        return stale(input, found.error().message);
-    } else {
-        restore_surroundings(*input.app, *input.finding, input.schedule);
-        if (auto checked = check(*input.app, input.schedule); !checked)
-            return stale(input, checked.error().message);
-    }
-    replayed result = prepare_replay(*input.app, input);
-    process_runner trials(*result.app, {}, isolation);
-    const schedule whole = effective_schedule(*result.app, input);
-    result.outcome =
-        input.finding
-            ? replay_failure(*result.app, failure_of(*result.app, *input.finding, whole), trials,
-                             {neighbours_max, traced_in_worker(*result.app, isolation)})
-                  .result
-            : replay(whole, {}, trials);
-    const auto& now = result.outcome.report.violation;
-    result.fails_differently =
-        input.finding && now && !same_failure(input.finding->violation, *now);
-    result.note = note_on_steps(*result.app, input);
-    if (input.finding && result.outcome.trace_changed) {
-        std::ranges::move(changed_inputs(*result.app, *input.finding, whole),
-                          std::back_inserter(result.notices));
-    }
-    if (!may_be_stale && result.is_stale()) {
-        const auto types =
-            check_message_types(*result.app, input.schedule, result.outcome.report, trials);
-        if (!types) throw failure(input.name + ": " + types.error().message);
-    }
-    return result;
+    return input.finding ? replay_finding(invocation, input, isolation, neighbours_max)
+                         : replay_plain(invocation, input, isolation);
 }
 
 std::string format_replay(const replayed& replayed) {
     std::string text = replayed.note;
     for (const std::string& each : replayed.notices) text += wrapped(each);
-    return text + "replay: " + fit_in_words(replayed.outcome) + "\n" + details_of(replayed.outcome);
+    return text + "replay: " + fit_in_words(replayed.outcome) + "\n" + details_of(replayed);
 }
 
-std::string details_of(const replay_outcome& outcome) {
+std::string details_of(const replayed& replayed) {
+    const replay_outcome& outcome = replayed.outcome;
     std::string text;
     for (const std::string& edit : outcome.edits) text += "    " + edit + "\n";
-    if (outcome.neighbours == 0) return text;
-    text += "    tried " + counted(outcome.neighbours, "neighbouring schedule") + ": the failure " +
-            (outcome.overlapping == 0 ? "does not occur\n"
-                                      : "occurs only in " + grouped(outcome.overlapping) +
-                                            " whose faults overlap, unlike the stored ones\n");
-    if (outcome.undecided == 0) return text;
-    return text + "    inconclusive or failing in another way: " + grouped(outcome.undecided) +
-           " of them\n";
+    if (replayed.fails_differently && outcome.report.violation) {
+        return text + "    fails differently: " +
+               legible_lines(failure_in_words(*outcome.report.violation)) + "\n";
+    }
+    text += neighbours_in_words(outcome);
+    if (!outcome.nearby_violation) return text;
+    text += "    a neighbour has another failure: " +
+            legible_lines(failure_in_words(*outcome.nearby_violation)) + "\n";
+    if (!outcome.nearby_failing) return text;
+    std::istringstream lines(to_text(*outcome.nearby_failing));
+    for (std::string line; std::getline(lines, line);) text += "        " + line + "\n";
+    return text;
 }
 
 std::string replay_summary(const replayed& replayed) {
@@ -136,7 +240,8 @@ std::string replay_summary(const replayed& replayed) {
     const std::string fit = fit_in_words(replayed.outcome);
     if (replayed.reproduces())
         return fit + (replayed.fails_differently ? ", fails differently" : ", reproduces");
-    return fit + (replayed.outcome.report.verdict == verdict::holds ? ", fixed" : ", inconclusive");
+    if (replayed.outcome.report.verdict != verdict::holds) return fit + ", inconclusive";
+    return fit + (replayed.outcome.nearby_violation ? ", fixed, but a neighbour fails" : ", fixed");
 }
 
 counterexample_status status_of(const replayed& replayed) {
@@ -146,6 +251,7 @@ counterexample_status status_of(const replayed& replayed) {
 }
 
 int exit_code_of(const replayed& result) {
+    if (result.fails_differently) return exit_code::violated;
     return result.is_stale() ? exit_code::inconclusive
                              : exit_code_of(result.outcome.report.verdict);
 }

@@ -5,6 +5,7 @@
 
 #include <cli/report/json_report.hpp>
 #include <partita/schedules/replay.hpp>
+#include <partita/trials/assertion_counts.hpp>
 #include <partita/workers/messages.hpp>
 
 #include <cli/options/schedule_source.hpp>
@@ -36,22 +37,34 @@ struct replay_fields : replay_outcome {
     nullable<partita::violation> violation{report.violation};
 };
 
-/// Returns a replay that has not run yet. Its application checks only the stored property, if it
-/// has that property.
-[[nodiscard]] replayed prepare_replay(const application&, const stored_schedule&);
+/// Returns a replay that has not run yet. Its application checks only `property`, or without one
+/// all properties, and that of a counterexample first.
+[[nodiscard]] replayed prepare_replay(const application&, const stored_schedule&,
+                                      const std::optional<std::string>& property = {});
 
-/// Replays a schedule against the property it was stored for. If it names something the program
-/// lacks, a counterexample is stale; for any other file this throws failure. If the trace of a
-/// counterexample has changed and it no longer fails, searches its neighbourhood, by default within
-/// a budget of work.
+/// The same, with the property that the user had selected. Otherwise runs a counterexample to find
+/// out which properties show it as it was stored; `outcome` then has that trial.
+/// Requires: resolve() has succeeded.
+[[nodiscard]] replayed begin_replay(const stored_schedule&, const isolation_options&);
+
+/// Compares the result with the counterexample, if there is one: it may fail differently, or be
+/// stale because it could not have failed. `assertions` are those of all trials of the replay.
+void judge_replay(const session&, const stored_schedule&, const assertion_counts& assertions,
+                  const isolation_options&, replayed&);
+
+/// Replays a schedule against all properties, or the one that the user had selected. If it names
+/// something the program lacks, a counterexample is stale; for any other file this throws failure.
+/// If the trace of a counterexample has changed and it no longer fails, searches its neighbourhood,
+/// by default within a budget of work.
 [[nodiscard]] replayed replay_stored(const session&, stored_schedule, const isolation_options&,
                                      std::optional<std::size_t> neighbours_max = {});
 
 /// `exact`, `trace changed`, `repaired` with its edits, or `stale` with the reason, one per line.
 [[nodiscard]] std::string format_replay(const replayed&);
 
-/// An indented line for each edit, and one for the neighbouring schedules that were tried.
-[[nodiscard]] std::string details_of(const replay_outcome&);
+/// An indented line for each edit, for the neighbouring schedules that were tried, and for a
+/// failure other than the stored one.
+[[nodiscard]] std::string details_of(const replayed&);
 
 /// `exact, reproduces`, `repaired, fixed`, `stale`: for a list.
 [[nodiscard]] std::string replay_summary(const replayed&);

@@ -5,6 +5,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/application_files.hpp>
+#include <cli/options/lost_checks.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/stored_inputs.hpp>
@@ -42,7 +43,8 @@ std::string build_in_words() {
 }
 
 counterexample counterexample_of(const application& app, schedule input, const trial_report& report,
-                                 std::string strategy, std::string seed) {
+                                 std::string strategy, std::string seed,
+                                 const search_origin& origin) {
     const violation problem = report.violation.value_or(violation{"bounds", "inconclusive", ""});
     counterexample finding =
         make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
@@ -50,6 +52,11 @@ counterexample counterexample_of(const application& app, schedule input, const t
     if (app.file) finding.inputs[app.file_parameter] = app.file->text;
     if (detail::system_of(app).budgets.records_inputs && !may_kill_worker(report))
         add_program_inputs(app, finding);
+    store_origin(origin, finding);
+    store_property(app, finding);
+    assertion_counts assertions = origin.assertions;
+    count_assertions(assertions, report);
+    store_assertion(app, assertions, finding);
     if (app.former_defaults.empty()) return finding;
     const settings parameters = value_or_throw(settings_of(app, finding.schedule.application));
     for (const auto& [name, former] : app.former_defaults)

@@ -9,6 +9,7 @@
 #include <partita/trials/shrinking.hpp>
 #include <partita/workers/messages.hpp>
 
+#include <cli/options/search_origin.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/session.hpp>
 #include <partita/workers/isolation.hpp>
@@ -20,7 +21,8 @@ namespace partita::cli {
 
 /// Returns the counterexample for a trial that does not hold, found now by this build.
 [[nodiscard]] counterexample counterexample_of(const application&, schedule, const trial_report&,
-                                               std::string strategy, std::string seed = {});
+                                               std::string strategy, std::string seed = {},
+                                               const search_origin& = {});
 
 /// Runs each trial in a worker of its own, and throws interrupted after a signal. The application
 /// must outlive the result.

@@ -3,6 +3,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <fstream>
 #include <sstream>
 
 #include <cli/options/input_files.hpp>
@@ -32,16 +34,55 @@ std::map<std::string, std::string> surroundings_for(const application& app, cons
     return app.surroundings(*config);
 }
 
-/// The files of the project come first, because they change most often.
-std::string changed_file(const application& app, const counterexample& finding) {
-    std::vector<std::string> changed;
+input_files stored_files(const counterexample& finding) {
+    input_files files;
     std::istringstream lines(stored_input(finding, files_input));
     for (std::string line; std::getline(lines, line);) {
         const std::size_t tab = line.find('\t');
         const auto path = unescaped(line.substr(0, tab));
         const auto digest = unescaped(line.substr(tab + 1));
-        if (path && digest && changed_input({{*path, *digest}}, project_directory(app)))
-            changed.push_back(*path);
+        if (path && digest) files.emplace(*path, *digest);
+    }
+    return files;
+}
+
+/// Interpreters and their libraries are large, and contain most short words.
+bool is_system_file(const std::filesystem::path& file) {
+    constexpr std::array directories{"/bin/",     "/etc/",     "/lib/",      "/lib64/",
+                                     "/usr/bin/", "/usr/lib/", "/usr/share/"};
+    const std::string path = std::filesystem::absolute(file).lexically_normal();
+    return std::ranges::any_of(directories, [&](const char* it) { return path.starts_with(it); });
+}
+
+bool file_contains(const std::filesystem::path& path, const std::string& text) {
+    constexpr std::size_t block_bytes = 1 << 20;
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(path, ignored)) return false;
+    std::ifstream file(path, std::ios::binary);
+    std::string block(block_bytes, '\0');
+    std::string window;  // the last block, after the end of the one before it
+    while (file.read(block.data(), std::ssize(block)).gcount() != 0) {
+        window.erase(0, window.size() - std::min(window.size(), text.size()));
+        window.append(block, 0, static_cast<std::size_t>(file.gcount()));
+        if (window.find(text) != std::string::npos) return true;
+    }
+    return false;
+}
+
+/// A short program may be written in the cluster file itself.
+bool programs_contain(const application& app, const input_files& files, const std::string& text) {
+    if (app.file && app.file->text.find(text) != std::string::npos) return true;
+    return std::ranges::any_of(files, [&](const auto& it) {
+        const std::filesystem::path file = project_directory(app) / it.first;
+        return !is_system_file(file) && file_contains(file, text);
+    });
+}
+
+/// The files of the project come first, because they change most often.
+std::string changed_file(const application& app, const counterexample& finding) {
+    std::vector<std::string> changed;
+    for (const auto& [path, digest] : stored_files(finding)) {
+        if (changed_input({{path, digest}}, project_directory(app))) changed.push_back(path);
     }
     if (changed.empty()) return "";
     std::stable_partition(changed.begin(), changed.end(),
@@ -90,6 +131,18 @@ void add_program_inputs(const application& app, counterexample& finding) try {
     finding.inputs[files_input] = joined(lines, "\n");
 } catch (const interrupted&) {
     return;
+}
+
+bool stored_files_contain(const application& app, const counterexample& finding,
+                          const std::string& text) {
+    return programs_contain(app, stored_files(finding), text);
+}
+
+bool trial_files_contain(const application& app, const schedule& input, const std::string& text,
+                         const isolation_options& isolation) {
+    input_recorder recorder(project_directory(app));
+    (void)run_isolated(app, input, isolation);
+    return programs_contain(app, recorder.take_new(), text);
 }
 
 void restore_surroundings(const application& app, const counterexample& finding, schedule& input) {

@@ -20,6 +20,14 @@ inline constexpr const char* landmarks_input = "landmarks";
 /// After an interruption it adds only the surroundings.
 void add_program_inputs(const application&, counterexample&);
 
+/// Whether the text appears in the application's file, or in a file that the stored trial has read.
+/// The files of the operating system do not count.
+[[nodiscard]] bool stored_files_contain(const application&, const counterexample&,
+                                        const std::string& text);
+/// The same for the files that a trial of the schedule reads now.
+[[nodiscard]] bool trial_files_contain(const application&, const schedule&, const std::string& text,
+                                       const isolation_options&);
+
 /// Gives the schedule the stored search path, unless this machine lacks one of its directories.
 void restore_surroundings(const application&, const counterexample&, schedule&);
 

@@ -4,6 +4,7 @@
 #include <map>
 
 #include <cli/options/reproduction.hpp>
+#include <cli/searches/assertion_counter.hpp>
 #include <partita/trials/shrinking.hpp>
 #include <partita/workers/interruptions.hpp>
 
@@ -15,7 +16,10 @@ using real_clock = std::chrono::steady_clock;
 class isolated_search {
    public:
     isolated_search(const exploration_request& request, const isolation_options& isolation)
-        : request_(request), isolation_(isolation), trials_(request.app, {}, isolation) {}
+        : request_(request),
+          isolation_(isolation),
+          trials_(request.app, {}, isolation),
+          counted_(trials_, request.assertions) {}
 
     exploration run() {
         explore_options options = request_.options;
@@ -34,8 +38,8 @@ class isolated_search {
         }
         set_deadline();
         progress_bar bar(request_.progress);
-        result_.outcome = explore(request_.app, request_.reference, request_.plan, options, trials_,
-                                  [&](const progress& status) { bar.show(status); });
+        result_.outcome = explore(request_.app, request_.reference, request_.plan, options,
+                                  counted_, [&](const progress& status) { bar.show(status); });
         trials_.set_deadline(real_clock::time_point::max());
         note_deadline();
         result_.seconds = bar.seconds() - result_.shrink_seconds;
@@ -104,22 +108,31 @@ class isolated_search {
 
     bug_group shrunk(const schedule& failing, const trial_report& report) {
         const real_clock::time_point start = real_clock::now();
-        const application& app = request_.app;
         bug_group group{failing, {failing, report, 0, false}};
         try {
-            const shrunk_failure smallest =
-                shrink_failure(app, failing, trials_,
-                               {.plan = request_.plan,
-                                .trials_max = only_if<std::size_t>(!request_.shrinks, 1),
-                                .traced = traced_in_worker(app, isolation_)});
-            group.shrunk = smallest.result;
-            group.power_loss =
-                power_loss_of(app, smallest.by_packets, group.shrunk.report.verdict, trials_);
+            if (request_.shrinks) {
+                shrink_group(group);
+            } else {
+                // Confirms the failure, with the report that a shrink would have.
+                group.shrunk.report = trials_.run_one({&failing, {}, wanted::sites});
+            }
         } catch (const interrupted&) {
             // It stays as it was generated.
         }
         result_.shrink_seconds += std::chrono::duration<double>(real_clock::now() - start).count();
         return group;
+    }
+
+    void shrink_group(bug_group& group) {
+        const application& app = request_.app;
+        const shrunk_failure smallest =
+            shrink_failure(app, group.generated, counted_,
+                           {.plan = request_.plan,
+                            .fixed_parameters = parameters_in(request_.reference),
+                            .traced = traced_in_worker(app, isolation_)});
+        group.shrunk = smallest.result;
+        group.power_loss =
+            power_loss_of(app, smallest.by_packets, group.shrunk.report.verdict, trials_);
     }
 
     /// Counts a failure under the first cause that `matches`. Returns false if there is none.
@@ -173,6 +186,7 @@ class isolated_search {
     const exploration_request& request_;
     const isolation_options& isolation_;
     process_runner trials_;
+    assertion_counter counted_;
     real_clock::time_point start_ = real_clock::now();
     exploration result_;
     std::optional<trial_report> first_report_;  // of the first group, as it was generated

@@ -56,6 +56,8 @@ struct exploration_request {
     /// With one of the two above, follows each call of explore_options::found. Null: the failure
     /// has an earlier cause, or is nondeterministic.
     std::function<void(const shrink_outcome*)> on_shrunk{};
+    /// If set, counts the assertions of each trial as it ends, also while shrinking.
+    assertion_counts* assertions = nullptr;
 };
 
 /// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <span>
 
+#include <cli/options/lost_checks.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/layout.hpp>
@@ -48,6 +49,7 @@ void findings::add(const failing_trial& failing, const describe_function& descri
 
 const counterexample& findings::add(schedule input, const trial_report& report) {
     if (options_.extension != nullptr) options_.extension->screen(input);
+    last_input_ = input;
     found_.push_back(entry_for(std::move(input), report));
     if (options_.save) store(found_.back());
     return found_.back();
@@ -55,6 +57,12 @@ const counterexample& findings::add(schedule input, const trial_report& report) 
 
 const counterexample& findings::replace(schedule input, const trial_report& report) {
     if (found_.empty()) return add(std::move(input), report);
+    // Storing runs the trial again, which an unchanged finding does not need.
+    if (input == last_input_ && report.trace_hash == found_.back().trace_hash) {
+        update_last();
+        return found_.back();
+    }
+    last_input_ = input;
     counterexample smaller = entry_for(std::move(input), report);
     const std::string before = std::exchange(found_.back(), std::move(smaller)).id;
     if (found_.back().id == before || !options_.save) return found_.back();
@@ -65,9 +73,21 @@ const counterexample& findings::replace(schedule input, const trial_report& repo
     return found_.back();
 }
 
+/// A shrink that has changed nothing may still have seen the assertion of the finding hold.
+void findings::update_last() {
+    counterexample& last = found_.back();
+    counterexample updated = last;
+    store_assertion(application_, options_.origin.assertions, updated);
+    if (updated == last) return;
+    last = std::move(updated);
+    if (!options_.save || !last_is_new_ || error_) return;
+    remove(last.id);
+    store(last);
+}
+
 counterexample findings::entry_for(schedule input, const trial_report& report) const {
-    const counterexample finding =
-        counterexample_of(application_, std::move(input), report, options_.strategy, options_.seed);
+    const counterexample finding = counterexample_of(
+        application_, std::move(input), report, options_.strategy, options_.seed, options_.origin);
     return options_.save ? for_corpus(application_, finding, options_.corpus_file) : finding;
 }
 

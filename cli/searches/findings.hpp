@@ -8,6 +8,7 @@
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/search.hpp>
 
+#include <cli/options/search_origin.hpp>
 #include <cli/options/trial_options.hpp>
 #include <partita/workers/isolation.hpp>
 
@@ -20,6 +21,7 @@ struct finding_options {
     std::string strategy;
     std::string seed;
     search_extension* extension = nullptr;  ///< screens each finding before it is stored
+    search_origin origin{};
 };
 
 /// Stores each finding of a search immediately, so that killing the process loses none. Keeps a set
@@ -41,6 +43,8 @@ class findings {
     /// Removes the last finding, also from the corpus unless it was already there.
     void withdraw();
 
+    /// For a search to count in, so that its findings store what it has seen of their assertions.
+    [[nodiscard]] assertion_counts& assertions() { return options_.origin.assertions; }
     [[nodiscard]] const std::vector<counterexample>& all() const { return found_; }
     [[nodiscard]] const std::vector<std::string>& stored_ids() const { return stored_; }
     /// Returns the finding's shortest id prefix, or nullopt if it was not stored.
@@ -57,6 +61,7 @@ class findings {
     [[nodiscard]] counterexample entry_for(schedule, const trial_report&) const;
     [[nodiscard]] bool is_minimal(const decision_set&);
     void compare(const failing_trial&, const schedule&, const outcome&);
+    void update_last();
     void store(const counterexample&);
     void remove(const std::string& id);
 
@@ -66,6 +71,7 @@ class findings {
     std::optional<corpus> corpus_;
     std::vector<decision_set> minimal_;  ///< each sorted
     std::vector<counterexample> found_;
+    schedule last_input_;  ///< of the last of them, as it was passed
     std::vector<std::string> stored_;
     bool last_is_new_ = false;  ///< to the corpus
     std::optional<error> error_;

@@ -306,6 +306,11 @@ why_subject replayed_subject(const session& invocation, const stored_schedule& i
         if (corpus_file != corpus_usual)
             subject.words.insert(subject.words.end(), {"--corpus", corpus_file});
     }
+    if (replay.fails_differently && input.finding) {
+        const violation& stored = input.finding->violation;
+        subject.notices.push_back("The schedule fails differently. The stored failure was " +
+                                  stored.property + ": " + stored.kind);
+    }
     subject.notices.insert(subject.notices.end(), replay.notices.begin(), replay.notices.end());
     return subject;
 }

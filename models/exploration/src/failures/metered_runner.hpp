@@ -23,13 +23,13 @@ class metered_runner final : public runner {
     /// Each stage begins with a trial of its input. That one need not run again. Requires: the
     /// report has its sites.
     void remember(schedule input, trial_report report) {
-        known_.emplace(std::move(input), std::move(report));
+        remembered_.emplace(std::move(input), std::move(report));
     }
 
     void run(std::span<const trial_request> requests, const sink& callback) override {
-        if (known_ && requests.size() == 1 && requests.front().what == wanted::sites &&
-            *requests.front().base == known_->first)
-            return callback(0, known_->second);
+        if (remembered_ && requests.size() == 1 && requests.front().what == wanted::sites &&
+            *requests.front().base == remembered_->first)
+            return callback(0, remembered_->second);
         if (trials_ >= trials_max_) throw interrupted("the trials are used up");
         next_.run(requests, [&](std::size_t index, const trial_report& report) {
             PARTITA_ASSERT(requests[index].decisions.empty());
@@ -56,7 +56,7 @@ class metered_runner final : public runner {
    private:
     runner& next_;
     std::size_t trials_max_;
-    std::optional<std::pair<schedule, trial_report>> known_;
+    std::optional<std::pair<schedule, trial_report>> remembered_;
     std::size_t trials_ = 0;
     std::uint64_t work_ = 0;
 };

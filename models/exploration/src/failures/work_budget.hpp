@@ -11,7 +11,7 @@ namespace partita::detail {
 /// How much a search may try. Work is trial_report::work: real time would make the result depend on
 /// the computer.
 struct work_allowance {
-    std::size_t trials_min = 0;  ///< are allowed whatever they cost
+    std::size_t trials_min = 0;  ///< are allowed at any cost
     std::size_t trials_max = 0;
     std::uint64_t work_max = 0;
 

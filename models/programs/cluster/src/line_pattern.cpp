@@ -75,6 +75,7 @@ result<line_pattern> line_pattern::parse(const std::string& text) {
         return refuse(reason.data());
     }
     line_pattern pattern;
+    pattern.text_ = text;
     pattern.compiled_.reset(compiled.release(), [](regex_t* it) {
         regfree(it);
         delete it;

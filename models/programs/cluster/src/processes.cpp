@@ -23,6 +23,7 @@
 #include "cluster_file.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
+#include "property_parts.hpp"
 #include "recovery.hpp"
 #include "verdicts.hpp"
 #include "workload_time.hpp"
@@ -231,6 +232,11 @@ application runnable_cluster(const shared_file& file) {
     if (const cluster_host* const host = usual.template_host()) add_template(app, host->tests);
     // All other functions get only settings that have passed this one, so their layout is valid.
     app.check_settings = [file](const settings& it) { return check_cluster(*file, it); };
+    for (property& each : app.properties) {
+        each.parts = [file, name = each.name](const settings& it) {
+            return parts_of_property(*file->layout(it), name);
+        };
+    }
     app.usual_faults = [file](const settings& it) { return file->layout(it)->faults; };
     app.surroundings = [file](const settings& it) {
         return surroundings_of(file->layout(it)->search_path);

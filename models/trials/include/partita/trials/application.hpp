@@ -126,6 +126,9 @@ struct property {
     /// Whether it is checked at the end of a trial with these settings; null: always. Ignored if a
     /// check step or the user names the property.
     std::function<bool(const settings&)> usual{};
+    /// Names the parts of the check that a user can remove one by one, such as the lines of a file.
+    /// A counterexample that has lost one is stale, not fixed. Null: it has none.
+    std::function<std::vector<std::string>(const settings&)> parts{};
 };
 
 /// A coverage goal: a condition expected in at least one trial of a search.
