@@ -320,6 +320,28 @@ TEST(user_program, a_bug_hidden_by_an_added_message_is_not_reported_as_fixed) {
     EXPECT_TRUE(contains(fixed.out, "tried 1 neighbouring schedule:")) << fixed;
 }
 
+TEST(user_program, a_replay_checks_all_properties_and_needs_the_stored_one) {
+    const test_directory here;
+    const reaction throws = [](context&, const ping&) { throw std::runtime_error("no"); };
+    const reaction ignores = [](context&, const ping&) {};
+    here.write("plain.schedule", "app pings nodes=3\nn1 go\n");
+    ASSERT_EQ(call(here, throws, "corpus add plain.schedule --corpus thrown.db").code, 0);
+    const auto swallowed = call(here, ignores, "regress --corpus thrown.db");
+    EXPECT_EQ(swallowed.code, 1) << swallowed;
+    EXPECT_TRUE(contains(swallowed.out, "fails differently: all-are-pinged")) << swallowed;
+
+    ASSERT_EQ(call(here, ignores, "corpus add plain.schedule").code, 0);
+    application edited = pings(ignores);
+    edited.properties.front().check = [](const evidence&) { return std::optional<finding>{}; };
+    const auto other = call(here, edited, "regress");
+    EXPECT_EQ(other.code, 1) << other;
+    EXPECT_TRUE(contains(other.out, "fails differently: n2-is-pinged")) << other;
+    edited.properties.clear();
+    const auto unchecked = call(here, edited, "regress");
+    EXPECT_EQ(unchecked.code, 4) << unchecked;
+    EXPECT_TRUE(contains(unchecked.out, "'all-are-pinged' no longer exists")) << unchecked;
+}
+
 TEST(user_program, a_report_is_well_formed_with_any_application_text) {
     const test_directory here;
     const reaction throws_markup = [](context&, const ping&) {
