@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include <partita/faults/event_site.hpp>
 #include <partita/faults/fault.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
@@ -58,10 +59,11 @@ std::vector<std::string> anchors_near(position moment, const deviation& line,
     std::vector<std::string> later;
     std::string last_after;
     std::string last_at;
-    const std::string at_event = event_node_of(line.site.text()).name() + " at ";
+    const std::string node = event_node_of(line.site.text()).name();
     for (const marked_site& each : sites_like(line, probe)) {
         if (probe.marks()[each.mark].is_minor) continue;
-        const bool is_at = each.label.starts_with(at_event);
+        const site_parts parts(each.label);
+        const bool is_at = parts.relation() == site_relation::at && parts.node() == node;
         if (each.mark < moment.marks) {
             (is_at ? last_at : last_after) = each.label;
         } else if (later.size() < later_max) {
@@ -108,6 +110,12 @@ void add_anchored(const application& app, const schedule_points& points, const p
     }
 }
 
+bool is_at_timer(const site_parts& site) {
+    const site_parts event =
+        site.relation() == site_relation::after ? site_parts(site.event()) : site;
+    return event.verb() == site_of(event_kind::fire).verb;
+}
+
 /// Moves a deviation from a timer or an acknowledgement, whose ordinals most edits change.
 void add_reanchored(const application& app, const schedule_points& points, const point& site,
                     const marked_run& failing, workspace& space, std::vector<schedule>& output) {
@@ -118,27 +126,25 @@ void add_reanchored(const application& app, const schedule_points& points, const
     if (!action || !action->form->at_node() || !moment) return;
     const auto& sites = failing.sites();
     const auto own = std::ranges::find(sites, line.site.text(), &marked_site::label);
-    const bool is_minor = own == sites.end()
-                              ? line.site.text().find(" at timer ") != std::string::npos
-                              : failing.marks()[own->mark].is_minor;
+    const bool is_minor =
+        own == sites.end() ? is_at_timer(line.site.parts()) : failing.marks()[own->mark].is_minor;
     if (!is_minor) return;
     variant without = points.original();
     without.deviations[site.index].reset();
     const schedule input = points.schedule_of(without);
     const marked_run probe(app, input, run(app, input, {}, space));
     if (action->form->place <= site_place::moment)
-        line.site = site_after_event_of(site.focus.front(),
-                                        line.site.text().substr(0, line.site.text().find(' ')));
+        line.site = site_after_event_of(site.focus.front(), std::string(line.site.parts().node()));
     for (const std::string& label : anchors_near(*moment, line, probe))
         output.emplace_back(stored).deviations[site.index].site = site_label(label);
 }
 
 /// The first events of a kind depend least on what the program did before.
 void add_earlier(const schedule& stored, std::size_t index, std::vector<schedule>& output) {
-    const std::string& label = stored.deviations[index].site.text();
-    for (const char* const ordinal : {" #1", " #2"}) {
-        const site_label site(std::string(stem_of(label)) + ordinal);
-        if (site.text() == label) return;
+    const site_parts parts = stored.deviations[index].site.parts();
+    for (const std::uint64_t ordinal : {1U, 2U}) {
+        if (ordinal == parts.ordinal()) return;
+        const site_label site(parts.with_ordinal(ordinal));
         output.emplace_back(stored).deviations[index].site = site;
     }
 }

@@ -10,7 +10,6 @@
 #include <partita/faults/weaken.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
-#include <partita/text/number.hpp>
 
 #include "actors/generate.hpp"
 
@@ -27,6 +26,14 @@ std::vector<std::string> messages_of(event_kind kind, const trace& events) {
         labels.push_back(message_label(each));
     }
     return labels;
+}
+
+/// Whether both sites are at the same place of messages with the same ends and channel.
+bool is_same_lane(const site_parts& one, const site_parts& other) {
+    const auto first = one.message();
+    const auto second = other.message();
+    return first && second && first->place == second->place && first->source == second->source &&
+           first->destination == second->destination && one.channel() == other.channel();
 }
 
 /// Whether the plan allows all kinds of fault in the schedule.
@@ -67,11 +74,13 @@ void add_faults_at_events(const schedule& failing, const label_list& sites,
         if (pauses ? time == duration{0} : last == candidate.steps.end()) continue;
         if (last != candidate.steps.end()) candidate.steps.erase(last);
         candidate.steps.erase(first);
-        const std::string prefix = fault->arguments.front() + (pauses ? " at " : " ");
         const site_place place = pauses ? site_place::node : site_place::moment;
         std::size_t budget = events_tried_max;
         for (const std::string_view label : sites) {
-            if (!label.starts_with(prefix) || !is_site_of(place, label)) continue;
+            const site_parts site(label);
+            if (site.node() != fault->arguments.front() ||
+                (pauses && site.relation() != site_relation::at) || !is_site_of(place, label))
+                continue;
             if (budget-- == 0) break;
             output.emplace_back(candidate).deviations.push_back(
                 pauses ? deviation{"pause", site_label(label), {"for", to_text(time)}}
@@ -97,10 +106,7 @@ void add_waits_for_events(const schedule& failing, const label_list& sites,
         for (const std::string_view event : events_after(late.site.text(), sites)) {
             if (budget-- == 0) break;
             // A message cannot wait for a later one in its own lane.
-            const auto lane = [](std::string_view label) {
-                return label.substr(0, label.rfind(' ', label.rfind(' ') - 1));
-            };
-            if (overtaken || lane(event) != lane(late.site.text())) wait_for(event);
+            if (overtaken || !is_same_lane(site_parts(event), late.site.parts())) wait_for(event);
         }
         wait_for("quiet");
     }
@@ -111,15 +117,13 @@ void add_without_commands(const schedule& failing, std::vector<schedule>& output
     constexpr std::size_t variants_max = 64;
     std::vector<schedule> variants{failing};
     for (std::size_t target = 0; target < failing.deviations.size(); ++target) {
-        const std::string& label = failing.deviations[target].site.text();
-        const std::size_t sign = label.rfind('#');
-        const auto ordinal = parse_number<std::uint64_t>(label.substr(sign + 1), 2, ordinals_max);
-        if (!ordinal || variants.size() * *ordinal > variants_max) continue;
+        const site_parts site = failing.deviations[target].site.parts();
+        const std::uint64_t ordinal = site.ordinal();
+        if (ordinal > ordinals_max || variants.size() * ordinal > variants_max) continue;
         for (std::size_t index = variants.size(); index-- > 0;) {
-            for (std::uint64_t each = 1; each < *ordinal; ++each) {
+            for (std::uint64_t each = 1; each < ordinal; ++each) {
                 variants.push_back(variants[index]);
-                variants.back().deviations[target].site =
-                    site_label(label.substr(0, sign + 1) + std::to_string(each));
+                variants.back().deviations[target].site = site_label(site.with_ordinal(each));
             }
         }
     }

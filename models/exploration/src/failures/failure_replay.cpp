@@ -162,7 +162,7 @@ class failure_search {
         input = with_packet_sites(app_, std::move(input), trial.trace);
         for (deviation& each : input.deviations) {
             if (!names_request(each.site) || each.action == "omit") continue;
-            const message_label_parts request = message_in_label(each.site.text()).value();
+            const message_label_parts request = each.site.parts().message().value();
             each.site = site_label(with_message(request, "tcp_data", request.ordinal));
         }
         return input;

@@ -5,7 +5,6 @@
 
 #include <partita/faults/event_site.hpp>
 #include <partita/text/assert.hpp>
-#include <partita/text/list.hpp>
 
 namespace partita::detail::nearby {
 namespace {
@@ -28,17 +27,16 @@ std::string label_at(const std::string& node, event_kind kind, std::string_view 
 
 /// Returns the label `NODE at ...` of the event that a site belongs to.
 std::string event_label_of(std::string_view site) {
-    const std::vector<std::string> words = words_in(site);
-    const auto from = [&](std::ptrdiff_t first) {
-        return joined(std::vector(words.begin() + first, words.end()), " ");
-    };
-    constexpr std::size_t message_words = 5;  // SOURCE -> DESTINATION TYPE #N
-    if (words.size() < message_words) return std::string(site);
-    if (words[1] == "->") return label_at(words[0], event_kind::send, site);
-    if (words[1] == "after")
-        return words[3] == "->" ? label_at(words[4], event_kind::deliver, from(2)) : from(2);
-    if (words[2] == site_of(event_kind::send).verb)
-        return label_at(words[3], event_kind::send, from(3));
+    const site_parts parts(site);
+    const auto message = parts.message();
+    if (message && (parts.relation() == site_relation::none || parts.is_at_send()))
+        return label_at(std::string(message->source), event_kind::send, parts.message_label());
+    if (parts.relation() == site_relation::after) {
+        const site_parts event(parts.event());
+        if (event.relation() != site_relation::none) return std::string(event.text());
+        if (message)
+            return label_at(std::string(message->destination), event_kind::deliver, event.text());
+    }
     return std::string(site);
 }
 
@@ -78,11 +76,9 @@ bool is_in(const node_focus& focus, const mark& event) {
     return focus.empty() || std::ranges::count(focus, event.node) != 0;
 }
 
-std::string_view stem_of(std::string_view label) { return label.substr(0, label.rfind(' ')); }
-
 node_id event_node_of(std::string_view label) {
     const std::string event = event_label_of(label);
-    return node_id(event.substr(0, event.find(' ')));
+    return node_id(site_parts(event).node());
 }
 
 marked_run::marked_run(const application& app, const schedule& input, const outcome& result) {
@@ -121,7 +117,7 @@ marked_run::mark_index marked_run::add_marks(const application& app, const sched
                      letters_of(log.message_text(event)));
         }
         if (!label.empty() && labels.emplace(label, marks_.size()).second)
-            add_mark(next, stem_of(label), content);
+            add_mark(next, site_parts(label).stem(), content);
     }
     return labels;
 }

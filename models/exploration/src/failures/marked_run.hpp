@@ -57,8 +57,6 @@ struct marked_site {
 using node_focus = std::vector<node_id>;
 [[nodiscard]] bool is_in(const node_focus&, const mark&);
 
-/// Returns the label without its ordinal.
-[[nodiscard]] std::string_view stem_of(std::string_view label);
 /// Returns the node at which the event of a site happens.
 [[nodiscard]] node_id event_node_of(std::string_view label);
 

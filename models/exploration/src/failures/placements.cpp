@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <tuple>
+#include <utility>
 
 #include <partita/text/list.hpp>
 
@@ -182,13 +183,10 @@ std::vector<duration> ladder(duration earliest, duration centre) {
     return times;
 }
 
-/// Returns `NODE at`, `NODE after` or `SOURCE ->`.
-std::string_view head_of(std::string_view label) {
-    return label.substr(0, label.find(' ', label.find(' ') + 1));
-}
-
-std::size_t ordinal_in(std::string_view label) {
-    return parse_number<std::size_t>(label.substr(label.rfind('#') + 1)).value_or(0);
+/// Returns what stands for `NODE at`, `NODE after` or `SOURCE ->`.
+std::pair<std::string_view, site_relation> head_of(std::string_view label) {
+    const site_parts parts(label);
+    return {parts.node(), parts.relation()};
 }
 
 /// Returns the indexes of the sites that agree best with the landmarks. Of equal ones, those that
@@ -203,7 +201,8 @@ std::vector<std::size_t> indicated_sites(const site_question& question,
     for (std::size_t index = 0; index < sites.size(); ++index) {
         const std::string& other = sites[index].label;
         const int likeness = (head_of(other) == head_of(label) ? 1 : 0) +
-                             (stem_of(other) == stem_of(label) ? 1 : 0) + (other == label ? 1 : 0);
+                             (site_parts(other).stem() == site_parts(label).stem() ? 1 : 0) +
+                             (other == label ? 1 : 0);
         scored.push_back({index, agreement_at(sites[index].place, question.landmarks, probe)});
         scored.back().rating.score += likeness;
     }
@@ -276,12 +275,12 @@ std::vector<marked_site> sites_like(const deviation& line, const marked_run& run
     if (!action) return {};
     const std::string& label = line.site.text();
     const node_id node = event_node_of(label);
-    const std::string own_events = label.substr(0, label.find(' ')) + " at";
+    const std::pair own_events(line.site.parts().node(), site_relation::at);
     std::vector<marked_site> sites;
     for (const marked_site& each : run.sites()) {
         const mark& event = run.marks()[each.mark];
-        const std::string_view head = head_of(each.label);
-        const bool is_own = head == own_events && each.label.starts_with(event.node.name() + " ");
+        const auto head = head_of(each.label);
+        const bool is_own = head == own_events && head.first == event.node.name();
         if (!is_own && (head != head_of(label) || event.node != node)) continue;
         // A partition at a packet drops that packet, and no fault drops those of a client.
         if (is_own && event.is_outside && action->kind == fault_kind::partition) continue;
@@ -300,12 +299,14 @@ std::vector<std::string> sites_for(const site_question& question, const marked_r
     std::vector<const mark*> marks;
     for (std::size_t index = 0; index < sites.size(); ++index) {
         marks.push_back(&probe.marks()[sites[index].mark]);
-        if (stem_of(sites[index].label) == stem_of(label)) renumbered.push_back(index);
+        if (site_parts(sites[index].label).stem() == site_parts(label).stem())
+            renumbered.push_back(index);
     }
     // Edits add events more often than they remove them.
     std::ranges::stable_sort(renumbered, {}, [&](std::size_t it) {
-        const std::size_t ordinal = ordinal_in(sites[it].label);
-        return distance_between(ordinal, ordinal_in(label)) * (ordinal < ordinal_in(label) ? 5 : 2);
+        const std::size_t ordinal = site_parts(sites[it].label).ordinal();
+        return distance_between(ordinal, site_parts(label).ordinal()) *
+               (ordinal < site_parts(label).ordinal() ? 5 : 2);
     });
     const std::size_t centre = !indicated.empty()    ? indicated.front()
                                : !renumbered.empty() ? renumbered.front()

@@ -69,7 +69,7 @@ void schedule_points::add_deviation(std::size_t index) {
     const deviation& line = stored_.deviations[index];
     original_.deviations.emplace_back(line);
     const std::string& label = line.site.text();
-    add_targets({node_id(label.substr(0, label.find(' ')))});
+    add_targets({node_id(line.site.parts().node())});
     points_.push_back({.kind = point::form::site,
                        .index = index,
                        .focus = {event_node_of(label)},
