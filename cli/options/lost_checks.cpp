@@ -80,7 +80,8 @@ std::vector<std::string> former_parts(const session& invocation, const applicati
     const std::string text = stored_input(finding, app.file_parameter.c_str());
     const auto blank = find_application(invocation, app.name);
     if (!app.file || text.empty() || text == app.file->text || !blank || !(*blank)->load) return {};
-    const result<application> former = (*blank)->load({app.file->path, text});
+    const result<application> former =
+        (*blank)->load({.path = app.file->path, .text = text, .tolerates_mistakes = true});
     return former ? checked_parts(*former, finding, input) : std::vector<std::string>{};
 }
 

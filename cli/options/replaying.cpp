@@ -13,8 +13,8 @@
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/assert.hpp>
-#include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/one_property.hpp>
 
@@ -132,7 +132,10 @@ replayed replay_plain(const session& invocation, stored_schedule& input,
 }
 
 std::string failure_in_words(const violation& problem) {
-    return problem.property + ": " + problem.kind;
+    constexpr std::size_t bytes_max = 300;
+    // Two failures of programs can differ only in their explanations.
+    return without_controls(problem.property + ": " + problem.kind + ": " + problem.explanation,
+                            bytes_max);
 }
 
 std::string neighbours_in_words(const replay_outcome& outcome) {
@@ -222,13 +225,13 @@ std::string details_of(const replayed& replayed) {
     std::string text;
     for (const std::string& edit : outcome.edits) text += "    " + edit + "\n";
     if (replayed.fails_differently && outcome.report.violation) {
-        return text + "    fails differently: " +
-               legible_lines(failure_in_words(*outcome.report.violation)) + "\n";
+        return text + "    fails differently: " + failure_in_words(*outcome.report.violation) +
+               "\n";
     }
     text += neighbours_in_words(outcome);
     if (!outcome.nearby_violation) return text;
-    text += "    a neighbour has another failure: " +
-            legible_lines(failure_in_words(*outcome.nearby_violation)) + "\n";
+    text += "    a neighbour has another failure: " + failure_in_words(*outcome.nearby_violation) +
+            "\n";
     if (!outcome.nearby_failing) return text;
     std::istringstream lines(to_text(*outcome.nearby_failing));
     for (std::string line; std::getline(lines, line);) text += "        " + line + "\n";
