@@ -20,7 +20,7 @@
 extern char** environ;
 
 namespace partita {
-PARTITA_MESSAGE(application_file, path, text)
+PARTITA_MESSAGE(application_file, path, text, tolerates_mistakes)
 }  // namespace partita
 
 namespace partita::cli {
