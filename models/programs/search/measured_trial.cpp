@@ -1,7 +1,9 @@
 #include "measured_trial.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/assert.hpp>
@@ -59,6 +61,41 @@ std::optional<moment> moment_at(const site_parts& site, const std::vector<node_i
     return found;
 }
 
+/// Divides the series of packets by their requests, so that a rare request gets as many faults as
+/// a frequent one of the same peer.
+class request_series {
+   public:
+    /// `traffic` is that of all sites of the trial.
+    explicit request_series(const std::vector<site_traffic>& traffic) {
+        for (const site_traffic& each : traffic) {
+            if (each.connection != 0 && each.request != 0)
+                first_requests_.try_emplace(each.connection, each.request);
+        }
+    }
+
+    [[nodiscard]] std::uint64_t divide(std::uint64_t series, const site_traffic& packet) {
+        // Names that contain keys or random words would crowd out all other series, so the later
+        // ones stay together.
+        constexpr std::size_t requests_max = 16;
+        const std::uint32_t request = request_of(packet);
+        std::set<std::uint32_t>& requests = requests_[series];
+        if (request != 0 && requests.size() < requests_max) requests.insert(request);
+        return requests.contains(request) ? mix_bits(series ^ request) : series;
+    }
+
+   private:
+    /// A packet without a request, such as the one that opens a connection, serves the first
+    /// request of that connection.
+    [[nodiscard]] std::uint32_t request_of(const site_traffic& packet) const {
+        const auto first = first_requests_.find(packet.connection);
+        return packet.request != 0 || first == first_requests_.end() ? packet.request
+                                                                     : first->second;
+    }
+
+    std::map<std::uint32_t, std::uint32_t> first_requests_;      // by connection
+    std::map<std::uint64_t, std::set<std::uint32_t>> requests_;  // by undivided series
+};
+
 /// Adds a moment of output for the first event of a node after each of its recorded lines.
 void add_output(std::vector<moment>& moments, const std::vector<output_mark>& lines) {
     const std::size_t events = moments.size();
@@ -96,6 +133,9 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
     std::vector<node_id> servers = nodes;
     std::erase_if(servers, [&](node_id it) { return is_among(faulty_clients, it); });
     const std::vector<duration>& times = report.tally.timeline.site_times;
+    const std::vector<site_traffic>& traffic = report.tally.timeline.traffic;
+    PARTITA_ASSERT(traffic.empty() || traffic.size() == times.size());
+    request_series requests(traffic);
     std::size_t index = 0;
     for (auto label = report.sites.begin(); index < times.size(); ++label, ++index) {
         PARTITA_ASSERT(label != report.sites.end());
@@ -107,6 +147,7 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
         std::optional<moment> found = moment_at(site, nodes, servers);
         if (!found) continue;
         found->time = times[index];
+        if (!traffic.empty()) found->series = requests.divide(found->series, traffic[index]);
         has_datagrams = has_datagrams || (site.names_message() && site.type() == "udp");
         if (found->kind == moment_kind::request || found->kind == moment_kind::reply) {
             if (!std::exchange(has_clients, true)) work_begin = found->time;
