@@ -59,12 +59,15 @@ void add_fault(failure_cause& cause, const application& app, fault_kind kind, no
 
 /// Whether `fault` has all effects of `earlier` on a program.
 bool includes_fault(const std::string& fault, const std::string& earlier) {
-    const auto is_pair = [&](std::string_view harsher, std::string_view milder) {
-        return fault.starts_with(harsher) && earlier.starts_with(milder) &&
-               fault.substr(harsher.size()) == earlier.substr(milder.size());
-    };
-    return fault == earlier || is_pair("crash ", "kill ") || is_pair("stop ", "kill ") ||
-           is_pair("kill ", "stop ") || is_pair("pause ", "freeze ");
+    const auto lead_of = [](fault_kind kind) { return std::string(to_text(kind)) + " "; };
+    for (const fault_kind kind : all_fault_kinds()) {
+        if (!fault.starts_with(lead_of(kind))) continue;
+        const std::string target = fault.substr(lead_of(kind).size());
+        return std::ranges::any_of(all_fault_kinds(), [&](fault_kind other) {
+            return includes_kind(kind, other) && earlier == lead_of(other) + target;
+        });
+    }
+    return fault == earlier;
 }
 
 std::set<std::string_view> values_in(std::string_view text) {
@@ -103,9 +106,8 @@ failure_cause cause_of(const application& app, const failing_schedule& failure) 
                   targets.empty() ? fault->arguments.node : targets.front());
     }
     for (const deviation& each : failure.schedule.deviations) {
-        const std::string& site = each.site.text();
         if (const auto action = parse_action(each))
-            add_fault(cause, app, action->kind, node_id(site.substr(0, site.find(' '))));
+            add_fault(cause, app, action->kind, node_id(each.site.parts().node()));
     }
     return cause;
 }

@@ -38,14 +38,15 @@ bool is_same_lane(const site_parts& one, const site_parts& other) {
 
 /// Whether the plan allows all kinds of fault in the schedule.
 bool fits_plan(const fault_plan& plan, const schedule& input) {
+    const auto ends_node = [](fault_kind it) { return row_of(it).impact == node_impact::ends; };
+    const bool allows_ends = std::ranges::any_of(
+        all_fault_kinds(), [&](fault_kind it) { return ends_node(it) && plan.allows(it); });
     for (const step& each : input.steps) {
         const auto* const fault = std::get_if<fault_step>(&each);
         if (fault == nullptr) continue;
         const auto spec = parse_fault(*fault);
-        // `restart` belongs to the kind crash, but also ends a kill or a stop.
-        if (spec && spec->ends && spec->kind == fault_kind::crash &&
-            (plan.allows(fault_kind::kill) || plan.allows(fault_kind::stop)))
-            continue;
+        // `restart` is parsed as the end of a crash, but follows any fault that ends a node.
+        if (spec && spec->ends && ends_node(spec->kind) && allows_ends) continue;
         if (spec && !plan.allows(spec->kind)) return false;
     }
     return std::ranges::all_of(input.deviations, [&](const deviation& each) {

@@ -75,7 +75,7 @@ class nearby_stall_search {
 
    private:
     [[nodiscard]] stored_stall locate(const deviation& line) const {
-        const thread_site site = parse_thread_site(line.site.text()).value();
+        const thread_site site = thread_site_of(line.site.parts()).value();
         stored_stall stall{
             .line = line, .length = parse_duration(line.arguments.back()).value(), .nearby = {}};
         const auto table = tables_.find(site.node);
