@@ -32,7 +32,7 @@ class fault_placer_test : public testing::Test {
         return kinds;
     }
 
-    const application app{};
+    const application app = of_programs();
     const std::vector<node_id> nodes = servers();
     const measured_trial trial = measure(replicated_write());
     fault_plan plan;

@@ -20,6 +20,12 @@ struct timed_site {
 
 inline std::vector<node_id> servers() { return {node_id("n1"), node_id("n2"), node_id("n3")}; }
 
+inline application of_programs() {
+    application app;
+    app.runs_programs = true;
+    return app;
+}
+
 inline trial_report report_of(const std::vector<timed_site>& sites) {
     trial_report report;
     for (const timed_site& each : sites) {

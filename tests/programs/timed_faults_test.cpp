@@ -14,7 +14,7 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::Pair;
 
-const application app{};
+const application app = of_programs();
 
 timed_faults no_faults() { return {app, measure(replicated_write())}; }
 
