@@ -94,7 +94,7 @@ class Entrance:
 ENTRANCES = {
     "actors": Entrance(build_actors, "run tickets", "explore tickets {bounds}", 2000, "./tickets"),
     "cluster_file": Entrance(build_cluster, "run a.cluster", "explore a.cluster {bounds}", 150),
-    "template": Entrance(build_template, "run a.cluster", "explore a.cluster {bounds}", 150),
+    "template": Entrance(build_template, "run a.cluster", "explore a.cluster {bounds}", 300),
     "command": Entrance(build_command, "run -- ./booking", "explore {bounds} -- ./booking", 100),
     "maelstrom": Entrance(build_maelstrom_node, "run maelstrom-broadcast --set bin=./node",
                           "maelstrom -w broadcast --bin ./node {bounds}", 40),
