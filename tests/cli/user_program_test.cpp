@@ -339,7 +339,7 @@ TEST(user_program, a_replay_checks_all_properties_and_needs_the_stored_one) {
     edited.properties.clear();
     const auto unchecked = call(here, edited, "regress");
     EXPECT_EQ(unchecked.code, 4) << unchecked;
-    EXPECT_TRUE(contains(unchecked.out, "'all-are-pinged' no longer exists")) << unchecked;
+    EXPECT_TRUE(contains(unchecked.out, "\"all-are-pinged\" no longer exists")) << unchecked;
 }
 
 TEST(user_program, a_report_is_well_formed_with_any_application_text) {

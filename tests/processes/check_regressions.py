@@ -124,16 +124,16 @@ class LostChecks(RegressionCase):
         self.store("[ -s number ] || echo LOST", "forbid: LOST", "forbid: FATAL")
         old = self.export_as_released()
         self.system("forbid: FATAL")
-        self.expect_stale("has lost 'forbid db: LOST'")
-        self.expect_stale("has lost 'forbid db: LOST'", old, FEW)
+        self.expect_stale('has lost "forbid db: LOST"')
+        self.expect_stale('has lost "forbid db: LOST"', old, FEW)
         self.system()
-        self.expect_stale("'logs' no longer exists")
+        self.expect_stale('"logs" no longer exists')
 
     def test_a_property_that_is_switched_off_is_stale(self) -> None:
         self.store("[ -s number ] || sh -c 'kill -SEGV $$'")
         old = self.export_as_released()
         self.system("children: off")
-        self.expect_stale("'children' is switched off")
+        self.expect_stale('"children" is switched off')
         self.assertIn("reproduces", self.text("regress", old, code=1))
 
     def test_a_removed_command_of_a_template_is_stale(self) -> None:
