@@ -87,7 +87,7 @@ class program_reductions final : public reductions {
     }
 
     nearby_scope scope_near(const application& app, const schedule& stored) const override {
-        constexpr work_allowance usual{.trials_min = 8, .trials_max = 300, .work_max = 6'000'000};
+        constexpr work_allowance usual{.trials_min = 8, .trials_max = 300, .work_max = 20'000'000};
         if (!app.has_slow_trials) return reductions_of_actors().scope_near(app, stored);
         // Only the obvious repairs: the search among events gets further with each trial.
         return {.neighbours = stall_count(stored) == 0 ? usual : nearby_stall_allowance,
