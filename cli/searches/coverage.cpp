@@ -180,6 +180,12 @@ std::optional<violation> lack_of_faults(const fault_plan& plan,
     if (is_out_of_time && result.acting_kinds.empty() && !kinds_of(plan).empty())
         return reason("the budget ended after " + counted(result.trials, "trial") +
                       ", before any fault had acted");
+    // A few trials may miss the workload by chance.
+    constexpr std::uint64_t trials_min = 16;
+    if (!result.acting_kinds.empty() && result.disturbed == 0 && result.trials >= trials_min) {
+        return violation{"bounds", "no workload met",
+                         "no fault met a running workload in " + counted(result.trials, "trial")};
+    }
     std::vector<fault_kind> allowed = named;
     std::erase_if(allowed, [&](fault_kind kind) { return !plan.allows(kind); });
     // A search of one trial is a request for the undisturbed one.

@@ -72,8 +72,8 @@ class Counts(SearchCase):
         report = self.search(self.idle(), "--trials=20", "--kinds=kill")
         self.assertEqual(report["tested"]["kinds"], ["kill"])
         self.assertGreater(report["tested"]["disturbed_trials"], 0)
-        for wait, count in ("1s", 1), ("3s", 0):
-            given = self.search(self.idle(), "--trials=1", f"--with=wait {wait}",
+        for wait, count in ("100ms", 1), ("3s", 0):
+            given = self.search(self.store(), "--trials=1", f"--with=wait {wait}",
                                 "--with=fault kill db")
             self.assertEqual(given["tested"]["disturbed_trials"], count)
 
@@ -82,6 +82,8 @@ class Counts(SearchCase):
         os.chmod("tests/parallel_driver_wait", 0o755)
         file = self.cluster("node db: sleep infinity", "template: tests")
         self.assertGreater(self.search(file, "--trials=40")["tested"]["disturbed_trials"], 4)
+        report = self.search(file, "--trials=20", "--with=sleep 2", code=4)
+        self.assertEqual(report["reason"]["kind"], "no workload met")
 
     def test_named_kinds_that_cannot_act_are_inconclusive(self):
         for file, words in (self.idle(), ["--kinds=reset"]), (self.idle("faults: reset"), []):
@@ -121,12 +123,12 @@ class Claims(SearchCase):
     def test_only_kinds_that_have_acted_are_listed_as_searched(self):
         text = self.partita("explore", self.idle(), "--seed=1", "--trials=9", "--kinds=kill,reset")
         self.assertRegex(text, r"\nfaults +kills\n")
-        self.assertIn("resets, which have no place here", text)
+        self.assertIn("resets of connections, which have no place here", text)
 
     def test_the_time_without_faults_is_named_and_steps_extend_the_search(self):
         file = self.store("faults: kill", delay=3)
         report = self.search(file, "--trials=30")
-        self.assertRegex(self.not_tried(report), r"last packet of a client \(6..ms")
+        self.assertRegex(self.not_tried(report), "a first fault after 6..ms")
         self.search(file, "--trials=200", "--with=sleep 5", code=1)
 
     def test_the_usual_kinds_by_name_are_the_default_search(self):
@@ -138,7 +140,7 @@ class Claims(SearchCase):
         report = self.search(self.store(), "--trials=200", "--with=fault clock db +1s", code=1)
         self.assertNotIn("around the schedule", report["tested"]["shapes"])
         self.assertEqual(report["bounds"]["tolerance"], 2)
-        self.assertIn("clock", str(report["finding"]["generated"]["steps"][0]))
+        self.assertIn("clock", str(report["generated"]["steps"][0]))
 
     def test_faults_are_placed_while_a_faulty_client_works(self):
         file = self.store("client two: python3 -S ask.py 4", "faulty: two", "faults: kill", delay=1)

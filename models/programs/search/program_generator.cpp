@@ -183,14 +183,14 @@ void program_generator::name_gaps(explore_outcome& outcome) const {
         lines.push_back("faults before the first request of a client, which begin after " +
                         std::to_string(draws_before_first_start) + " trials");
     }
-    const std::string end =
-        to_text(std::chrono::ceil<std::chrono::milliseconds>(last_moment_of(world)));
-    const std::string moment = last_moment_of(world) == given_time_ ? "the end of the given steps"
+    const duration end = last_moment_of(world);
+    const std::string reason = end == given_time_  ? "when the given steps end"
                                : world.has_clients ? "just after the last packet of a client"
-                                                   : "just after the last packet or disk operation";
-    lines.push_back("a first fault later than " + moment + " (" + end +
-                    " in the undisturbed trial): later work and final clients run without faults; "
-                    "--with 'sleep N' extends this time");
+                                                   : "just after its last event";
+    lines.push_back(
+        "a first fault after " + to_text(std::chrono::ceil<std::chrono::milliseconds>(end)) +
+        " of the undisturbed trial, " + reason + ": later work and final clients have no faults" +
+        (draws_workloads_ ? "" : " (--with 'sleep N' extends this time)"));
 }
 
 // ---- placing one fault ----
