@@ -1,9 +1,9 @@
 #include <algorithm>
 
-#include <cli/real_cluster/recording_replay.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
+#include <cli/real_cluster/recording_replay.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
@@ -48,12 +48,13 @@ struct replay_report : replay_fields {
         answer.replay.app ? uncontrolled_in(*answer.replay.app) : std::nullopt;
     std::optional<std::vector<std::string>> notices =
         only_if(!answer.replay.notices.empty(), answer.replay.notices);
+    bool fails_differently = answer.replay.fails_differently;
     const partita::trace* trace = with_trace && answer.trial ? &answer.trial->trace : nullptr;
 };
 PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
                         trace_hash, stored_trace_hash, same_trace, neighbours, undecided,
                         overlapping, trials, schedule, nondeterminism, not_controlled, notices,
-                        trace)
+                        trace, fails_differently, nearby_violation, nearby_failing)
 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
     const traced_replay& answer = report.answer;
@@ -76,11 +77,11 @@ std::string text_of(const replay_report& report, const replay_arguments& args) {
 
 /// Runs the schedule once, without repairs.
 traced_replay replay_here(const session& invocation, stored_schedule& input,
-                          const debug_options& options) {
+                          const debug_options& options, const isolation_options& isolation) {
     value_or_throw(resolve(invocation, input));
     const application& app = *input.app;
     value_or_throw(check_schedule(app, input.schedule));
-    replayed result = prepare_replay(app, input);
+    replayed result = begin_replay(input, isolation);
     result.outcome.replayed = effective_schedule(app, input);
     result.note = note_on_steps(app, input);
     outcome trial = run_here(*result.app, result.outcome.replayed, options);
@@ -95,6 +96,9 @@ traced_replay replay_here(const session& invocation, stored_schedule& input,
     if (!fits)
         result.outcome.edits = {
             "not all of its sites were reached; without --here it may be repaired"};
+    assertion_counts assertions;
+    count_assertions(assertions, trial);
+    judge_replay(invocation, input, assertions, isolation, result);
     return {input, result, std::move(trial), {}};
 }
 
@@ -126,8 +130,9 @@ int replay_one(const session& invocation, const replay_arguments& args) {
     }
     stored_schedule input = find_schedule(args.target, args.corpus);
     if (args.log_stderr) log_programs(invocation, input);
-    traced_replay result = args.debug.runs_here() ? replay_here(invocation, input, args.debug)
-                                                  : replay_isolated(invocation, input, isolation);
+    traced_replay result = args.debug.runs_here()
+                               ? replay_here(invocation, input, args.debug, isolation)
+                               : replay_isolated(invocation, input, isolation);
     // The logs themselves change the trace.
     if (args.log_stderr && result.replay.reproduces()) result.replay.outcome.trace_changed = false;
     if (args.html) {

@@ -3,9 +3,9 @@
 #include <cstdio>
 #include <memory>
 
+#include <cli/options/files.hpp>
 #include <cli/real_cluster/cluster_directory.hpp>
 #include <cli/real_cluster/recording.hpp>
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
@@ -21,6 +21,11 @@ replay_fit fit_in(const json_reader& reader) {
     reader.expected("exact, repaired or stale");
 }
 
+bool is_set_in(const json_reader& entry, std::string_view key) {
+    const bool* const flag = entry.has(key) ? std::get_if<bool>(&entry[key].value().is) : nullptr;
+    return flag != nullptr && *flag;
+}
+
 replayed answer_in(const json_reader& entry) {
     replayed result;
     result.outcome.fit = fit_in(entry["replay"]);
@@ -32,10 +37,10 @@ replayed answer_in(const json_reader& entry) {
         result.outcome.undecided = static_cast<std::size_t>(entry["undecided"].count());
     if (entry.has("overlapping"))
         result.outcome.overlapping = static_cast<std::size_t>(entry["overlapping"].count());
-    if (entry.has("trace_changed")) {
-        const bool* const is_changed = std::get_if<bool>(&entry["trace_changed"].value().is);
-        result.outcome.trace_changed = is_changed != nullptr && *is_changed;
-    }
+    result.outcome.trace_changed = is_set_in(entry, "trace_changed");
+    result.fails_differently = is_set_in(entry, "fails_differently");
+    if (entry.has("nearby_violation"))
+        result.outcome.nearby_violation = violation_in(entry["nearby_violation"]);
     result.outcome.report.verdict = verdict_in(entry["verdict"]);
     result.outcome.report.violation = violation_in(entry["violation"]);
     return result;
