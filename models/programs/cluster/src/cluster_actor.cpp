@@ -24,13 +24,10 @@ PARTITA_MESSAGE(job_timeout)
 struct probe_timeout {};
 PARTITA_MESSAGE(probe_timeout)
 
-/// Whether the program has died of a signal that no fault sends. An exit code can equal the status
-/// of a signal, so only the description tells them apart.
-bool is_program_error(const program_end& end) {
+/// Whether the program has died of a signal that no fault sends.
+bool has_crashed(const program_end& end) {
     constexpr std::array signals{"SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT"};
-    return std::ranges::any_of(signals, [&](const char* it) {
-        return end.description.starts_with(std::string("was killed by ") + it);
-    });
+    return std::ranges::count(signals, end.failure.signal) != 0;
 }
 
 template <described Request>
@@ -49,8 +46,10 @@ void note_waits(context& self, program_status status) {
     const std::string text = waits_text(threads) + status.last_errors;
     const bool has_timeout = std::ranges::any_of(threads, &thread_wait::has_timeout);
     if (!has_timeout && !threads.empty() &&
-        std::ranges::none_of(threads, &thread_wait::awaits_input))
+        std::ranges::none_of(threads, &thread_wait::awaits_input)) {
         self.note(program_deadlock{text});
+        attach_failure(self, std::make_shared<program_failure>(deadlock_of(threads)));
+    }
     self.note(program_waits{text, has_timeout});
 }
 
@@ -184,20 +183,23 @@ class cluster_actor final : public process_actor {
         start_job(self, request.command, {.input = request.history});
     }
 
-    /// The description has standard output only if standard error is empty.
-    [[nodiscard]] std::string with_output(std::string description) const {
-        const std::string label = "; standard output ends with: ";
-        if (last_output_.empty() || description.find(label) != std::string::npos)
-            return description;
-        return description + label + joined(last_output_, " | ");
+    /// Checkers and set-up commands often give their reason on standard output.
+    [[nodiscard]] program_end with_last_output(program_end end) const {
+        if (last_output_.empty() || end.quotes_output) return end;
+        end.description += "; standard output ends with: " + joined(last_output_, " | ");
+        if (end.failure.errors.empty()) end.failure.description = end.description;
+        return end;
     }
 
     void on_job_exit(context& self, job_id job, const program_end& end) override {
         if (group_ && group_->owns(job)) return group_->on_exit(self, job, end);
         if (checker_) {
+            const program_end whole = with_last_output(end);
+            const std::string command = checker_->description;
             checker_->status = end.status;
-            checker_->description += " " + with_output(end.description);
-            return self.note(*checker_);
+            checker_->description += " " + whole.description;
+            self.note(*checker_);
+            return attach_failure(self, whole, command, command);
         }
         if (!has_timed_out_) self.cancel(job_timer_);
         if (end.status != 0 || has_timed_out_) return handle_failure(self, end);
@@ -225,7 +227,9 @@ class cluster_actor final : public process_actor {
         } else if (has_timed_out_) {
             text += " did not end within " + bound + " and";
         }
-        self.note(job_failure{text + " " + with_output(end.description)});
+        const program_end whole = with_last_output(end);
+        self.note(job_failure{text + " " + whole.description});
+        attach_failure(self, whole, host().address.name, text);
     }
 
     void on_job_line(context& self, job_id job, output_stream stream,
@@ -247,6 +251,7 @@ class cluster_actor final : public process_actor {
         if (!has_forbidden_line_ && std::ranges::any_of(host().forbidden_lines, matches)) {
             has_forbidden_line_ = true;
             self.note(forbidden_line{without_controls(line, quoted_bytes_max)});
+            attach_failure(self, failure_of_line());
         }
     }
 
@@ -262,16 +267,19 @@ class cluster_actor final : public process_actor {
         }
     }
 
-    void on_exit(context& self, int status, const std::string& description) override {
-        self.note(program_exit{status != 0 || host().role == host_role::server,
-                               host().address.name + " " + description});
+    void on_end(context& self, const program_end& end) override {
+        note_exit(self, end, end.status != 0 || host().role == host_role::server);
     }
 
     void on_killed(context& self, const program_end& end) override {
         self.note(program_killed{end.description});
-        if (is_program_error(end) || host().is_faulty)
-            self.note(
-                program_exit{is_program_error(end), host().address.name + " " + end.description});
+        if (has_crashed(end) || host().is_faulty) note_exit(self, end, has_crashed(end));
+    }
+
+    void note_exit(context& self, const program_end& end, bool is_failure) {
+        const std::string& name = host().address.name;
+        self.note(program_exit{is_failure, name + " " + end.description});
+        if (is_failure) attach_failure(self, end, name, name);
     }
 
     void on_restart(context& self) override { self.note(program_start{host().address.name}); }

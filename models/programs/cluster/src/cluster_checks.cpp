@@ -11,6 +11,8 @@
 #include <partita/trials/clients.hpp>
 #include <partita/trials/printed_history.hpp>
 
+#include "noted_failures.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -91,13 +93,15 @@ std::optional<finding> judge_by_program(std::size_t index, const evidence& facts
     for (const traced_event& each : facts.trace.events()) {
         const auto end = note_in<checker_verdict>(facts.trace, each);
         if (!end || end->check != index || end->status == 0) continue;
+        const std::string description = description_of(facts.trace, each, end->description);
         if (end->status != 1) {
-            throw unusable_output(end->description +
+            throw unusable_output(description +
                                   "; expected 0 if the history is right, and 1 if it is wrong");
         }
         return finding{.kind = "checker failed",
-                       .explanation = end->description,
-                       .citation = {.event = each.id.value, .words = end->description}};
+                       .explanation = description,
+                       .citation = {.event = each.id.value, .words = description},
+                       .failure = failure_of(facts.trace, each)};
     }
     return std::nullopt;
 }

@@ -85,13 +85,15 @@ void command_group::on_exit(context& self, job_id job, const program_end& end) {
     const launch ended = std::move(running_.extract(job).mapped());
     self.note(command_end{ended.name, end.description});
     if (ended.rules == nullptr && end.status != 0) {
-        self.note(program_exit{
-            true, "`" + ended.name + "` on " + host_.address.name + " " + end.description});
+        const std::string subject = "`" + ended.name + "` on " + host_.address.name;
+        self.note(program_exit{true, subject + " " + end.description});
+        attach_failure(self, end, ended.name, subject);
     } else if (ended.rules != nullptr && !ended.is_killed) {
         // Each command is a property of its own.
         self.note(program_assertion{.name = without_controls(ended.name, ended.name.size() * 4),
                                     .condition = end.status == 0,
                                     .details = end.status == 0 ? "" : "it " + end.description});
+        if (end.status != 0) attach_failure(self, end, ended.name, "it");
     }
     advance(self);
 }

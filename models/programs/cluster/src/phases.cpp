@@ -10,6 +10,7 @@
 #include <partita/trials/host_names.hpp>
 
 #include "cluster_control.hpp"
+#include "noted_failures.hpp"
 
 namespace partita::detail {
 namespace {
@@ -72,9 +73,10 @@ std::optional<std::string> setup_problem(const name_map& hosts, const trace& log
     if (!log.notes<setup_end>().empty()) return std::nullopt;
     std::map<node_id, std::string> running;
     for (const traced_event& each : log.events()) {
-        if (const auto job = note_in<job_failure>(log, each)) return job->description;
+        if (const auto job = note_in<job_failure>(log, each))
+            return description_of(log, each, job->description);
         if (const auto end = note_in<program_exit>(log, each); end && end->is_failure)
-            return end->description + " (before the set-up had ended)";
+            return description_of(log, each, end->description) + " (before the set-up had ended)";
         if (const auto job = note_in<setup_start>(log, each)) running[each.node] = job->command;
         if (note_in<setup_done>(log, each)) running.erase(each.node);
     }

@@ -9,6 +9,8 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/printed_history.hpp>
 
+#include "noted_failures.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -49,15 +51,19 @@ std::optional<finding> check_assertions(const trace& log, const name_map& hosts,
         if (!assertion->is_violated()) continue;
         const std::string property = property_of_assertion(assertion->name);
         if (name && property != *name) continue;
+        // A command of a template has one.
+        const std::optional<program_failure> failure = failure_of(log, each);
+        const std::string& details = failure ? failure->description : assertion->details;
         const std::string text = "\"" + assertion->name + "\" " +
                                  (assertion->must_be_reached ? "is false on " : "fails on ") +
                                  host +
                                  (assertion->location.empty() ? "" : " at " + assertion->location) +
-                                 (assertion->details.empty() ? "" : ": " + assertion->details);
+                                 (details.empty() ? "" : ": " + details);
         return finding{.kind = std::string(assertion_kind_text),
                        .explanation = text,
-                       .citation = {.event = each.id.value, .words = assertion->details},
-                       .property = property};
+                       .citation = {.event = each.id.value, .words = details},
+                       .property = property,
+                       .failure = failure};
     }
     return std::nullopt;
 }

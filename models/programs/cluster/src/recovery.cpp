@@ -13,6 +13,7 @@
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_control.hpp"
+#include "noted_failures.hpp"
 #include "program_assertions.hpp"
 
 namespace partita::detail {
@@ -193,7 +194,8 @@ class recovery {
                     is_decided_ = true;
                 const auto end = note_in<program_exit>(log, event);
                 if (end) std::erase(running, event.node);
-                if (end && end->is_failure && failed_exit_.empty()) failed_exit_ = end->description;
+                if (end && end->is_failure && failed_exit_.empty())
+                    failed_exit_ = description_of(log, event, end->description);
             });
             // Nothing that follows can change the verdict.
             is_decided_ = is_decided_ || (!failed_exit_.empty() && control_.has_property("exits"));

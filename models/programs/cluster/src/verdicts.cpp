@@ -14,6 +14,7 @@
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_actor.hpp"
+#include "noted_failures.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "recovery.hpp"
@@ -21,7 +22,8 @@
 namespace partita::detail {
 namespace {
 
-/// Returns what `judge(event, note)` finds first among the notes of that type, with its event.
+/// Returns what `judge(event, note)` finds first among the notes of that type, with its event and
+/// the failure that is attached to it.
 template <described Note>
 std::optional<finding> first_finding(const trace& log, const auto& judge) {
     for (const traced_event& each : log.events()) {
@@ -29,6 +31,7 @@ std::optional<finding> first_finding(const trace& log, const auto& judge) {
         std::optional<finding> failure = note ? judge(each, *note) : std::optional<finding>{};
         if (!failure) continue;
         failure->citation.event = each.id.value;
+        failure->failure = failure_of(log, each);
         return failure;
     }
     return std::nullopt;
@@ -43,7 +46,7 @@ std::optional<finding> check_exits(const cluster_layout& cluster, const evidence
             return finding{servers.empty() ? "program failed"
                            : is_server     ? "server exited"
                                            : "client failed",
-                           end.description};
+                           description_of(facts.trace, event, end.description)};
         });
 }
 
@@ -52,7 +55,8 @@ std::optional<finding> check_children(const name_map& hosts, const evidence& fac
         facts.trace, [&](const auto& event, const child_crash& child) {
             return finding{"child crashed",
                            child.program + " (process " + std::to_string(child.process) + ") on " +
-                               host_name(hosts, event.node) + " was killed by " + child.signal};
+                               host_name(hosts, event.node) + " was killed by " + child.signal +
+                               description_of(facts.trace, event, "")};
         });
 }
 
@@ -65,9 +69,12 @@ std::optional<finding> check_deadlocks(const name_map& hosts, const evidence& fa
 
 std::optional<finding> check_logs(const name_map& hosts, const evidence& facts) {
     return first_finding<forbidden_line>(facts.trace, [&](const auto& event, const auto& note) {
-        return finding{.kind = "forbidden line",
-                       .explanation = host_name(hosts, event.node) + " printed: " + note.line,
-                       .citation = {.words = note.line}};
+        std::string text = host_name(hosts, event.node) + " printed: " + note.line;
+        if (const program_failure* const failure = facts.trace.failure_at(event);
+            failure != nullptr && !failure->errors.empty())
+            text += "; it reports " + errors_text(failure->errors);
+        return finding{
+            .kind = "forbidden line", .explanation = text, .citation = {.words = note.line}};
     });
 }
 
@@ -106,22 +113,6 @@ property history_property(const std::shared_ptr<const cluster_file>& file, const
                 return check_histories(file->layout(facts.settings)->checks, name, hosts, facts,
                                        is_cut_short);
             }};
-}
-
-/// Returns the event that violates the property, or UINT64_MAX if no single event does.
-std::uint64_t failing_event(const trace& log, const std::string& property) {
-    for (const traced_event& each : log.events()) {
-        const auto end = note_in<program_exit>(log, each);
-        const auto assertion = note_in<program_assertion>(log, each);
-        if ((property == "exits" && end && end->is_failure) ||
-            (assertion && assertion->is_violated() &&
-             property == property_of_assertion(assertion->name)) ||
-            (property == "logs" && note_in<forbidden_line>(log, each)) ||
-            (property == "deadlocks" && note_in<program_deadlock>(log, each)) ||
-            (property == "children" && note_in<child_crash>(log, each)))
-            return each.id.value;
-    }
-    return UINT64_MAX;
 }
 
 }  // namespace
@@ -164,7 +155,7 @@ std::vector<property> cluster_properties(const std::shared_ptr<const cluster_fil
 std::optional<violation> excuse_failure(const cluster_layout& cluster, const name_map& hosts,
                                         const trace& log, const violation& failure) {
     if (failure.property == output_property) return std::nullopt;
-    const auto gap = first_gap(hosts, log, failing_event(log, failure.property));
+    const auto gap = first_gap(hosts, log, failure.event.value_or(UINT64_MAX));
     const auto problem = cluster.has_setup ? setup_problem(hosts, log, failure) : std::nullopt;
     if (!problem) return after_gap(failure, gap);
     // A limit of Partita or the watchdog keeps its own kind.

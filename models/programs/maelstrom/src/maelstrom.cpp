@@ -230,9 +230,15 @@ std::vector<jepsen_operation> history_for_jepsen(const workload& definition,
 }
 
 std::optional<finding> check_protocol(const evidence& facts) {
-    const auto errors = facts.trace.notes<protocol_error>();
-    if (errors.empty()) return std::nullopt;
-    return finding{errors[0].value.kind, errors[0].node.name() + " " + errors[0].value.text};
+    for (const traced_event& each : facts.trace.events()) {
+        const auto error = note_in<protocol_error>(facts.trace, each);
+        if (!error) continue;
+        const program_failure* const failure = facts.trace.failure_at(each);
+        if (failure == nullptr) return finding{error->kind, each.node.name() + " " + error->text};
+        return finding{
+            .kind = error->kind, .explanation = failure->description, .failure = *failure};
+    }
+    return std::nullopt;
 }
 
 /// With --property, nothing else would report programs that fail before any request succeeds.

@@ -259,8 +259,9 @@ class program_node final : public process_actor {
                 "printed '" + without_controls(line, bytes_max) + "': " + status.error().message});
     }
 
-    void on_exit(context& self, int, const std::string& description) override {
-        self.note(protocol_error{"program ended", description});
+    void on_end(context& self, const program_end& end) override {
+        self.note(protocol_error{"program ended", end.description});
+        attach_failure(self, end, self.node().name(), self.node().name());
     }
 
     node_setup setup_;

@@ -272,11 +272,13 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
         waits_.push_back(wait_in(next, uptime));
         waits_.back().stack = take_stack();
     } else if (next.is<protocol::thread_crashed>()) {
-        self.note(crash_backtrace{std::string(next.data),
-                                  signal_name(next.as<protocol::thread_crashed>().signal),
-                                  take_stack()});
+        crash_ = {std::string(next.data), signal_name(next.as<protocol::thread_crashed>().signal),
+                  take_stack()};
+        self.note(*crash_);
     } else if (next.is<protocol::mutex_cycle>()) {
-        self.note(program_deadlock{waits_text(take_waits())});
+        const std::vector<thread_wait> threads = take_waits();
+        self.note(program_deadlock{waits_text(threads)});
+        attach_failure(self, std::make_shared<program_failure>(deadlock_of(threads)));
     } else if (next.is<protocol::loop_found>()) {
         end_at_loop(self, next.as<protocol::loop_found>());
     } else {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -8,8 +9,8 @@
 #include <partita/runtime/thread_site_port.hpp>
 
 #include "call_stack.hpp"
-#include "instructions.hpp"
 #include "disk/program_disk.hpp"
+#include "instructions.hpp"
 
 namespace partita::detail {
 
@@ -27,6 +28,8 @@ class program_threads {
     void apply(context&, const protocol::record&, std::int64_t uptime, const record_sink&);
     /// The answers to `list_waits` so far.
     [[nodiscard]] std::vector<thread_wait> take_waits() { return std::exchange(waits_, {}); }
+    /// Null unless a process has crashed.
+    [[nodiscard]] const crash_backtrace* last_crash() const { return crash_ ? &*crash_ : nullptr; }
 
    private:
     struct place_details {
@@ -57,6 +60,7 @@ class program_threads {
     thread_position position_;  // for the next record of a thread
     thread_stall stall_;        // the last one
     std::vector<thread_wait> waits_;
+    std::optional<crash_backtrace> crash_;
 };
 
 }  // namespace partita::detail

@@ -11,15 +11,17 @@
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
+#include <partita/text/assert.hpp>
 
-#include "sharing/conversation.hpp"
-#include "inspection.hpp"
-#include "output/job_output.hpp"
-#include "launch.hpp"
-#include "disk/program_disk.hpp"
-#include "network/program_network.hpp"
-#include "output/program_reports.hpp"
 #include "code/program_threads.hpp"
+#include "disk/program_disk.hpp"
+#include "inspection.hpp"
+#include "launch.hpp"
+#include "network/program_network.hpp"
+#include "output/job_output.hpp"
+#include "output/program_reports.hpp"
+#include "output/source_lines.hpp"
+#include "sharing/conversation.hpp"
 
 namespace partita {
 namespace detail {
@@ -148,6 +150,11 @@ class process_actor::session final : public machine_port, public inspected_machi
         std::string last_errors = jobs_.at(job).last_errors();
         run(self);
         return {threads_->take_waits(), std::move(last_errors)};
+    }
+
+    std::shared_ptr<const program_failure> failure_of_line() {
+        PARTITA_ASSERT(printing_ != nullptr);
+        return printing_->watch_last_line();
     }
 
     handling receive(context& self, const envelope& message) {
@@ -406,9 +413,10 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (next.is<protocol::job_output>()) {
             const auto [job, stream] = next.as<protocol::job_output>();
             if (is_kill_pending_ && job == program_job_) return;
-            jobs_.at(job).add(
+            printing_ = &jobs_.at(job);
+            printing_->add(
                 stream == 2 ? output_stream::standard_error : output_stream::standard_output,
-                next.data, line_sink_of(self, job));
+                next.data, node_->real_clock().now(), line_sink_of(self, job));
         } else if (next.is<protocol::job_ended>()) {
             finish_job(self, next.as<protocol::job_ended>());
         } else if (next.is<protocol::call_ended>()) {
@@ -433,13 +441,24 @@ class process_actor::session final : public machine_port, public inspected_machi
         } else if (next.is<protocol::process_crashed>()) {
             const auto [id, signal] = next.as<protocol::process_crashed>();
             if (!is_kill_pending_)
-                self.note(child_crash{std::string(next.data), id, detail::signal_name(signal)});
+                note_child_crash(self, {std::string(next.data), id, detail::signal_name(signal)});
         } else {
             detail::cannot_simulate(
                 next.is<protocol::limit_reached>()
                     ? std::string(next.data)
                     : "defect of Partita: the guest kernel sent an unknown record");
         }
+    }
+
+    /// A process that aborts has just printed why, so its job is the one that has printed last.
+    void note_child_crash(context& self, const child_crash& child) {
+        const detail::job_output silent;
+        const detail::job_output& job = printing_ != nullptr ? *printing_ : silent;
+        auto failure = std::make_shared<program_failure>(
+            job.failure_of_child(child, threads_->last_crash(), node_->real_clock().now()));
+        detail::add_statements(*failure, program_);
+        self.note(child);
+        attach_failure(self, std::move(failure));
     }
 
     static void note_gap(context& self, const protocol::record& next) {
@@ -470,7 +489,12 @@ class process_actor::session final : public machine_port, public inspected_machi
         // Half a line of a client's history would be bad input.
         if (record.job == program_job_ && ending_ != ending::none && !program_.restarts)
             job.mapped().drop_incomplete_output();
-        const program_end end = job.mapped().finish(record, line_sink_of(self, record.job));
+        printing_ = &job.mapped();
+        program_end end =
+            printing_->finish(record, threads_->last_crash(), node_->real_clock().now(),
+                              line_sink_of(self, record.job));
+        printing_ = nullptr;
+        detail::add_statements(end.failure, program_);
         workload_jobs_.erase(record.job);
         if (record.job == inspecting_job) return command_.on_end(end);
         if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
@@ -478,7 +502,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (ending_ != ending::none) return owner_.on_killed(self, end);
         if (end.status == 0 && record.left_children != 0)
             self.note(program_orphans{record.left_children});
-        owner_.on_exit(self, end.status, end.description);
+        owner_.on_end(self, end);
     }
 
     void set_timer(context& self, std::int64_t deadline) {
@@ -510,6 +534,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     timer_id timer_;
 
     std::map<job_id, detail::job_output> jobs_;  // that have not ended
+    detail::job_output* printing_ = nullptr;     // the last one that has printed; may be null
     std::set<job_id> workload_jobs_;
     detail::program_reports reports_;
     job_id last_job_ = 0;
@@ -558,6 +583,11 @@ program_status process_actor::inspect_program(context& self) {
 program_status process_actor::inspect_job(context& self, job_id job) {
     return session_->inspect_job(self, job);
 }
+
+std::shared_ptr<const program_failure> process_actor::failure_of_line() {
+    return session_->failure_of_line();
+}
+
 void process_actor::write_input(context& self, std::string_view bytes) {
     session_->write_input(self, bytes);
 }

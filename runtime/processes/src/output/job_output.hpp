@@ -8,27 +8,39 @@
 #include <partita/processes/process_actor.hpp>
 
 #include "../../protocol/machine_records.hpp"
+#include "failure_reader.hpp"
 
 namespace partita::detail {
 
 /// `SIGSEGV`, or `signal 40`.
 [[nodiscard]] std::string signal_name(int signal);
 
-/// Cuts what a job prints into lines, and keeps the last ones for the report of its end.
+/// Cuts what a job prints into lines, and keeps what the report of its end needs.
 class job_output {
    public:
     using line_sink = std::function<void(output_stream, std::string_view line)>;
 
-    void add(output_stream, std::string_view bytes, const line_sink&);
+    void add(output_stream, std::string_view bytes, time_point now, const line_sink&);
     void drop_incomplete_output() { incomplete_.front().clear(); }
-    /// Passes on incomplete lines, and describes the end.
-    [[nodiscard]] program_end finish(const protocol::job_ended&, const line_sink&);
+    /// Passes on incomplete lines, and describes the end. `crash` is the last one on the machine, and
+    /// may be null.
+    [[nodiscard]] program_end finish(const protocol::job_ended&, const crash_backtrace* crash,
+                                     time_point now, const line_sink&);
+    /// The failure of a process of the job that a signal has killed. Its description is empty, or
+    /// continues a sentence about the signal.
+    [[nodiscard]] program_failure failure_of_child(const child_crash&, const crash_backtrace*,
+                                                   time_point now) const;
+    /// See process_actor::failure_of_line.
+    [[nodiscard]] std::shared_ptr<const program_failure> watch_last_line() {
+        return failures_.watch_last_line();
+    }
     /// `; standard error ends with: ...`, or empty.
     [[nodiscard]] std::string last_errors() const;
 
    private:
-    // By output_stream.
-    std::array<std::string, 2> incomplete_;
+    failure_reader failures_;
+    std::array<std::string, 2> incomplete_;  // by output_stream
+    // These make program_end::description, which is hashed and must therefore stay as it is.
     std::array<std::deque<std::string>, 2> last_lines_;
     std::string crash_message_;  // the last line that has announced one
 };

@@ -1,0 +1,213 @@
+#include "failure_reader.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include <partita/text/encoding.hpp>
+
+#include "report_text.hpp"
+
+namespace partita::detail {
+namespace {
+
+// Computing takes no virtual time, so a program that exits because of an error does so at once,
+// unless it waits for threads or children. One that outlives these times has survived the error.
+constexpr std::chrono::seconds logged_age_max{1};
+constexpr std::chrono::seconds fatal_age_max{10};
+constexpr std::uint64_t lines_after_logged_max = 20;
+/// Lines within this time of the last one are part of the same message.
+constexpr std::chrono::milliseconds message_time_max{10};
+
+constexpr std::size_t read_bytes_max = 1024;  // of a line
+constexpr std::size_t kept_errors_max = 128;
+constexpr std::size_t kept_lines_max = 3;  // of each stream
+constexpr std::size_t kept_alarms_max = 16;
+
+/// The beginning of the line, without the sequences that set colours or move the cursor.
+std::string without_colours(std::string_view line) {
+    constexpr std::string_view introducer = "\x1b[";
+    std::string text;
+    while (!line.empty() && text.size() < read_bytes_max) {
+        const std::size_t start = std::min(line.find(introducer), line.size());
+        text += line.substr(0, std::min(start, read_bytes_max - text.size()));
+        const std::size_t end = line.find_first_not_of("0123456789;:?", start + introducer.size());
+        line.remove_prefix(end == line.npos ? line.size() : end + 1);
+    }
+    while (text.ends_with('\r')) text.pop_back();
+    return text;
+}
+
+/// A client's history differs from trial to trial, and is never the reason why the client fails.
+bool is_history_record(std::string_view text) {
+    return report_text::starts_with_any(text, {"{", "["}) &&
+           report_text::contains_any(text, {"\"f\":", ":f "});
+}
+
+bool speaks_of_failure(std::string_view text) {
+    return report_text::contains_any(
+        lower_case(text), {"error", "fail", "fatal", "panic", "assert", "exception", "expected"});
+}
+
+bool is_native_library(const source_place& frame) {
+    return report_text::starts_with_any(frame.function, {"std::", "__gthread", "__gnu_cxx::"});
+}
+
+/// Test runners name a failed test once in passing, and once with its errors.
+void drop_summaries(error_list& errors) {
+    const auto detail_of = [](const reported_error& it) {
+        if (!it.frames.empty()) return 2;
+        return it.type.empty() && it.message.empty() ? 0 : 1;
+    };
+    std::map<std::string, int> best;  // by test
+    for (const reported_error& each : errors)
+        best[each.test] = std::max(best[each.test], detail_of(each));
+    std::erase_if(errors, [&](const reported_error& it) {
+        const bool is_summary = detail_of(it) == 0 || it.format.ends_with(" summary");
+        return !it.test.empty() && is_summary && detail_of(it) < best[it.test];
+    });
+}
+
+}  // namespace
+
+reported_error backtrace_error(const std::vector<stack_frame>& stack) {
+    std::vector<source_place> places;
+    for (const stack_frame& each : stack) {
+        if (each.is_runtime) continue;
+        source_place place = report_text::place_in(each.line.empty() ? each.file : each.line);
+        place.function = each.function;
+        places.push_back(std::move(place));
+    }
+    return {.format = std::string(backtrace_format),
+            .frames = report_text::own_frames(places, is_native_library)};
+}
+
+void failure_reader::add(output_stream stream, std::string_view line, time_point now) {
+    last_stream_ = static_cast<std::size_t>(stream);
+    last_ = {now, last_.number + 1};
+    last_text_ = without_colours(line);
+    stream_state& state = streams_.at(last_stream_);
+    const report_splitter::report_sink sink = sink_of(last_stream_);
+    // A report is printed in one go, so one whose end was not recognised must not take later lines.
+    if (now - state.last.at > fatal_age_max) state.splitter.close(sink);
+    state.previous = std::exchange(state.last, last_);
+    const bool is_reported = state.splitter.add(last_text_, sink);
+    if (const auto& report = state.splitter.open_report()) update_watch(last_stream_, *report);
+    keep_line(state, {std::string(report_text::stripped(last_text_)), last_, is_reported});
+}
+
+report_splitter::report_sink failure_reader::sink_of(std::size_t stream) {
+    return [this, stream](const error_report& report) {
+        const stream_state& state = streams_.at(stream);
+        // A report is complete at its last line, or at the next one.
+        const position end =
+            report.last == state.splitter.line_count() ? state.last : state.previous;
+        update_watch(stream, report);
+        error_list errors = report.errors();
+        if (report.format->weight != report_weight::logged) {
+            for (reported_error& each : errors) keep(std::move(each), report.format->weight, end);
+        } else if (!errors.empty() && end.number > logged_end_.number) {
+            logged_ = std::move(errors);
+            logged_end_ = end;
+        }
+    };
+}
+
+void failure_reader::keep(reported_error error, report_weight weight, position end) {
+    const std::uint64_t digest = digest_of_error(error);
+    const auto same = std::ranges::find_if(errors_, [&](const kept_error& it) {
+        return it.digest == digest && it.error.frames == error.frames;
+    });
+    if (same != errors_.end()) {
+        same->end = end;
+        return;
+    }
+    if (errors_.size() == kept_errors_max) {
+        const auto oldest = std::ranges::find(errors_, report_weight::fatal, &kept_error::weight);
+        if (oldest == errors_.end()) {
+            omitted_digest_ += digest;
+            return;
+        }
+        errors_.erase(oldest);
+    }
+    errors_.push_back({.error = std::move(error), .digest = digest, .weight = weight, .end = end});
+}
+
+void failure_reader::keep_line(stream_state& state, const kept_line& line) {
+    if (line.text.empty() || is_history_record(line.text)) return;
+    state.last_lines.push_back(line);
+    if (state.last_lines.size() > kept_lines_max) state.last_lines.pop_front();
+    if (line.is_reported || !speaks_of_failure(line.text)) return;
+    alarms_.push_back(line);
+    if (alarms_.size() > kept_alarms_max) alarms_.pop_front();
+}
+
+/// The last lines of both streams and the alarms, if they are part of the last message.
+std::vector<std::string> failure_reader::last_words(std::uint64_t after_number) const {
+    std::map<std::uint64_t, const kept_line*> lines;  // by number
+    for (const auto* const source : {&alarms_, &streams_[0].last_lines, &streams_[1].last_lines}) {
+        for (const kept_line& each : *source) {
+            if (each.place.number > after_number) lines.emplace(each.place.number, &each);
+        }
+    }
+    std::vector<std::string> texts;
+    for (const auto& [number, line] : lines) {
+        if (lines.rbegin()->second->place.at - line->place.at <= message_time_max)
+            texts.push_back(line->text);
+    }
+    return texts;
+}
+
+program_failure failure_reader::blame(time_point now, const crash_backtrace* crash) const {
+    // The job may continue, so its open reports stay open.
+    failure_reader closed = *this;
+    for (std::size_t stream = 0; stream < streams_.size(); ++stream)
+        closed.streams_.at(stream).splitter.close(closed.sink_of(stream));
+    return closed.blame_closed(now, crash);
+}
+
+program_failure failure_reader::blame_closed(time_point now, const crash_backtrace* crash) const {
+    program_failure failure{.omitted_digest = omitted_digest_};
+    std::uint64_t last_number = 0;
+    bool has_fatal = false;
+    for (const kept_error& each : errors_) {
+        if (each.weight == report_weight::fatal && now - each.end.at > fatal_age_max) continue;
+        failure.errors.push_back(each.error);
+        last_number = std::max(last_number, each.end.number);
+        has_fatal = has_fatal || (each.weight != report_weight::test && !each.error.frames.empty());
+    }
+    drop_summaries(failure.errors);
+    if (crash != nullptr) {
+        // A program that aborts has usually said why. Other signals come without warning.
+        if (failure.errors.empty() && crash->signal == "SIGABRT") failure.lines = last_words(0);
+        if (!has_fatal) failure.errors.push_back(backtrace_error(crash->stack));
+    } else if (logged_end_.number > last_number && now - logged_end_.at <= logged_age_max &&
+               last_.number - logged_end_.number <= lines_after_logged_max) {
+        failure.errors.insert(failure.errors.end(), logged_.begin(), logged_.end());
+        // It may have handled the exception, and then failed for the reason that these lines give.
+        failure.lines = last_words(logged_end_.number);
+    } else if (failure.errors.empty()) {
+        failure.lines = last_words(0);
+    }
+    return failure;
+}
+
+std::shared_ptr<const program_failure> failure_reader::watch_last_line() {
+    const report_splitter& splitter = streams_.at(last_stream_).splitter;
+    watch_ = {last_stream_, splitter.line_count(),
+              std::make_shared<program_failure>(program_failure{.lines = {last_text_}})};
+    if (const auto& report = splitter.open_report()) update_watch(last_stream_, *report);
+    return watch_->failure;
+}
+
+/// The trial may end after any line, so the failure is brought up to date after each.
+void failure_reader::update_watch(std::size_t stream, const error_report& report) {
+    constexpr std::uint64_t watched_lines_max = 512;  // each of them reads the report again
+    if (!watch_ || watch_->stream != stream || report.first > watch_->number + 1 ||
+        report.last < watch_->number || report.last > watch_->number + watched_lines_max)
+        return;
+    watch_->failure->errors = report.errors();
+}
+
+}  // namespace partita::detail

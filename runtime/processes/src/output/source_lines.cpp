@@ -1,0 +1,77 @@
+#include "source_lines.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <map>
+
+#include "../../protocol/machine_records.hpp"
+#include "machine/launch.hpp"
+#include "report_text.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// Java names only the file, which lies in the directory of its package.
+std::vector<std::string> source_paths_of(const source_place& frame) {
+    using report_text::before_last;
+    std::string_view file = frame.file;
+    if (file.starts_with("file://")) file = report_text::after(file, "//");
+    if (const std::string project = std::string(protocol::working_directory) + "/";
+        file.starts_with(project))
+        file.remove_prefix(project.size());
+    std::vector<std::string> paths{std::string(file)};
+    if (!file.ends_with(".java")) return paths;
+    const std::string_view type = before_last(frame.function, ".");
+    std::string package(type.substr(0, type.rfind('.') + 1));
+    std::ranges::replace(package, '.', '/');
+    for (const char* const root : {"", "src/", "src/main/java/", "src/test/java/"})
+        paths.push_back(root + package + std::string(file));
+    return paths;
+}
+
+std::string first_bytes(const std::filesystem::path& file, std::size_t bytes_max) {
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(file, ignored)) return {};
+    std::string bytes(bytes_max, '\0');
+    std::ifstream input(file);
+    bytes.resize(static_cast<std::size_t>(input.read(bytes.data(), std::ssize(bytes)).gcount()));
+    return bytes;
+}
+
+/// A call whose arguments are on further lines is told from others by these.
+std::string statement_at(std::string_view source, std::uint32_t line) {
+    constexpr std::size_t bytes_max = 400;
+    for (std::uint32_t number = 1; number < line && !source.empty(); ++number)
+        source = report_text::after(source, "\n");
+    std::string text;
+    do {
+        const std::string_view next = report_text::before(report_text::before(source, "\n"), "\r");
+        text += report_text::stripped(next).substr(0, bytes_max - text.size());
+        source = report_text::after(source, "\n");
+    } while ((text.ends_with('(') || text.ends_with(',')) && text.size() < bytes_max &&
+             !source.empty());
+    return text;
+}
+
+}  // namespace
+
+void add_statements(program_failure& failure, const program& target) {
+    constexpr std::size_t source_bytes_max = 1 << 20;
+    std::map<std::string, std::string> sources;  // by path
+    for (reported_error& error : failure.errors) {
+        if (!error.assertion.empty() || error.format == backtrace_format) continue;
+        for (source_place& frame : error.frames) {
+            for (const std::string& path : source_paths_of(frame)) {
+                if (frame.line == 0 || !frame.statement.empty()) break;
+                const auto [source, is_new] = sources.try_emplace(path);
+                if (is_new)
+                    source->second = first_bytes(std::filesystem::path(directory_of(target)) / path,
+                                                 source_bytes_max);
+                frame.statement = statement_at(source->second, frame.line);
+            }
+        }
+    }
+}
+
+}  // namespace partita::detail
