@@ -110,19 +110,23 @@ std::string shortest_id(const std::string& file, const std::string& id) {
 }  // namespace
 
 std::vector<const counterexample*> campaign_report::news() const {
-    std::map<std::string, const counterexample*> simplest;
+    std::vector<const counterexample*> failing;
     for (const counterexample& each : all.found) {
-        if (!fails(each)) continue;
-        const std::string signature = signature_of(each.schedule, each.violation);
-        if (baseline.contains(signature)) continue;
-        const counterexample*& best = simplest[signature];
-        if (best == nullptr || is_simpler(each, *best)) best = &each;
+        if (fails(each)) failing.push_back(&each);
     }
-    std::vector<const counterexample*> found;
-    found.reserve(simplest.size());
-    for (const auto& [signature, each] : simplest) found.push_back(each);
-    std::sort(found.begin(), found.end(),
+    std::sort(failing.begin(), failing.end(),
               [](const auto* left, const auto* right) { return is_simpler(*left, *right); });
+    known_failures earlier = baseline;
+    std::vector<const counterexample*> found;
+    for (const counterexample* const each : failing) {
+        const std::string signature = signature_of(each->schedule, each->violation);
+        const auto [first, last] = earlier.equal_range(signature);
+        if (std::any_of(first, last,
+                        [&](const auto& it) { return same_failure(it.second, each->violation); }))
+            continue;
+        earlier.emplace(signature, each->violation);
+        found.push_back(each);
+    }
     return found;
 }
 
@@ -147,14 +151,15 @@ campaign_report read_report(const std::vector<std::string>& files) {
     return report;
 }
 
-std::set<std::string> known_signatures(const std::string& corpus_or_directory) {
-    std::set<std::string> signatures;
+known_failures failures_in(const std::string& corpus_or_directory) {
+    known_failures failures;
     for (const stored_schedule& each : read_schedules(corpus_or_directory)) {
         // Recompute it: the stored signature may come from another version.
         if (each.finding && each.finding->status != counterexample_status::fixed)
-            signatures.insert(signature_of(each.schedule, each.finding->violation));
+            failures.emplace(signature_of(each.schedule, each.finding->violation),
+                             each.finding->violation);
     }
-    return signatures;
+    return failures;
 }
 
 std::string progress_in_words(const campaign_results& all) {

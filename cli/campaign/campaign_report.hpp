@@ -1,7 +1,7 @@
 #pragma once
 
 #include <filesystem>
-#include <set>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -10,16 +10,18 @@
 
 namespace partita::cli {
 
+/// Violations by the signature of their counterexample.
+using known_failures = std::multimap<std::string, violation>;
+
 /// Campaign results and the files they came from.
 struct campaign_report {
     std::vector<named_results> files;
-    campaign_results all;  ///< all files merged
-    /// Signatures of known failures, which news() omits.
-    std::set<std::string> baseline{};
+    campaign_results all;       ///< all files merged
+    known_failures baseline{};  ///< which news() omits
     /// Of the campaign file, to which the paths in counterexamples are relative. Empty: this one.
     std::filesystem::path directory{};
 
-    /// Returns one new failure per signature: fewest faults first, then lowest id.
+    /// Returns one new counterexample per signature and failure: fewest faults first, then lowest id.
     [[nodiscard]] std::vector<const counterexample*> news() const;
 };
 /// Returns 0 for no new failure, 1 for a new failure, 3 for nondeterminism, 4 if work remains.
@@ -28,9 +30,9 @@ struct campaign_report {
 /// Reads and merges result files. Throws failure.
 [[nodiscard]] campaign_report read_report(const std::vector<std::string>& files);
 
-/// Returns the signatures in a corpus or a directory of exported files, except those of fixed
+/// Returns the failures in a corpus or a directory of exported files, except those of fixed
 /// entries. Throws failure.
-[[nodiscard]] std::set<std::string> known_signatures(const std::string& corpus_or_directory);
+[[nodiscard]] known_failures failures_in(const std::string& corpus_or_directory);
 
 /// `6 of 8 shards, missing 3/8, 5/8`, then a line for each search.
 [[nodiscard]] std::string progress_in_words(const campaign_results&);

@@ -233,7 +233,7 @@ int show_campaign(const session& invocation, const campaign_arguments& args) {
 
 int gate(const session& invocation, const campaign_arguments& args) {
     campaign_report read = read_report(args.results);
-    for (const std::string& each : args.baselines) read.baseline.merge(known_signatures(each));
+    for (const std::string& each : args.baselines) read.baseline.merge(failures_in(each));
     return print_results(invocation, read, args.json);
 }
 

@@ -70,7 +70,7 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
                           .overrun = setup.overrun,
                           .keeps_going = args.keeps_going,
                           .skipped_causes = args.skips_known ? known_causes(target, args.corpus)
-                                                             : std::vector<failure_cause>{},
+                                                             : std::vector<known_cause>{},
                           .on_shrunk = on_shrunk,
                           .assertions = &store.assertions()},
                          isolation);

@@ -159,6 +159,11 @@ void restore_surroundings(const application& app, const counterexample& finding,
     if (settings_of(app, restored.application)) input = std::move(restored);
 }
 
+bool has_same_files(const application& app, const counterexample& finding) {
+    return finding.inputs.contains(files_input) && changed_file(app, finding).empty() &&
+           (!app.file || stored_input(finding, app.file_parameter.c_str()) == app.file->text);
+}
+
 std::vector<std::string> changed_inputs(const application& app, const counterexample& finding,
                                         const schedule& input) {
     std::map<std::string, std::string> present = surroundings_for(app, input);

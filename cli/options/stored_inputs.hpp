@@ -31,6 +31,9 @@ void add_program_inputs(const application&, counterexample&);
 /// Gives the schedule the stored search path, unless this machine lacks one of its directories.
 void restore_surroundings(const application&, const counterexample&, schedule&);
 
+/// Whether the counterexample lists the files that its trial has read, and none has changed.
+[[nodiscard]] bool has_same_files(const application&, const counterexample&);
+
 /// Names the first file and the first feature of the processor that are not as they were stored.
 [[nodiscard]] std::vector<std::string> changed_inputs(const application&, const counterexample&,
                                                       const schedule&);

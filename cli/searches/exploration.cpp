@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include <cli/options/reproduction.hpp>
 #include <cli/searches/assertion_counter.hpp>
@@ -135,29 +136,28 @@ class isolated_search {
             power_loss_of(app, smallest.by_packets, group.shrunk.report.verdict, trials_);
     }
 
-    /// Counts a failure under the first cause that `matches`. Returns false if there is none.
-    bool count_under(const auto& matches) {
-        const auto group = std::ranges::find_if(result_.groups, matches, &bug_group::cause);
+    /// Counts a failure under the first cause that explains it. Returns false if there is none.
+    bool count_if_explained(const failure_cause& cause) {
+        const auto explains = [&](const failure_cause& it) { return is_explained_by(cause, it); };
+        const auto group = std::ranges::find_if(result_.groups, explains, &bug_group::cause);
         if (group != result_.groups.end()) {
             ++group->failures;
             return true;
         }
-        const bool is_known = std::ranges::any_of(request_.skipped_causes, matches);
+        for (known_cause& each : skipped_) {
+            if (each.identify && cause.identity && cause.symptom == each.cause.symptom)
+                each.cause.identity = std::exchange(each.identify, {})(isolation_);
+        }
+        const bool is_known = std::ranges::any_of(skipped_, explains, &known_cause::cause);
         result_.known_failures += is_known ? 1 : 0;
         return is_known;
     }
 
-    bool count_if_explained(const failure_cause& cause) {
-        return count_under([&](const failure_cause& it) { return is_explained_by(cause, it); });
-    }
-
-    /// A symptom whose failures keep shrinking to earlier causes has probably shown all of its own.
+    /// A shrink can replace faults by milder ones, so a failure may be explained only after it.
     bool count_if_known(const schedule& failing, const trial_report& report) {
-        constexpr int vain_shrinks_max = 3;
         const failure_cause cause = cause_of(request_.app, {failing, *report.violation});
-        return count_if_explained(cause) ||
-               (vain_shrinks_[cause.symptom] >= vain_shrinks_max &&
-                count_under([&](const failure_cause& it) { return it.symptom == cause.symptom; }));
+        const auto reduced = shrunk_causes_.find(cause);
+        return count_if_explained(reduced == shrunk_causes_.end() ? cause : reduced->second);
     }
 
     /// Returns whether the search continues.
@@ -175,7 +175,8 @@ class isolated_search {
         if (request_.on_shrunk) request_.on_shrunk(is_new && !result_.leak ? &smallest : nullptr);
         if (result_.leak) return false;
         if (!is_new) {
-            ++vain_shrinks_[group.cause.symptom];
+            shrunk_causes_.emplace(cause_of(request_.app, {failing, *report.violation}),
+                                   group.cause);
             return true;
         }
         if (result_.groups.empty()) first_report_ = report;
@@ -190,7 +191,9 @@ class isolated_search {
     real_clock::time_point start_ = real_clock::now();
     exploration result_;
     std::optional<trial_report> first_report_;  // of the first group, as it was generated
-    std::map<std::string, int> vain_shrinks_;   // by symptom
+    std::vector<known_cause> skipped_ = request_.skipped_causes;
+    /// What failures have shrunk to, if that was no new cause.
+    std::map<failure_cause, failure_cause> shrunk_causes_;
 };
 
 }  // namespace

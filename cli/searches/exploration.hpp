@@ -10,6 +10,7 @@
 #include <partita/trials/explore.hpp>
 
 #include <cli/report/progress_bar.hpp>
+#include <cli/searches/known_causes.hpp>
 #include <cli/searches/power_loss.hpp>
 #include <partita/workers/isolation.hpp>
 
@@ -51,8 +52,8 @@ struct exploration_request {
     /// How long after the budget a running trial is abandoned, which then interrupts the search.
     /// Nothing: after a short time, and the search has only used up its budget.
     std::optional<std::chrono::nanoseconds> overrun{};
-    bool keeps_going = false;                     ///< after a failure
-    std::vector<failure_cause> skipped_causes{};  ///< their failures are only counted
+    bool keeps_going = false;                   ///< after a failure
+    std::vector<known_cause> skipped_causes{};  ///< their failures are only counted
     /// With one of the two above, follows each call of explore_options::found. Null: the failure
     /// has an earlier cause, or is nondeterministic.
     std::function<void(const shrink_outcome*)> on_shrunk{};

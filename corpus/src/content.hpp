@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstddef>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -36,6 +37,12 @@ inline constexpr std::array<stored_field, 12> stored_fields{
 [[nodiscard]] std::string field_value(std::string_view key, const counterexample&);
 /// Inverts field_value(). Returns false for a text that is no verdict, status or trace hash.
 [[nodiscard]] bool set_field(std::string_view key, const std::string& text, counterexample&);
+
+/// The inputs as they are stored. They include the identity of the failure, so that neither the
+/// schema nor the header of the text form needs a field that earlier files lack.
+[[nodiscard]] std::map<std::string, std::string> stored_inputs_of(const counterexample&);
+/// Inverts that: moves the identity from the inputs to the violation.
+void take_identity(counterexample&);
 
 /// Describes a mismatched id, a verdict of `holds` or a malformed signature; empty if there is
 /// none.

@@ -56,13 +56,22 @@ std::string with_fewest_escapes(std::string_view json) {
     return text;
 }
 
+void add_identity(json_object& object, const violation& failure) {
+    if (!failure.identity) return;
+    object.raw("identity", json_object{}
+                               .text("statements", failure.identity->statements)
+                               .text("text", failure.identity->text)
+                               .done());
+}
+
 /// Computes the id from the content: the digest of a JSON object with sorted keys and no
 /// whitespace.
 std::string id_of(const counterexample& finding) {
     const schedule content = canonical(finding.schedule);
-    return content_digest(with_fewest_escapes(json_object{}
-                                                  .raw("application", to_json(content.application))
-                                                  .text("kind", finding.violation.kind)
+    json_object object;
+    object.raw("application", to_json(content.application));
+    add_identity(object, finding.violation);
+    return content_digest(with_fewest_escapes(object.text("kind", finding.violation.kind)
                                                   .text("property", finding.violation.property)
                                                   .raw("schedule", to_json(content))
                                                   .done()));
@@ -148,7 +157,7 @@ constexpr std::string_view input_prefix = "# input ";
 /// Formats one comment for each line of each value. A value that ends a line has an empty last one.
 std::string input_lines(const counterexample& finding) {
     std::string text;
-    for (const auto& [name, value] : finding.inputs) {
+    for (const auto& [name, value] : stored_inputs_of(finding)) {
         for (std::size_t start = 0; start <= value.size();) {
             const std::size_t end = std::min(value.find('\n', start), value.size());
             const std::string line = escaped(value.substr(start, end - start));
@@ -174,9 +183,31 @@ void read_input_lines(std::string_view text, counterexample& finding) {
         const auto [entry, is_first] = finding.inputs.try_emplace(name);
         entry->second += (is_first ? "" : "\n") + *value;
     }
+    take_identity(finding);
 }
 
+// A parameter of an application cannot have these names.
+constexpr const char* identity_input = "failure.text";
+constexpr const char* statements_input = "failure.statements";
+
 }  // namespace
+
+std::map<std::string, std::string> stored_inputs_of(const counterexample& finding) {
+    std::map<std::string, std::string> inputs = finding.inputs;
+    if (const std::optional<failure_identity>& identity = finding.violation.identity) {
+        inputs[identity_input] = identity->text;
+        if (!identity->statements.empty()) inputs[statements_input] = identity->statements;
+    }
+    return inputs;
+}
+
+void take_identity(counterexample& finding) {
+    auto text = finding.inputs.extract(identity_input);
+    auto statements = finding.inputs.extract(statements_input);
+    if (!text) return;
+    finding.violation.identity = {.text = std::move(text.mapped()),
+                                  .statements = statements ? std::move(statements.mapped()) : ""};
+}
 
 std::string field_value(std::string_view key, const counterexample& finding) {
     if (key == "verdict") return std::string(to_text(finding.verdict));
@@ -231,6 +262,10 @@ counterexample make_counterexample(schedule plan, verdict judgement, violation f
     finding.schedule = canonical(std::move(plan));
     finding.verdict = judgement;
     finding.violation = std::move(failure);
+    // These belong to one trial or one build.
+    finding.violation.failure.reset();
+    finding.violation.event.reset();
+    if (finding.violation.identity) finding.violation.identity->lines.clear();
     finding.trace_hash = trace_hash;
     finding.provenance = std::move(origin);
     finding.signature = signature_of(finding.schedule, finding.violation);
@@ -282,6 +317,7 @@ std::string to_json(const counterexample& finding) {
     object.raw("application", to_json(content.application))
         .text("explanation", finding.violation.explanation)
         .text("id", finding.id);
+    detail::store::add_identity(object, finding.violation);
     json_object inputs;
     for (const auto& [name, value] : finding.inputs) inputs.text(name, value);
     if (!finding.inputs.empty()) object.raw("inputs", inputs.done());

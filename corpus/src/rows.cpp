@@ -43,6 +43,7 @@ void read_inputs(const database& file, counterexample& finding) {
     if (!has_inputs(file)) return;
     cursor row(file, "SELECT name, value FROM inputs WHERE id = ?1", {finding.id});
     while (row.next()) finding.inputs[row.text(0)] = row.text(1);
+    take_identity(finding);
 }
 
 }  // namespace
@@ -70,8 +71,8 @@ counterexample read_row(const cursor& row, const database& file) {
     finding.schedule = std::move(*plan);
     if (row.text(0) != finding.schedule.application.name)
         refuse("its schedule is for another application");
-    if (const std::string problem = content_problem(finding); !problem.empty()) refuse(problem);
     read_inputs(file, finding);
+    if (const std::string problem = content_problem(finding); !problem.empty()) refuse(problem);
     return finding;
 }
 
@@ -100,8 +101,9 @@ void put_row(const database& file, const counterexample& finding) {
                     placeholders + ")",
                 {values.begin(), values.end()});
     remove_inputs(file, finding.id);
-    if (!finding.inputs.empty()) file.execute(create_inputs);
-    for (const auto& [name, value] : finding.inputs)
+    const auto inputs = stored_inputs_of(finding);
+    if (!inputs.empty()) file.execute(create_inputs);
+    for (const auto& [name, value] : inputs)
         file.change("INSERT INTO inputs VALUES (?1, ?2, ?3)", {finding.id, name, value});
 }
 

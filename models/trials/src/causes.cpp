@@ -11,8 +11,6 @@
 namespace partita {
 namespace {
 
-constexpr std::string_view output_lead = "; standard error ends with: ";
-
 bool is_digit(char it) { return it >= '0' && it <= '9'; }
 
 /// Names such as `alice-0` and `etcd_server` are one word.
@@ -30,20 +28,6 @@ void for_each_word(std::string_view text, const auto& visit) {
 }
 
 bool has_digit(std::string_view word) { return std::ranges::any_of(word, is_digit); }
-
-/// The end of a program's explanation is its last line of output, which names the failed assertion.
-/// Other explanations list operations, whose number varies, so only their kind counts.
-std::string symptom_of(const application& app, const violation& problem) {
-    std::string symptom = problem.property + ": " + problem.kind;
-    if (!app.runs_programs || problem.property != "exits") return symptom;
-    std::string_view text = problem.explanation;
-    // These precede the first quoted line and each further one.
-    if (const std::size_t first = text.find(output_lead); first != text.npos)
-        text.remove_prefix(first + output_lead.size());
-    if (const std::size_t last = text.rfind(" | "); last != text.npos) text.remove_prefix(last);
-    const std::uint32_t wording = wording_of(text);
-    return symptom + ": " + to_hex(wording);
-}
 
 std::string without_number(std::string name) {
     std::erase_if(name, [](char it) { return is_digit(it) || it == '-'; });
@@ -95,7 +79,8 @@ std::uint32_t wording_of(std::string_view text) {
 }
 
 failure_cause cause_of(const application& app, const failing_schedule& failure) {
-    failure_cause cause{symptom_of(app, failure.violation), {}};
+    const violation& problem = failure.violation;
+    failure_cause cause{problem.property + ": " + problem.kind, {}, problem.identity};
     for (const step& each : failure.schedule.steps) {
         const auto* const words = std::get_if<fault_step>(&each);
         if (words == nullptr) continue;
@@ -117,14 +102,19 @@ bool is_explained_by(const failure_cause& failure, const failure_cause& earlier)
         return std::ranges::any_of(failure.faults,
                                    [&](const auto& it) { return includes_fault(it, needed); });
     };
-    return failure.symptom == earlier.symptom && std::ranges::all_of(earlier.faults, is_present);
+    // An earlier cause without an identity could be any bug of its kind, so it explains none.
+    const bool is_same = failure.identity && earlier.identity
+                             ? same_identity(*failure.identity, *earlier.identity)
+                             : failure.identity == earlier.identity;
+    return failure.symptom == earlier.symptom && is_same &&
+           std::ranges::all_of(earlier.faults, is_present);
 }
 
 bool keeps_cause(const application& app, const failing_schedule& smallest,
                  const failing_schedule& candidate) {
+    if (!same_failure(smallest.violation, candidate.violation)) return false;
     const failure_cause before = cause_of(app, smallest);
     const failure_cause after = cause_of(app, candidate);
-    if (before.symptom != after.symptom) return false;
     if (after.faults.size() >= before.faults.size()) return true;
     const std::set<std::string_view> old_values = values_in(smallest.violation.explanation);
     return old_values.empty() ||

@@ -26,8 +26,8 @@ struct provenance {
 
 /// A schedule whose verdict is not `holds`, with the property it breaks and where it comes from.
 /// Content-addressed: `id` is the SHA-256, in 64 hexadecimal digits, of the canonical JSON of
-/// (application, property, kind, canonical schedule), so two searches that find the same thing
-/// store the same row.
+/// (application, identity if there is one, property, kind, canonical schedule), so two searches
+/// that find the same thing store the same row.
 struct counterexample {
     std::string id;
     partita::schedule schedule;
@@ -64,7 +64,7 @@ struct counterexample {
 
 /// Returns the JSON object that `corpus list|show --json` prints: the fields above, `trace_hash` as
 /// 16 hexadecimal digits, invalid UTF-8 replaced, keys sorted, no whitespace. The id is the digest
-/// of application, kind, property and schedule in this form.
+/// of application, identity, kind, property and schedule in this form.
 [[nodiscard]] std::string to_json(const counterexample&);
 
 }  // namespace partita

@@ -16,7 +16,7 @@ namespace partita {
 
 /// Returns 16 hexadecimal digits that hash the application, its parameters (except nodes, latency
 /// and seed), the property, the failure kind and the skeleton. Shrink the schedule first to
-/// normalise it.
+/// normalise it. Two bugs can have one signature: same_failure() tells them apart.
 [[nodiscard]] std::string signature_of(const schedule&, const violation&);
 
 }  // namespace partita
