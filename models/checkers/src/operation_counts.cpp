@@ -33,6 +33,15 @@ bool is_ok_update(const client_operation& operation) {
     return operation.result != history_value{false};
 }
 
+bool is_observation(const client_operation& operation) {
+    return !is_update(operation) || operation.function == "drain";
+}
+
+bool is_refusable(const client_operation& operation) {
+    return detail::is_among(operation.function,
+                            {"cas", "dequeue", "pop", "acquire", "release", "transfer"});
+}
+
 std::vector<function_count> count_operations(const client_history& history) {
     std::map<std::string_view, function_count> by_function;
     for (const client_operation& each : history) {

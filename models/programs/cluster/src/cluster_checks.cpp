@@ -139,6 +139,32 @@ result<cluster_check> parse_check(
     return apply_check(check, none).map([&](const check_outcome&) { return check; });
 }
 
+std::vector<printed_operation> operations_under(const std::vector<cluster_check>& checks,
+                                                const trace& log) {
+    const auto lines = log.notes<history_line>();
+    // The records of an array on one line have consecutive line numbers.
+    const auto line = [&](std::size_t number) -> const auto& {
+        return lines[std::clamp<std::size_t>(number, 1, lines.size()) - 1];
+    };
+    const auto selects = [](const auto& names, const auto& name) {
+        return names.empty() || std::ranges::count(names, name) != 0;
+    };
+    std::vector<printed_operation> operations;
+    for (client_operation& each : printed_history(log).value_or(client_history{})) {
+        const node_id client = line(each.line).node;
+        const time_point ended = line(each.response_line).at;
+        const bool is_modelled = std::ranges::any_of(checks, [&](const cluster_check& it) {
+            return it.checker != nullptr && selects(it.clients, client) &&
+                   selects(it.functions, each.function);
+        });
+        operations.push_back({.operation = std::move(each),
+                              .client = client,
+                              .ended = ended,
+                              .is_modelled = is_modelled});
+    }
+    return operations;
+}
+
 std::optional<finding> check_histories(const std::vector<cluster_check>& checks,
                                        const std::string& property, const name_map& hosts,
                                        const evidence& facts, bool is_cut_short) {

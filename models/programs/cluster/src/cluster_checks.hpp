@@ -31,6 +31,19 @@ struct cluster_check {
     const std::vector<std::string>& words,
     const std::function<result<node_id>(const std::string&)>& client_named);
 
+/// An operation of the printed history, with the client that has begun it.
+struct printed_operation {
+    client_operation operation;
+    node_id client;
+    time_point ended;  ///< if it has a response
+    /// A built-in check reads it. Only then does the name of its function have a meaning.
+    bool is_modelled = false;
+};
+
+/// Empty if the history is unreadable.
+[[nodiscard]] std::vector<printed_operation> operations_under(const std::vector<cluster_check>&,
+                                                              const trace&);
+
 /// A note: how one of the user's own checkers has ended.
 struct checker_verdict {
     std::uint64_t check = 0;  ///< its index among all checks

@@ -254,7 +254,9 @@ application runnable_cluster(const shared_file& file) {
     app.workload_time = [file](const trace& log) {
         return workload_time_in(file->usual_layout(), log);
     };
-    app.incomplete = incomplete_trial;
+    app.incomplete = [file](const evidence& facts, bool is_disturbed) {
+        return incomplete_trial(*file->layout(facts.settings), facts, is_disturbed);
+    };
     app.excuse = [file, hosts = app.host_names](const trace& log, const violation& failure) {
         return excuse_failure(file->usual_layout(), hosts, log, failure);
     };

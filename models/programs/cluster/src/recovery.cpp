@@ -1,12 +1,13 @@
 #include "recovery.hpp"
 
 #include <algorithm>
-#include <array>
+#include <functional>
 
 #include <partita/checkers/operation_counts.hpp>
 #include <partita/processes/assertions.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/machine_port.hpp>
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/explore.hpp>
@@ -34,35 +35,16 @@ duration wait_for_round_time(duration now) {
     return (grid - now % grid) % grid;
 }
 
-/// An operation of the printed history, and the line that began it.
-struct printed_operation {
-    client_operation operation;
-    time_point ended;  ///< if it has a response
-};
-
-/// The operations that the node began at or after this line. Empty if the history is unreadable.
-std::vector<printed_operation> operations_of(const trace& log, node_id client,
-                                             std::size_t first_line) {
-    const auto lines = log.notes<history_line>();
-    // The records of an array on one line have consecutive line numbers.
-    const auto line = [&](std::size_t number) -> const auto& {
-        return lines[std::clamp<std::size_t>(number, 1, lines.size()) - 1];
-    };
-    std::vector<printed_operation> own;
-    for (client_operation& each : printed_history(log).value_or(client_history{})) {
-        if (each.line < first_line || line(each.line).node != client) continue;
-        const time_point ended = line(each.response_line).at;
-        own.push_back({std::move(each), ended});
-    }
-    return own;
+/// Whether the operation has failed in a way that a working server can cause. Without a model, any
+/// failure can be the server's answer.
+bool may_be_refusal(const printed_operation& each) {
+    return each.operation.outcome == response_kind::fail &&
+           (!each.is_modelled || is_refusable(each.operation));
 }
 
-/// Whether the operation has failed in a way that a working server can cause.
-bool may_be_refusal(const printed_operation& each) {
-    constexpr std::array<std::string_view, 6> refusable{"cas",     "dequeue", "pop",
-                                                        "acquire", "release", "transfer"};
-    return each.operation.outcome == response_kind::fail &&
-           std::ranges::count(refusable, each.operation.function) != 0;
+/// Whether a check can find lost data only if such an operation succeeds.
+bool is_needed_read(const printed_operation& each) {
+    return each.is_modelled && is_observation(each.operation);
 }
 
 bool has_received_data(const trace& log, node_id client, time_point since) {
@@ -79,7 +61,8 @@ bool has_succeeded(const printed_operation& each) {
 bool is_open(const printed_operation& each) { return each.operation.response_line == 0; }
 
 bool may_take_effect(const printed_operation& each) {
-    return each.operation.outcome == response_kind::unknown && is_update(each.operation);
+    return each.operation.outcome != response_kind::fail &&
+           (!each.is_modelled || is_update(each.operation));
 }
 
 class recovery {
@@ -141,6 +124,16 @@ class recovery {
     [[nodiscard]] bool is_checked(const program_assertion& assertion) const {
         return control_.has_property(assertions_property) ||
                control_.has_property(property_of_assertion(assertion.name));
+    }
+
+    /// The operations that the client began at or after this line.
+    [[nodiscard]] std::vector<printed_operation> operations_of(node_id client,
+                                                               std::size_t first_line) const {
+        std::vector<printed_operation> own = operations_under(cluster_.checks, trial_.trace());
+        std::erase_if(own, [&](const printed_operation& it) {
+            return it.client != client || it.operation.line < first_line;
+        });
+        return own;
     }
 
     /// Ends all faults, including held messages.
@@ -228,11 +221,10 @@ class recovery {
     /// Whether an operation has succeeded in the last tenth of the bound.
     [[nodiscard]] bool is_working(node_id client) {
         constexpr int parts = 10;
-        return std::ranges::any_of(operations_of(trial_.trace(), client, 1),
-                                   [&](const printed_operation& it) {
-                                       return it.operation.outcome == response_kind::ok &&
-                                              control_.now() - it.ended <= bound_ / parts;
-                                   });
+        return std::ranges::any_of(operations_of(client, 1), [&](const printed_operation& it) {
+            return it.operation.outcome == response_kind::ok &&
+                   control_.now() - it.ended <= bound_ / parts;
+        });
     }
 
     /// Names a client that is stuck, or else one that is still working.
@@ -250,8 +242,7 @@ class recovery {
         } else if (stuck == running.end()) {
             text += ", but its operations still succeed";
         }
-        if (waits.has_timeout &&
-            std::ranges::any_of(operations_of(trial_.trace(), client, 1), has_succeeded))
+        if (waits.has_timeout && std::ranges::any_of(operations_of(client, 1), has_succeeded))
             hint = "; if its workload is that long, raise `recovers`";
         if (running.size() > 1) {
             text += " (still running: " +
@@ -335,9 +326,14 @@ class recovery {
     }
 
     /// Clients report both an empty queue and a refused connection as a failure, so a failure
-    /// counts only if the client has had an answer.
+    /// counts only if the client has had an answer. Nothing makes up for a read that a check needs.
     [[nodiscard]] bool was_served(node_id client, std::size_t first_line, time_point since) const {
-        const auto operations = operations_of(trial_.trace(), client, first_line);
+        const auto operations = operations_of(client, first_line);
+        if (std::ranges::any_of(operations, is_needed_read)) {
+            return std::ranges::any_of(operations, [](const printed_operation& it) {
+                return is_needed_read(it) && has_succeeded(it);
+            });
+        }
         return operations.empty() || std::ranges::any_of(operations, has_succeeded) ||
                (std::ranges::any_of(operations, may_be_refusal) &&
                 has_received_data(trial_.trace(), client, since));
@@ -345,7 +341,7 @@ class recovery {
 
     /// Starts a final client again. Returns false if that would make the history unreadable.
     bool repeat(node_id client, std::size_t first_line) {
-        const auto operations = operations_of(trial_.trace(), client, first_line);
+        const auto operations = operations_of(client, first_line);
         // A checker could take the repetition of a failed update for the update itself.
         const bool has_effect = std::ranges::any_of(operations, may_take_effect);
         if (has_effect && std::ranges::any_of(operations, is_open)) {
@@ -360,13 +356,16 @@ class recovery {
     }
 
     void blame_final(node_id client, std::size_t first_line, std::size_t attempts) {
-        const client_operation last =
-            operations_of(trial_.trace(), client, first_line).back().operation;
-        (void)give_up(
-            client, {"final client is not served",
-                     "no operation of " + name_of(client) + " succeeded " + bound_text() + ", in " +
-                         counted(attempts, "run") + "; the last was " + to_text(last),
-                     trial_.is_disturbed()});
+        std::vector<printed_operation> operations = operations_of(client, first_line);
+        const bool is_partly_served = std::ranges::any_of(operations, has_succeeded);
+        if (is_partly_served) std::erase_if(operations, std::not_fn(is_needed_read));
+        PARTITA_ASSERT(!operations.empty());  // see was_served()
+        const client_operation& last = operations.back().operation;
+        (void)give_up(client, {"final client is not served",
+                               (is_partly_served ? "no read of " : "no operation of ") +
+                                   name_of(client) + " succeeded " + bound_text() + ", in " +
+                                   counted(attempts, "run") + "; the last was " + to_text(last),
+                               trial_.is_disturbed()});
     }
 
     live_trial& trial_;

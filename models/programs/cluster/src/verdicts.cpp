@@ -163,14 +163,22 @@ std::optional<violation> excuse_failure(const cluster_layout& cluster, const nam
                      *problem + (gap ? ". Before that, " + *gap : "")};
 }
 
-std::optional<violation> incomplete_trial(const evidence& facts, bool is_disturbed) {
+std::optional<violation> incomplete_trial(const cluster_layout& cluster, const evidence& facts,
+                                          bool is_disturbed) {
     if (const auto failure = recovery_failure_in(facts.trace)) {
         return violation{is_disturbed ? "bounds" : std::string(workload_property), failure->kind,
                          failure->explanation};
     }
     if (is_disturbed || facts.trace.notes<history_check>().empty()) return std::nullopt;
-    const client_history operations = printed_history(facts.trace).value_or(client_history{});
-    if (operations.empty() || std::ranges::any_of(operations, is_ok_update)) return std::nullopt;
+    client_history operations;
+    for (printed_operation& each : operations_under(cluster.checks, facts.trace)) {
+        // Without a model, any operation that succeeds can be an update.
+        if (each.is_modelled ? is_ok_update(each.operation)
+                             : each.operation.outcome == response_kind::ok)
+            return std::nullopt;
+        operations.push_back(std::move(each.operation));
+    }
+    if (operations.empty()) return std::nullopt;
     const auto text_of = [](const function_count& it) { return "(" + to_text(it) + ")"; };
     return violation{
         "bounds", "no update succeeded",

@@ -21,6 +21,7 @@ namespace partita::detail {
                                                       const trace&, const violation& failure);
 
 /// For application::incomplete: clients that did not finish, or no update that succeeded.
-[[nodiscard]] std::optional<violation> incomplete_trial(const evidence&, bool is_disturbed);
+[[nodiscard]] std::optional<violation> incomplete_trial(const cluster_layout&, const evidence&,
+                                                        bool is_disturbed);
 
 }  // namespace partita::detail

@@ -29,6 +29,13 @@ struct function_count {
 /// `false`) or that found a queue or stack empty.
 [[nodiscard]] bool is_ok_update(const client_operation&);
 
+/// Whether the built-in models learn the state from the operation: it only reads, or it is `drain`.
+[[nodiscard]] bool is_observation(const client_operation&);
+
+/// Whether a built-in model lets a working server refuse the operation, like a `cas` whose
+/// comparison is false.
+[[nodiscard]] bool is_refusable(const client_operation&);
+
 /// One entry per function, sorted by name. Leaves out the operations that check_from() assumed.
 [[nodiscard]] std::vector<function_count> count_operations(const client_history&);
 
