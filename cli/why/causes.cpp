@@ -260,18 +260,12 @@ std::string explanation_of(const timeline& run, const outcome& result) {
 std::vector<std::size_t> named_operations(const timeline& run, const outcome& result) {
     if (const citation cited = cited_operations(run, result); !cited.operations.empty())
         return {cited.operations.begin(), cited.operations.end()};
-    const std::string text = explanation_of(run, result);
-    std::map<std::size_t, std::size_t> by_offset;
     for (std::size_t index = 0; index < run.operations.size(); ++index) {
-        const std::string request = request_text(run.operations[index]);
-        for (const char* const end : {")", "'", "`", ",", " "})
-            by_offset[text.find(request + end)] = index;
+        // An operation that a program has printed has no command.
+        const client_operation& each = run.operations[index];
+        if (!each.command.empty() && each.invoked == result.citation.subject) return {index};
     }
-    std::vector<std::size_t> indices;
-    for (const auto& [offset, index] : by_offset) {
-        if (offset != text.npos) indices.push_back(index);
-    }
-    return indices;
+    return {};
 }
 
 void mark_causal_past(timeline& run, const outcome& result) {

@@ -14,8 +14,8 @@ namespace partita::cli {
 /// Returns the property's explanation without the values that could be taken for its own phrases.
 [[nodiscard]] std::string explanation_of(const timeline&, const outcome&);
 
-/// Returns the indices of the operations that the violation cites, in its order. If there are none,
-/// returns those whose command its text quotes.
+/// Returns the indices of the operations that the violation cites, in its order, or else that of
+/// citation::subject.
 [[nodiscard]] std::vector<std::size_t> named_operations(const timeline&, const outcome&);
 
 /// Sets `named`, `compared` and `past`. If the property holds, all events are `past`.

@@ -230,7 +230,10 @@ bool driver::apply_response(const open_command& open, std::optional<operation> r
     const response& answer = entry.response;
     if (definition.postcondition) {
         if (auto failure = definition.postcondition(state_, request, answer)) {
-            if (!output.violation) output.decided = entry.responded_position;
+            if (!output.violation) {
+                output.decided = entry.responded_position;
+                output.citation.subject = entry.invoked_position;
+            }
             set_verdict(verdict::violated,
                         {"postcondition of " + definition.name, std::move(failure->kind),
                          std::move(failure->explanation)});

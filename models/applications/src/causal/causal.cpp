@@ -293,8 +293,10 @@ std::optional<finding> delivers_acknowledged(const evidence& trial) {
             return log.value_of(id) == each.command.arguments[0];
         };
         if (std::ranges::any_of(log.delivered[sender], matches)) continue;
-        return finding{"acknowledged message lost",
-                       "'" + to_text(each.command) + "' was acknowledged, and never delivered"};
+        return finding{
+            .kind = "acknowledged message lost",
+            .explanation = "'" + to_text(each.command) + "' was acknowledged, and never delivered",
+            .citation = {.subject = each.invoked_position}};
     }
     return std::nullopt;
 }

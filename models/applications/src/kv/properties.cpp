@@ -56,10 +56,11 @@ class convergence {
             const auto replicas = live_owners(node, key);
             const object last = replicas.empty() ? object{} : objects_[replicas.front()][key];
             if (is_preserved(each, last) || may_be_lost(node, key)) continue;
-            return finding{
-                each.command.name == "delete" ? "deleted value is back" : "acknowledged write lost",
-                "'" + to_text(each.command) + "' was acknowledged, but " +
-                    describe_replicas(replicas, key)};
+            return finding{.kind = each.command.name == "delete" ? "deleted value is back"
+                                                                 : "acknowledged write lost",
+                           .explanation = "'" + to_text(each.command) + "' was acknowledged, but " +
+                                          describe_replicas(replicas, key),
+                           .citation = {.subject = each.invoked_position}};
         }
         return std::nullopt;
     }
@@ -199,9 +200,11 @@ std::optional<finding> reads_return_acknowledged(const evidence& trial) {
         if (each.command.name != "read" || each.response.kind != response_kind::ok) continue;
         const auto expected = expected_value(each, trial.history);
         if (!expected || each.response.value == *expected) continue;
-        return finding{std::string(kind_of_difference(each, trial.history)),
-                       "'" + to_text(each.command) + "' gave " + each.response.value + " where " +
-                           *expected + " was acknowledged last"};
+        return finding{.kind = std::string(kind_of_difference(each, trial.history)),
+                       .explanation = "'" + to_text(each.command) + "' gave " +
+                                      each.response.value + " where " + *expected +
+                                      " was acknowledged last",
+                       .citation = {.subject = each.invoked_position}};
     }
     return std::nullopt;
 }
@@ -211,8 +214,10 @@ std::optional<finding> available_when_partitioned(const evidence& trial) {
     for (const operation& each : trial.history) {
         if (each.command.name != "read" || each.response != response::unknown("timeout")) continue;
         if (!overlaps_partition(trial.trace, each)) continue;
-        return finding{"no quorum", "'" + to_text(each.command) +
-                                        "' timed out while the network was partitioned"};
+        return finding{.kind = "no quorum",
+                       .explanation = "'" + to_text(each.command) +
+                                      "' timed out while the network was partitioned",
+                       .citation = {.subject = each.invoked_position}};
     }
     return std::nullopt;
 }

@@ -69,9 +69,13 @@ std::optional<finding> check_log(const evidence& trial, node_id node,
         plain.background = false;
         const std::string text = "'" + to_text(plain) + "'";
         if (copies == 0 && each.response.kind == response_kind::ok)
-            return finding{"acknowledged write lost", node.name() + " has no " + text};
+            return finding{.kind = "acknowledged write lost",
+                           .explanation = node.name() + " has no " + text,
+                           .citation = {.subject = each.invoked_position}};
         if (copies > equal_writes(trial.history, each.command))
-            return finding{"write done twice", node.name() + " did " + text + " twice"};
+            return finding{.kind = "write done twice",
+                           .explanation = node.name() + " did " + text + " twice",
+                           .citation = {.subject = each.invoked_position}};
     }
     return std::nullopt;
 }

@@ -69,8 +69,10 @@ workload echo() {
         for (const operation& each : facts.history) {
             if (each.response.kind == response_kind::ok &&
                 each.response.value != json_quoted(each.command.arguments[0]))
-                return finding{"wrong echo",
-                               "'" + to_text(each.command) + "' returned " + each.response.value};
+                return finding{.kind = "wrong echo",
+                               .explanation = "'" + to_text(each.command) + "' returned " +
+                                              each.response.value,
+                               .citation = {.subject = each.invoked_position}};
         }
         return std::nullopt;
     };
