@@ -21,7 +21,7 @@ struct campaign_report {
     /// Of the campaign file, to which the paths in counterexamples are relative. Empty: this one.
     std::filesystem::path directory{};
 
-    /// Returns one new counterexample per signature and failure: fewest faults first, then lowest id.
+    /// Returns one new counterexample per signature and bug: fewest faults first, then lowest id.
     [[nodiscard]] std::vector<const counterexample*> news() const;
 };
 /// Returns 0 for no new failure, 1 for a new failure, 3 for nondeterminism, 4 if work remains.

@@ -90,7 +90,7 @@ void failure_reader::add(output_stream stream, std::string_view line, time_point
     stream_state& state = streams_.at(last_stream_);
     const report_splitter::report_sink sink = sink_of(last_stream_);
     // A report is printed in one go, so one whose end was not recognised must not take later lines.
-    if (now - state.last.at > fatal_age_max) state.splitter.close(sink);
+    if (now - state.last.time > fatal_age_max) state.splitter.close(sink);
     state.previous = std::exchange(state.last, last_);
     const bool is_reported = state.splitter.add(last_text_, sink);
     if (const auto& report = state.splitter.open_report()) update_watch(last_stream_, *report);
@@ -153,7 +153,7 @@ std::vector<std::string> failure_reader::last_words(std::uint64_t after_number) 
     }
     std::vector<std::string> texts;
     for (const auto& [number, line] : lines) {
-        if (lines.rbegin()->second->place.at - line->place.at <= message_time_max)
+        if (lines.rbegin()->second->place.time - line->place.time <= message_time_max)
             texts.push_back(line->text);
     }
     return texts;
@@ -172,7 +172,7 @@ program_failure failure_reader::blame_closed(time_point now, const crash_backtra
     std::uint64_t last_number = 0;
     bool has_fatal = false;
     for (const kept_error& each : errors_) {
-        if (each.weight == report_weight::fatal && now - each.end.at > fatal_age_max) continue;
+        if (each.weight == report_weight::fatal && now - each.end.time > fatal_age_max) continue;
         failure.errors.push_back(each.error);
         last_number = std::max(last_number, each.end.number);
         has_fatal = has_fatal || (each.weight != report_weight::test && !each.error.frames.empty());
@@ -182,7 +182,7 @@ program_failure failure_reader::blame_closed(time_point now, const crash_backtra
         // A program that aborts has usually said why. Other signals come without warning.
         if (failure.errors.empty() && crash->signal == "SIGABRT") failure.lines = last_words(0);
         if (!has_fatal) failure.errors.push_back(backtrace_error(crash->stack));
-    } else if (logged_end_.number > last_number && now - logged_end_.at <= logged_age_max &&
+    } else if (logged_end_.number > last_number && now - logged_end_.time <= logged_age_max &&
                last_.number - logged_end_.number <= lines_after_logged_max) {
         failure.errors.insert(failure.errors.end(), logged_.begin(), logged_.end());
         // It may have handled the exception, and then failed for the reason that these lines give.

@@ -30,7 +30,7 @@ class failure_reader {
    private:
     /// When something was printed, and how many lines of both streams had been by then.
     struct position {
-        time_point at{};
+        time_point time{};
         std::uint64_t number = 0;
     };
     struct kept_error {

@@ -22,8 +22,7 @@ class job_output {
 
     void add(output_stream, std::string_view bytes, time_point now, const line_sink&);
     void drop_incomplete_output() { incomplete_.front().clear(); }
-    /// Passes on incomplete lines, and describes the end. `crash` is the last one on the machine, and
-    /// may be null.
+    /// Passes on incomplete lines, and describes the end. `crash`: the machine's last one, or null.
     [[nodiscard]] program_end finish(const protocol::job_ended&, const crash_backtrace* crash,
                                      time_point now, const line_sink&);
     /// The failure of a process of the job that a signal has killed. Its description is empty, or

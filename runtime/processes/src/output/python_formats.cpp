@@ -180,8 +180,8 @@ std::optional<std::size_t> begins_pytest_summary(std::string_view line, const li
 error_list read_pytest_summary(report_lines report) {
     std::string name(before(after(report.front(), "::"), " - "));
     // The title of the test's report has `Class.method`.
-    for (auto at = name.find("::"); at < name.find('['); at = name.find("::"))
-        name.replace(at, 2, ".");
+    for (auto offset = name.find("::"); offset < name.find('['); offset = name.find("::"))
+        name.replace(offset, 2, ".");
     reported_error error = exception_in(after(report.front(), " - "));
     // Where it is cut depends on the length of its values.
     if (error.message.ends_with("...")) error.details = std::exchange(error.message, {});

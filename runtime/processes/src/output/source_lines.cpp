@@ -39,7 +39,7 @@ std::string first_bytes(const std::filesystem::path& file, std::size_t bytes_max
     return bytes;
 }
 
-/// A call whose arguments are on further lines is told from others by these.
+/// A call whose arguments are on further lines differs from other calls only in those.
 std::string statement_at(std::string_view source, std::uint32_t line) {
     constexpr std::size_t bytes_max = 400;
     for (std::uint32_t number = 1; number < line && !source.empty(); ++number)
