@@ -41,7 +41,7 @@ foreach(is_fixed 0 1)
 endforeach()
 partita_add_process_tests(
     entrances $<TARGET_FILE:partita_tickets_0> $<TARGET_FILE:partita_tickets_1>)
-foreach(name assertions certificates cluster debugger disks faults inputs network recovery
+foreach(name assertions certificates cluster debugger disks failures faults inputs network recovery
              regressions searches services sockets tested threads tree)
     partita_add_process_tests(${name})
 endforeach()

@@ -129,6 +129,22 @@ class FinalClients(RecoveryCase):
         self.assertEqual(self.report("run", file, *CRASH, code=1)["violation"]["property"],
                          "recovers")
 
+    def refusing(self, check: str, *answers: tuple[str, str]) -> str:
+        """The final client has an answer from the server, and reports these outcomes."""
+        write("final.jsonl", *(f'{{"process": 2, "type": "{it}", "f": "{name}", "value": 1}}'
+                               for name, outcome in answers for it in ("invoke", outcome)))
+        return self.store(0, "client: /usr/bin/python3 client.py 1 fail write", "recovers: 5s",
+                          "final: sh -c '/usr/bin/python3 client.py 2 fail x >&2; cat final.jsonl'",
+                          "check: " + check)
+
+    def test_without_a_model_a_refusal_of_any_name_is_an_answer(self) -> None:
+        for name in "transfer", "withdraw", "read":
+            self.report("run", self.refusing("run true", (name, "fail")), *CRASH)
+
+    def test_a_read_that_the_check_needs_must_succeed(self) -> None:
+        file = self.refusing("register", ("write", "ok"), ("read", "fail"))
+        self.assertIn("no read of", self.text("run", file, *CRASH, code=1))
+
     def test_an_open_update_is_not_repeated(self) -> None:
         self.assertIn("such as `info`",
                       self.text("run", self.checked(3, "none write"), *CRASH, code=4))

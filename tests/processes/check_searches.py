@@ -163,11 +163,11 @@ class SeveralBugs(SearchCase):
                          ["left", "right"])
         self.assertGreater(self.search(*options, code=0)["known_failures"], 1)
 
-    def test_only_the_last_line_of_a_program_tells_failures_apart(self) -> None:
+    def test_the_last_lines_in_no_known_format_tell_failures_apart(self) -> None:
         file = self.cluster("client: python3 fail.py", "node: sleep 1000")
         start = "the server cannot start, because it has found in its folder "
-        for lines, code in ([start + "a lock"], 1), (["starting", start + "a lock"], 0), \
-                ([start + "no log"], 1):
+        for lines, code in [([start + "a lock", "exit 1"], 1), ([start + "a lock", "exit 2"], 0),
+                            ([start + "no log", "exit 1"], 1)]:
             write("fail.py", f"import sys; sys.exit({chr(10).join(lines)!r})")
             self.search(file, "--trials=1", "--skip-known", code=code)
 
