@@ -79,7 +79,7 @@ class Identities(FailureCase):
     def store_without_identity(self) -> None:
         """Leaves a corpus as earlier releases wrote it."""
         entry = self.report("corpus", "show", self.search(self.file, 1)["counterexamples"][0])
-        self.partita("corpus", "export", "old")
+        self.partita("corpus", "export", "--out=old")
         pathlib.Path("partita.db").unlink()
         content = {it: entry[it] for it in ("application", "kind", "property", "schedule")}
         digest = hashlib.sha256(json.dumps(content, separators=(",", ":")).encode()).hexdigest()
@@ -99,7 +99,7 @@ class Identities(FailureCase):
 
     def test_an_export_keeps_the_identity(self) -> None:
         self.search(self.file, 1)
-        self.partita("corpus", "export", "saved")
+        self.partita("corpus", "export", "--out=saved")
         self.assertNotIn("differently", self.text("regress", "--from=saved", code=1))
         write("broken", "orders")
         self.assertIn("differently", self.text("regress", "--from=saved", code=1))
@@ -131,7 +131,7 @@ class Identities(FailureCase):
         write("pay.py", "import socket, time", "time.sleep(9)",
               "assert not socket.socket().connect_ex(('db', 7))", "assert False")
         file = self.cluster(f"node db: {PYTHON} server.py", f"client: {PYTHON} pay.py")
-        name = self.stored(write("kill.schedule", f"app processes file={file}", "fault kill db",
+        name = self.stored(write("kill.schedule", f"app processes cluster={file}", "fault kill db",
                                  "wait 20s"))
         self.assertIn("kill db", self.text("shrink", name, code=1))
 
