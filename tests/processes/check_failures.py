@@ -79,7 +79,7 @@ class Identities(FailureCase):
     def store_without_identity(self) -> None:
         """Leaves a corpus as earlier releases wrote it."""
         entry = self.report("corpus", "show", self.search(self.file, 1)["counterexamples"][0])
-        self.partita("corpus", "export", "--out=old")
+        self.partita("corpus", "export", "--all", "--out=old")
         pathlib.Path("partita.db").unlink()
         content = {it: entry[it] for it in ("application", "kind", "property", "schedule")}
         digest = hashlib.sha256(json.dumps(content, separators=(",", ":")).encode()).hexdigest()
@@ -99,7 +99,7 @@ class Identities(FailureCase):
 
     def test_an_export_keeps_the_identity(self) -> None:
         self.search(self.file, 1)
-        self.partita("corpus", "export", "--out=saved")
+        self.partita("corpus", "export", "--all", "--out=saved")
         self.assertNotIn("differently", self.text("regress", "--from=saved", code=1))
         write("broken", "orders")
         self.assertIn("differently", self.text("regress", "--from=saved", code=1))

@@ -191,12 +191,14 @@ bool same_identity(const failure_identity& left, const failure_identity& right) 
 std::string errors_text(const std::vector<reported_error>& errors) {
     constexpr std::size_t named_max = 3;
     constexpr std::size_t bytes_max = 600;
-    std::vector<std::string> texts;
-    for (std::size_t index = 0; index < std::min(errors.size(), named_max); ++index)
-        texts.push_back(without_controls(error_in_words(errors[index]), bytes_max));
-    if (errors.size() > named_max)
-        texts.push_back("and " + counted(errors.size() - named_max, "other error"));
-    return joined(texts, "; ");
+    std::string text;
+    for (std::size_t index = 0; index < std::min(errors.size(), named_max); ++index) {
+        // A backtrace is only the place of what precedes it.
+        if (index != 0) text += errors[index].format == backtrace_format ? " " : "; ";
+        text += without_controls(error_in_words(errors[index]), bytes_max);
+    }
+    if (errors.size() <= named_max) return text;
+    return text + "; and " + counted(errors.size() - named_max, "other error");
 }
 
 }  // namespace partita

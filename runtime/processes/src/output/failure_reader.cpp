@@ -50,11 +50,14 @@ bool speaks_of_failure(std::string_view text) {
         lower_case(text), {"error", "fail", "fatal", "panic", "assert", "exception", "expected"});
 }
 
+/// Templates, and in a static program the C library, are in the program's own file.
 bool is_native_library(const source_place& frame) {
-    return report_text::starts_with_any(frame.function, {"std::", "__gthread", "__gnu_cxx::"});
+    constexpr std::array aborting{"abort", "raise", "gsignal", "pthread_kill"};
+    return report_text::starts_with_any(frame.function, {"std::", "__"}) ||
+           std::ranges::count(aborting, frame.function) != 0;
 }
 
-/// Test runners name a failed test once in passing, and once with its errors.
+/// Test runners name a failed test once in passing, and once with its errors. Errors come first.
 void drop_summaries(error_list& errors) {
     const auto detail_of = [](const reported_error& it) {
         if (!it.frames.empty()) return 2;
@@ -67,6 +70,8 @@ void drop_summaries(error_list& errors) {
         const bool is_summary = detail_of(it) == 0 || it.format.ends_with(" summary");
         return !it.test.empty() && is_summary && detail_of(it) < best[it.test];
     });
+    std::stable_partition(errors.begin(), errors.end(),
+                          [&](const auto& it) { return detail_of(it) != 0; });
 }
 
 }  // namespace
