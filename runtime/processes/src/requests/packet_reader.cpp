@@ -5,8 +5,8 @@
 
 #include <partita/processes/process_actor.hpp>
 
-#include "network/packets.hpp"
 #include "connection_reader.hpp"
+#include "network/packets.hpp"
 
 namespace partita {
 namespace detail::requests {
@@ -19,6 +19,7 @@ class packet_reader final : public request_reader {
         const auto is = [&](const message_type& other) { return type.hash == other.hash; };
         const bool connects = is(message_type_of<wire::tcp_connect>);
         const bool closes = is(message_type_of<wire::tcp_close>);
+        last_connection_ = 0;
         wire::fields packet;
         if ((!connects && !closes && !carries_data(type)) || !partita::decode(payload, packet))
             return {};
@@ -28,17 +29,24 @@ class packet_reader final : public request_reader {
         const connection_key backward{destination, packet.to_port, source, packet.from_port};
         if (connects) {
             const auto old = connections_.find(forward);
-            if (old != connections_.end() && old->second.first == packet.sequence) return {};
-            connections_.erase(forward);
-            connections_.erase(backward);
-            connections_.try_emplace(forward, packet.to_port, packet.sequence);
+            if (old == connections_.end() || old->second.first != packet.sequence) {
+                connections_.erase(forward);
+                connections_.erase(backward);
+                connections_.try_emplace(forward, packet, ++connection_count_, keeps_texts_);
+            }
+            last_connection_ = connections_.at(forward).number;
             return {};
         }
         const side sender = connections_.contains(forward) ? side::client : side::server;
         const auto it = connections_.find(sender == side::client ? forward : backward);
-        if (it == connections_.end() || (!closes && packet.data.empty())) return {};
+        if (it == connections_.end()) return {};
+        last_connection_ = it->second.number;
+        if (!closes && packet.data.empty()) return {};
         return read_segment(it->second, sender, packet, counts);
     }
+
+    std::uint32_t last_connection() const override { return last_connection_; }
+    void omit_texts() override { keeps_texts_ = false; }
 
    private:
     /// The parts of a packet, kept for when TCP sends its bytes again.
@@ -52,21 +60,22 @@ class packet_reader final : public request_reader {
         std::deque<sent_packet> unacknowledged{};
     };
     struct connection {
-        connection(std::uint32_t port, std::uint64_t position) : reader(port), first(position) {}
+        connection(const wire::fields& opening, std::uint32_t ordinal, bool keeps_texts)
+            : reader(opening.to_port, keeps_texts), first(opening.sequence), number(ordinal) {}
 
         connection_reader reader;
         std::uint64_t first;  ///< of the client
+        std::uint32_t number;
         by_side<direction> directions;
     };
     /// The client and the server, each with its port.
     using connection_key = std::tuple<node_id, std::uint32_t, node_id, std::uint32_t>;
 
     /// A datagram is a connection of its own, which ends with it.
-    static std::vector<request_part> read_datagram(const wire::fields& packet,
-                                                   name_counts& counts) {
+    std::vector<request_part> read_datagram(const wire::fields& packet, name_counts& counts) const {
         constexpr std::uint32_t first_chosen_port = 32'768;
         const bool is_reply = packet.to_port >= first_chosen_port;
-        return connection_reader(is_reply ? packet.from_port : packet.to_port)
+        return connection_reader(is_reply ? packet.from_port : packet.to_port, keeps_texts_)
             .read(is_reply ? side::server : side::client, packet.data + '\n', counts);
     }
 
@@ -97,6 +106,9 @@ class packet_reader final : public request_reader {
 
     std::map<connection_key, connection> connections_;
     std::map<std::pair<node_id, node_id>, name_counts> counts_;
+    std::uint32_t connection_count_ = 0;
+    std::uint32_t last_connection_ = 0;
+    bool keeps_texts_ = true;
 };
 
 }  // namespace
