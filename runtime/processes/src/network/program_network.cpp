@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cassert>
 #include <cerrno>
 
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/context_access.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
+#include <partita/text/assert.hpp>
 
 #include "packets.hpp"
 
@@ -115,7 +115,7 @@ void program_network::change(context& self, const route& key, Change action) {
 }
 
 void program_network::apply(context& self, const protocol::record& record) {
-    assert(record.kind.subject == protocol::subject::network);
+    PARTITA_ASSERT(record.kind.subject == protocol::subject::network);
     begin(self);
     if (record.is<protocol::tcp_data>())
         return write(self, record.as<protocol::tcp_data>().route, record.data);
@@ -166,7 +166,7 @@ void program_network::apply_to_connection(context& self, const protocol::record&
         change(self, record.as<protocol::tcp_accepted>().route,
                [&](entry it) { leave_accept_queue(it); });
     } else {
-        assert(record.is<protocol::tcp_awaits_space>());
+        PARTITA_ASSERT(record.is<protocol::tcp_awaits_space>());
         change(self, record.as<protocol::tcp_awaits_space>().route,
                [](entry it) { it->second.awaits_space = true; });
     }
@@ -302,7 +302,7 @@ tcp::opening program_network::opening_for(const route& key, std::uint32_t receiv
 }
 
 program_network::entry program_network::add(const route& key, tcp::connection connection) {
-    assert(!endpoints_.contains(key));
+    PARTITA_ASSERT(!endpoints_.contains(key));
     const bool is_passive = connection.is_pending();
     endpoint fresh{
         .connection = std::move(connection), .serial = ++serials_, .is_passive = is_passive};

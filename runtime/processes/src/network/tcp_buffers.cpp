@@ -1,19 +1,20 @@
 #include "tcp_buffers.hpp"
 
 #include <algorithm>
-#include <cassert>
 #include <utility>
+
+#include <partita/text/assert.hpp>
 
 namespace partita::detail::tcp {
 
 void send_buffer::append(std::string_view bytes, bool is_cut) {
-    assert(!bytes.empty());
+    PARTITA_ASSERT(!bytes.empty());
     bytes_ += bytes;
     pieces_.push_back({end(), is_cut});
 }
 
 void send_buffer::discard_before(position limit) {
-    assert(start_ <= limit && limit <= end());
+    PARTITA_ASSERT(start_ <= limit && limit <= end());
     discarded_ += limit - std::exchange(start_, limit);
     while (!pieces_.empty() && pieces_.front().end <= limit) pieces_.pop_front();
     // Moving the rest costs no more than appending the discarded bytes did.
@@ -23,14 +24,14 @@ void send_buffer::discard_before(position limit) {
 }
 
 void send_buffer::discard_from(position limit) {
-    assert(start_ <= limit && limit <= end());
+    PARTITA_ASSERT(start_ <= limit && limit <= end());
     bytes_.resize(discarded_ + (limit - start_));
     while (!pieces_.empty() && pieces_.back().end >= limit) pieces_.pop_back();
     if (limit > start_) pieces_.push_back({limit, false});
 }
 
 std::uint64_t send_buffer::whole_pieces(position from, std::uint64_t bytes_max, bool joins) const {
-    assert(start_ <= from && from < end());
+    PARTITA_ASSERT(start_ <= from && from < end());
     std::uint64_t bytes = 0;
     auto it = std::ranges::upper_bound(pieces_, from, {}, &piece::end);
     for (; it != pieces_.end() && it->end - from <= bytes_max; ++it) {
@@ -48,7 +49,7 @@ position send_buffer::end_of_write(position limit) const {
 }
 
 std::string send_buffer::copy(position from, std::uint64_t bytes) const {
-    assert(start_ <= from && from + bytes <= end());
+    PARTITA_ASSERT(start_ <= from && from + bytes <= end());
     return bytes_.substr(discarded_ + (from - start_), bytes);
 }
 

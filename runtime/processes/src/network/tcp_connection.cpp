@@ -1,9 +1,10 @@
 #include "tcp_connection.hpp"
 
 #include <algorithm>
-#include <cassert>
 #include <cerrno>
 #include <utility>
+
+#include <partita/text/assert.hpp>
 
 namespace partita::detail::tcp {
 namespace {
@@ -29,7 +30,7 @@ constexpr duration join_time_max = 40ms;
 }  // namespace
 
 packet reset_for(const packet& stray) {
-    assert(stray.kind != packet_kind::reset);
+    PARTITA_ASSERT(stray.kind != packet_kind::reset);
     if (stray.kind == packet_kind::connect)
         return {.kind = packet_kind::reset, .acknowledged = stray.sequence + 1};
     return {.kind = packet_kind::reset, .sequence = stray.acknowledged};
@@ -51,7 +52,7 @@ connection::connection(const opening& start, time_point now)
 
 connection::connection(const opening& start, const packet& request, time_point now)
     : connection(start, now) {
-    assert(request.kind == packet_kind::connect);
+    PARTITA_ASSERT(request.kind == packet_kind::connect);
     is_active_ = false;
     answer(request);
 }
