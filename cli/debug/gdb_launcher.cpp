@@ -55,7 +55,7 @@ void gdb_launcher::start_gdb(const inspected_process& process) {
     std::vector<std::string> words{"gdb", "-q", "--directory", project_.string()};
     if (options_.is_batch) words.emplace_back("--batch");
     for (const std::string& each :
-         {std::string("set sysroot /"), "set solib-search-path " + libraries,
+         {"set sysroot " + process.root, "set solib-search-path " + libraries,
           std::string("set can-use-hw-watchpoints 0"), std::string("set remotetimeout 3600"),
           "target remote " + path_}) {
         // A line end in the name of a directory would begin another command.

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "machine/machine_files.hpp"
+
 struct Elf;
 
 namespace partita::detail {
@@ -23,9 +25,10 @@ class code_file {
         std::string name;  ///< one word, unique in the file; empty if it has no symbol
     };
 
-    /// Returns null unless the path is an x86-64 ELF file of this size. A file that a program has
-    /// written during the trial therefore has no places. Each file is read once per thread.
-    [[nodiscard]] static const code_file* open(const std::string& path, std::int64_t bytes);
+    /// Returns null unless the real file is an x86-64 ELF file of this size. So a file that a
+    /// program has written during the trial has no places. Each file is read once per thread.
+    [[nodiscard]] static const code_file* open(const machine_files&, const std::string& real_file,
+                                               std::int64_t bytes);
     code_file(const code_file&) = delete;
     code_file& operator=(const code_file&) = delete;
     ~code_file();
@@ -75,6 +78,7 @@ class code_file {
         bool is_code = false;
     };
 
+    /// `path` is the one on its machine.
     code_file(Elf*, const std::string& path);
     void read_segments();
     void read_sections();

@@ -19,7 +19,7 @@ namespace partita::detail {
 class program_threads {
    public:
     /// `sites` may be null. All arguments must outlive this.
-    program_threads(const program&, node_id, thread_site_port* sites);
+    program_threads(const program&, const machine_files&, node_id, thread_site_port* sites);
 
     /// Adds the records that tell the guest kernel what to watch, once that is known.
     void take_records(std::string& records);
@@ -49,6 +49,7 @@ class program_threads {
     [[nodiscard]] std::vector<stack_frame> take_stack();
 
     const program& program_;
+    const machine_files& machine_;
     node_id node_;
     thread_site_port* sites_;  // null once it has answered
     thread_site_port* watcher_ = nullptr;

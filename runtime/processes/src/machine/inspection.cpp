@@ -44,7 +44,7 @@ thread_stop stop_in(const protocol::record& next) {
             .status = static_cast<int>(stop.status)};
 }
 
-std::vector<inspected_process> list_processes(conversation& guest) {
+std::vector<inspected_process> list_processes(conversation& guest, const machine_files& files) {
     std::vector<inspected_process> all;
     guest.send(protocol::list_processes{});
     for (auto next = guest.receive(); !next.is<protocol::listing_ended>(); next = guest.receive()) {
@@ -55,7 +55,8 @@ std::vector<inspected_process> list_processes(conversation& guest) {
                            .job = job,
                            .name = take_text(next.data),
                            .executable = take_text(next.data),
-                           .auxiliary_vector = std::string(next.data)});
+                           .auxiliary_vector = std::string(next.data),
+                           .root = files.root()});
         } else if (next.is<protocol::memory_range>()) {
             const auto range = next.as<protocol::memory_range>();
             all.back().ranges.push_back({.start = static_cast<std::uint64_t>(range.start),

@@ -1,13 +1,11 @@
 #include "launch.hpp"
 
 #include <linux/seccomp.h>
-#include <pwd.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 
 #include <partita/runtime/progress.hpp>
@@ -47,10 +45,11 @@ bool is_assignment(const std::string& word) {
     return end != word.npos && end != 0 && word[end] == '=' && (word[0] < '0' || word[0] > '9');
 }
 
-launch launch_of(const program& target, const std::vector<std::string>& command) {
+launch launch_of(const program& target, const machine_files& files,
+                 const std::vector<std::string>& command) {
     launch start;
     const std::string directories =
-        target.search_path ? *target.search_path : directories_for({command}, target.directory);
+        target.search_path ? *target.search_path : directories_for({command}, files);
     const std::string messages(protocol::message_file);
     start.variables = {
         "PATH=" + directories + (directories.empty() ? "" : ":") + std::string(usual_search_path),
@@ -68,50 +67,36 @@ launch launch_of(const program& target, const std::vector<std::string>& command)
     return start;
 }
 
-result<std::string> find_executable(const program& target, const launch& start) {
+result<std::string> find_executable(const machine_files& files, const launch& start) {
     if (start.arguments.empty()) return fail(error_code::bad_input, "expected a program");
     const std::string& name = start.arguments.front();
     const bool is_path = name.find('/') != std::string::npos;
-    const fs::path directory = directory_of(target);
     std::istringstream folders(is_path ? ":" : start.search_path());
-    std::error_code ignored;
     for (std::string folder; std::getline(folders, folder, ':');) {
-        const fs::path file = directory / (fs::path(folder) / name);
-        if (!fs::is_regular_file(file, ignored)) continue;
-        if (access(file.c_str(), R_OK | X_OK) == 0) return (fs::path(folder) / name).string();
+        const fs::path file = fs::path(folder) / name;
+        if (!files.is_regular_file(file)) continue;
+        if (files.allows(file, R_OK | X_OK)) return file.string();
         if (is_path) return fail(error_code::bad_input, shown(name) + " is not executable");
     }
     return fail(error_code::not_found, "no program " + shown(name) + (is_path ? "" : " in PATH"));
 }
 
-struct account {
-    std::uint32_t user = 1000;
-    std::uint32_t group = 1000;
-};
-
-result<account> account_of(const std::string& name) {
-    if (name.empty() || name == "node") return account{};
+result<user_account> account_of(const machine_files& files, const std::string& name) {
+    constexpr user_account usual{.user = 1000, .group = 1000};
     const auto number = parse_number<std::uint32_t>(name, 0, INT32_MAX);
-    if (number == account{}.user) return account{};
-    passwd entry{};
-    passwd* match = nullptr;
-    std::string strings(1 << 14, '\0');
-    if (number) {
-        getpwuid_r(*number, &entry, strings.data(), strings.size(), &match);
-    } else {
-        getpwnam_r(name.c_str(), &entry, strings.data(), strings.size(), &match);
-    }
-    if (match != nullptr) return account{entry.pw_uid, entry.pw_gid};
-    if (number) return account{*number, *number};
+    if (name.empty() || name == "node" || number == usual.user) return usual;
+    if (const auto account = files.account_of(name)) return *account;
+    if (number) return user_account{*number, *number};
     return fail(error_code::not_found, "no user " + shown(name) + " on this machine");
 }
 
-result<void> check_format(const fs::path& directory, const std::string& executable,
+result<void> check_format(const machine_files& files, const std::string& executable,
                           const std::string& name) {
     constexpr std::size_t machine_offset = 18;
     constexpr char machine_x86_64 = 0x3e;
-    std::string start(256, '\0');
-    std::ifstream(directory / executable).read(start.data(), std::ssize(start));
+    constexpr std::size_t header_bytes = 256;  // as many as Linux reads
+    std::string start = files.first_bytes(executable, header_bytes);
+    start.resize(header_bytes);
     if (start.starts_with("\177ELF\2") && start[machine_offset] == machine_x86_64) return {};
     if (!start.starts_with("#!")) {
         return fail(error_code::bad_input,
@@ -119,7 +104,7 @@ result<void> check_format(const fs::path& directory, const std::string& executab
     }
     std::string interpreter;
     std::istringstream(start.substr(2, start.find_first_of("\n\0", 0, 2) - 2)) >> interpreter;
-    if (!interpreter.empty() && access((directory / interpreter).c_str(), X_OK) == 0) return {};
+    if (!interpreter.empty() && files.allows(interpreter, X_OK)) return {};
     return fail(error_code::not_found, shown(name) + ": no interpreter " + shown(interpreter));
 }
 
@@ -133,13 +118,23 @@ std::string users_search_path() {
     return value != nullptr ? value : "";
 }
 
-std::string directory_of(const program& target) {
+machine_files files_of(const program& target) {
     std::error_code ignored;
-    return fs::canonical(original_path(target.directory), ignored).string();
+    return machine_files(fs::canonical(original_path(target.directory), ignored));
 }
 
-std::string configuration_records(const program& target, node_id self, boot_mode mode) {
-    const auto owner = account_of(target.user);
+result<void> check_program_files(const program& target, const machine_files& files) {
+    if (const auto owner = account_of(files, target.user); !owner)
+        return tl::unexpected(owner.error());
+    const launch start = launch_of(target, files, target.command);
+    return find_executable(files, start).and_then([&](const std::string& executable) {
+        return check_format(files, executable, start.arguments.front());
+    });
+}
+
+std::string configuration_records(const program& target, const machine_files& files, node_id self,
+                                  boot_mode mode) {
+    const auto owner = account_of(files, target.user);
     if (!owner) cannot_simulate("no user: " + owner.error().message);
     std::string records;
     protocol::append_record(
@@ -154,16 +149,16 @@ std::string configuration_records(const program& target, node_id self, boot_mode
                             .hang_ms = static_cast<std::uint32_t>(program_hang_time.count()),
                             .memory_bytes_max = static_cast<std::int64_t>(target.memory_bytes_max),
                             .is_debugged = mode.is_debugged},
-        directory_of(target));
+        files.working_directory().native());
     for (const network_host& each : target.hosts)
         protocol::append_record(records, protocol::add_host{each.node == self}, each.name);
     return records;
 }
 
-std::string job_record(const program& target, const std::vector<std::string>& command, job_id job,
-                       bool is_program) {
-    const launch start = launch_of(target, command);
-    const auto executable = find_executable(target, start);
+std::string job_record(const program& target, const machine_files& files,
+                       const std::vector<std::string>& command, job_id job, bool is_program) {
+    const launch start = launch_of(target, files, command);
+    const auto executable = find_executable(files, start);
     if (!executable) cannot_simulate("no program: " + executable.error().message);
     std::string words = *executable + '\0';
     for (const auto* const list : {&start.arguments, &start.variables}) {
@@ -193,13 +188,7 @@ result<void> check_program(const program& target) {
     if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) == 0 || errno != EFAULT)
         return fail(error_code::unsupported,
                     "this system forbids seccomp filters, which unchanged programs need");
-    if (const auto owner = detail::account_of(target.user); !owner)
-        return tl::unexpected(owner.error());
-    const detail::launch start = detail::launch_of(target, target.command);
-    return detail::find_executable(target, start).and_then([&](const std::string& executable) {
-        return detail::check_format(detail::directory_of(target), executable,
-                                    start.arguments.front());
-    });
+    return detail::check_program_files(target, detail::files_of(target));
 }
 
 }  // namespace partita

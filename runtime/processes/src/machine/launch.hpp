@@ -5,6 +5,8 @@
 
 #include <partita/processes/process_actor.hpp>
 
+#include "machine_files.hpp"
+
 // What the guest kernel needs to know of this machine to start a command.
 namespace partita::detail {
 
@@ -13,8 +15,13 @@ inline constexpr std::string_view usual_search_path =
 
 /// The PATH of the user who runs Partita.
 [[nodiscard]] std::string users_search_path();
-/// The absolute working directory of a program on this machine.
-[[nodiscard]] std::string directory_of(const program&);
+/// The files of the program's machine. Only this function decides where a machine's root is.
+[[nodiscard]] machine_files files_of(const program&);
+/// See the public function of this name.
+[[nodiscard]] std::string directories_for(const std::vector<std::vector<std::string>>& commands,
+                                          const machine_files&);
+/// The part of check_program() that depends on the machine's files.
+[[nodiscard]] result<void> check_program_files(const program&, const machine_files&);
 
 /// See protocol::configure.
 struct boot_mode {
@@ -23,10 +30,12 @@ struct boot_mode {
 };
 
 /// Returns the `configure` record and those of the hosts.
-[[nodiscard]] std::string configuration_records(const program&, node_id self, boot_mode);
+[[nodiscard]] std::string configuration_records(const program&, const machine_files&, node_id self,
+                                                boot_mode);
 
 /// Returns the `start_job` record for a command of the program's node.
-[[nodiscard]] std::string job_record(const program&, const std::vector<std::string>& command,
-                                     job_id, bool is_program);
+[[nodiscard]] std::string job_record(const program&, const machine_files&,
+                                     const std::vector<std::string>& command, job_id,
+                                     bool is_program);
 
 }  // namespace partita::detail

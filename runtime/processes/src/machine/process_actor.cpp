@@ -67,7 +67,8 @@ class uptime_clock {
 /// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
 class process_actor::session final : public machine_port, public inspected_machine {
    public:
-    session(process_actor& owner, program target) : owner_(owner), program_(std::move(target)) {}
+    session(process_actor& owner, program target)
+        : owner_(owner), program_(std::move(target)), files_(detail::files_of(program_)) {}
     session(const session&) = delete;
     session& operator=(const session&) = delete;
     ~session() {
@@ -100,9 +101,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         network_.emplace(program_.hosts, mix_bits(seed_.random), is_killed);
         disk_.emplace(*volume, node_->real_clock(), program_,
                       std::string(protocol::working_directory), is_killed);
-        threads_.emplace(program_, self.node(), node_->thread_sites());
+        threads_.emplace(program_, files_, self.node(), node_->thread_sites());
         if (!program_.search_path)
-            program_.search_path = directories_for({program_.command}, program_.directory);
+            program_.search_path = detail::directories_for({program_.command}, files_);
         const trial_resources* const resources = node_->resources();
         if (resources == nullptr || resources->inspector == nullptr ||
             resources->inspector->inspected_node() != self.node())
@@ -237,7 +238,8 @@ class process_actor::session final : public machine_port, public inspected_machi
     [[nodiscard]] bool is_halted() const override { return !is_in_run_ || is_stopped_; }
 
     [[nodiscard]] std::vector<inspected_process> processes() override {
-        return process_ ? detail::list_processes(*process_) : std::vector<inspected_process>{};
+        return process_ ? detail::list_processes(*process_, files_)
+                        : std::vector<inspected_process>{};
     }
 
     // Not a request, because that would let the guest kernel run at another time than usual.
@@ -264,7 +266,7 @@ class process_actor::session final : public machine_port, public inspected_machi
             protocol::append_record(
                 requests_,
                 protocol::set_seed{mix_bits(seed_.random + *options.seed), seed_.listing});
-        requests_ += detail::job_record(program_, command, job, job == program_job_);
+        requests_ += detail::job_record(program_, files_, command, job, job == program_job_);
         if (!options.input) return;
         request_input(job, *options.input);
         protocol::append_record(requests_, protocol::job_input{job});
@@ -300,7 +302,7 @@ class process_actor::session final : public machine_port, public inspected_machi
                               node_->real_clock().now() == time_point{} && disk_->is_blank();
         process_.emplace(node_->resources() != nullptr ? node_->resources()->cache : nullptr);
         std::string setup = detail::configuration_records(
-                                program_, self.node(),
+                                program_, files_, self.node(),
                                 {.is_first = is_first, .is_debugged = inspector_ != nullptr}) +
                             first_stops_;
         if (is_first) {
@@ -433,7 +435,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         } else if (next.is<protocol::memory_exceeded>()) {
             self.note(memory_excess{std::string(next.data)});
         } else if (next.is<protocol::input_used>()) {
-            report_input(next.data);
+            if (files_.is_of_computer(std::string(next.data))) report_input(next.data);
         } else if (next.is<protocol::row_used>()) {
             self.note(row_use{std::string(next.data)});
         } else if (next.is<protocol::gap>()) {
@@ -456,7 +458,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         const detail::job_output& job = printing_ != nullptr ? *printing_ : silent;
         auto failure = std::make_shared<program_failure>(
             job.failure_of_child(child, threads_->last_crash(), node_->real_clock().now()));
-        detail::add_statements(*failure, program_);
+        detail::add_statements(*failure, files_);
         self.note(child);
         attach_failure(self, std::move(failure));
     }
@@ -494,7 +496,7 @@ class process_actor::session final : public machine_port, public inspected_machi
             printing_->finish(record, threads_->last_crash(), node_->real_clock().now(),
                               line_sink_of(self, record.job));
         printing_ = nullptr;
-        detail::add_statements(end.failure, program_);
+        detail::add_statements(end.failure, files_);
         workload_jobs_.erase(record.job);
         if (record.job == inspecting_job) return command_.on_end(end);
         if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
@@ -516,6 +518,7 @@ class process_actor::session final : public machine_port, public inspected_machi
 
     process_actor& owner_;
     program program_;
+    detail::machine_files files_;
     // These are set by boot().
     node* node_ = nullptr;
     std::optional<context> context_;  // for faults, which call from outside the actor's events

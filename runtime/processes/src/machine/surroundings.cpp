@@ -3,10 +3,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <set>
 #include <sstream>
+#include <tuple>
 
 #ifdef __x86_64__
 #include <cpuid.h>
@@ -20,7 +20,7 @@
 namespace partita {
 namespace {
 
-namespace files = std::filesystem;
+using detail::machine_files;
 
 std::vector<std::string> directories_in(std::string_view search_path) {
     std::vector<std::string> directories;
@@ -31,11 +31,10 @@ std::vector<std::string> directories_in(std::string_view search_path) {
 
 /// The first of the directories that has the program, or an empty text.
 std::string directory_with(const std::string& name, const std::vector<std::string>& directories,
-                           const files::path& start) {
-    std::error_code ignored;
+                           const machine_files& files) {
     const auto match = std::ranges::find_if(directories, [&](const std::string& it) {
-        const files::path file = start / it / name;
-        return access(file.c_str(), R_OK | X_OK) == 0 && files::is_regular_file(file, ignored);
+        const std::filesystem::path file = std::filesystem::path(it) / name;
+        return files.allows(file, R_OK | X_OK) && files.is_regular_file(file);
     });
     return match == directories.end() ? "" : match->empty() ? "." : *match;
 }
@@ -51,13 +50,9 @@ std::vector<std::string> shell_tokens(std::string text) {
 }
 
 /// The line `#!` of a script, and the rest too if it is for a shell.
-std::string commands_in_script(const files::path& file) {
+std::string commands_in_script(const std::filesystem::path& file, const machine_files& files) {
     constexpr std::size_t bytes_max = 64 << 10;
-    std::error_code ignored;
-    if (!files::is_regular_file(file, ignored)) return "";
-    std::string text(bytes_max, '\0');
-    text.resize(
-        static_cast<std::size_t>(std::ifstream(file).read(text.data(), std::ssize(text)).gcount()));
+    const std::string text = files.first_bytes(file, bytes_max);
     const std::string first_line = text.starts_with("#!") ? text.substr(0, text.find('\n')) : "";
     const auto is_shell = [](const std::string& it) { return it.ends_with("sh"); };
     return file.extension() == ".sh" || std::ranges::any_of(shell_tokens(first_line), is_shell)
@@ -67,7 +62,7 @@ std::string commands_in_script(const files::path& file) {
 
 /// Every word that may name a program: in the commands, and in the scripts that they name.
 std::set<std::string> possible_programs(const std::vector<std::vector<std::string>>& commands,
-                                        const files::path& start) {
+                                        const machine_files& files) {
     constexpr std::size_t words_max = 10'000;
     std::set<std::string> words;
     std::vector<std::string> texts;
@@ -77,7 +72,7 @@ std::set<std::string> possible_programs(const std::vector<std::vector<std::strin
         const std::vector<std::string> tokens = shell_tokens(std::move(texts.back()));
         texts.pop_back();
         for (const std::string& each : tokens) {
-            if (words.insert(each).second) texts.push_back(commands_in_script(start / each));
+            if (words.insert(each).second) texts.push_back(commands_in_script(each, files));
         }
     }
     std::erase_if(words, [](const std::string& it) { return it.find('/') != std::string::npos; });
@@ -85,16 +80,14 @@ std::set<std::string> possible_programs(const std::vector<std::vector<std::strin
 }
 
 std::string needed_directories(const std::vector<std::vector<std::string>>& commands,
-                               const files::path& start) {
+                               const machine_files& files) {
     const std::vector<std::string> usual = directories_in(detail::usual_search_path);
     std::vector<std::string> directories = directories_in(detail::users_search_path());
     std::set<std::string> needed;
-    std::error_code ignored;
-    for (const std::string& name : possible_programs(commands, start)) {
-        const std::string own = directory_with(name, directories, start);
-        const std::string fixed = directory_with(name, usual, start);
-        if (!own.empty() && (fixed.empty() || !files::equivalent(start / own, fixed, ignored)))
-            needed.insert(own);
+    for (const std::string& name : possible_programs(commands, files)) {
+        const std::string own = directory_with(name, directories, files);
+        const std::string fixed = directory_with(name, usual, files);
+        if (!own.empty() && (fixed.empty() || !files.are_same(own, fixed))) needed.insert(own);
     }
     std::ranges::replace(directories, std::string(), std::string("."));
     std::erase_if(directories, [&](const std::string& it) { return needed.erase(it) == 0; });
@@ -104,13 +97,20 @@ std::string needed_directories(const std::vector<std::vector<std::string>>& comm
 }  // namespace
 
 /// Each boot asks, and one process must always get the same answer.
+std::string detail::directories_for(const std::vector<std::vector<std::string>>& commands,
+                                    const machine_files& files) {
+    using question = std::tuple<std::vector<std::vector<std::string>>, std::string, std::string>;
+    static thread_local std::map<question, std::string> answers;
+    const auto [entry, is_new] =
+        answers.try_emplace({commands, files.root(), files.working_directory()});
+    if (is_new) entry->second = needed_directories(commands, files);
+    return entry->second;
+}
+
 std::string directories_for(const std::vector<std::vector<std::string>>& commands,
                             const std::string& working_directory) {
-    using question = std::pair<std::vector<std::vector<std::string>>, std::string>;
-    static thread_local std::map<question, std::string> answers;
-    const auto [entry, is_new] = answers.try_emplace({commands, working_directory});
-    if (is_new) entry->second = needed_directories(commands, original_path(working_directory));
-    return entry->second;
+    return detail::directories_for(
+        commands, detail::files_of({.command = {}, .directory = working_directory}));
 }
 
 std::string processor_features() {

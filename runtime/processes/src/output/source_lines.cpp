@@ -1,12 +1,9 @@
 #include "source_lines.hpp"
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
 #include <map>
 
 #include "../../protocol/machine_records.hpp"
-#include "machine/launch.hpp"
 #include "report_text.hpp"
 
 namespace partita::detail {
@@ -30,15 +27,6 @@ std::vector<std::string> source_paths_of(const source_place& frame) {
     return paths;
 }
 
-std::string first_bytes(const std::filesystem::path& file, std::size_t bytes_max) {
-    std::error_code ignored;
-    if (!std::filesystem::is_regular_file(file, ignored)) return {};
-    std::string bytes(bytes_max, '\0');
-    std::ifstream input(file);
-    bytes.resize(static_cast<std::size_t>(input.read(bytes.data(), std::ssize(bytes)).gcount()));
-    return bytes;
-}
-
 /// A call whose arguments are on further lines differs from other calls only in those.
 std::string statement_at(std::string_view source, std::uint32_t line) {
     constexpr std::size_t bytes_max = 400;
@@ -56,7 +44,7 @@ std::string statement_at(std::string_view source, std::uint32_t line) {
 
 }  // namespace
 
-void add_statements(program_failure& failure, const program& target) {
+void add_statements(program_failure& failure, const machine_files& files) {
     constexpr std::size_t source_bytes_max = 1 << 20;
     std::map<std::string, std::string> sources;  // by path
     for (reported_error& error : failure.errors) {
@@ -65,9 +53,7 @@ void add_statements(program_failure& failure, const program& target) {
             for (const std::string& path : source_paths_of(frame)) {
                 if (frame.line == 0 || !frame.statement.empty()) break;
                 const auto [source, is_new] = sources.try_emplace(path);
-                if (is_new)
-                    source->second = first_bytes(std::filesystem::path(directory_of(target)) / path,
-                                                 source_bytes_max);
+                if (is_new) source->second = files.first_bytes(path, source_bytes_max);
                 frame.statement = statement_at(source->second, frame.line);
             }
         }

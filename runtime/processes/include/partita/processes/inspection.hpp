@@ -47,6 +47,7 @@ struct inspected_process {
     std::string auxiliary_vector;
     std::vector<inspected_range> ranges{};
     std::vector<inspected_thread> threads{};
+    std::string root = "/";  ///< the directory of this computer that the process sees as `/`
 };
 
 struct stop_conditions {
