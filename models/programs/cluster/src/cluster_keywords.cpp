@@ -1,0 +1,280 @@
+#include "cluster_keywords.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include <partita/applications/program_nodes.hpp>
+#include <partita/sim/link_model.hpp>
+#include <partita/text/encoding.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/trials/kind_list.hpp>
+
+#include "layout_builder.hpp"
+#include "program_assertions.hpp"
+
+namespace partita::detail {
+namespace {
+
+auto bad_input(std::string message) { return fail(error_code::bad_input, std::move(message)); }
+
+auto bad_values(const cluster_line& line) {
+    return bad_input("found " + shown(shell_line(line.words)) + ", expected `" +
+                     line.keyword->usage() + "`");
+}
+
+/// Returns the name in `NAME=value`.
+result<std::string> assigned_name(const std::string& word) {
+    const std::string name(leading_variable(word));
+    if (!name.empty() && word.starts_with(name + "=")) return name;
+    return bad_input("found " + shown(word) + ", expected NAME=value");
+}
+
+// ---- defaults ----------------------------------------------------------------------------------
+
+result<void> apply_param(layout_builder& builder, const cluster_line& line) {
+    for (const std::string& each : line.words) {
+        const auto name = assigned_name(each);
+        if (!name) return tl::unexpected(name.error());
+        if (std::ranges::count(builder.defaults.parameters, *name, &parameter::name) != 0)
+            return bad_input("the parameter " + *name + " is declared twice");
+        builder.defaults.parameters.push_back(
+            {*name, each.substr(name->size() + 1), "declared in " + builder.path()});
+        builder.defaults.parameter_lines.push_back(line.number);
+    }
+    return {};
+}
+
+result<void> apply_children(layout_builder& builder, const cluster_line& line) {
+    if (line.words != word_list{"on"} && line.words != word_list{"off"}) return bad_values(line);
+    builder.defaults.children = line.words.front();
+    return {};
+}
+
+result<void> apply_recovers(layout_builder& builder, const cluster_line& line) {
+    builder.defaults.recovers = joined(line.words, " ");
+    return recovery_bound(builder.defaults.recovers).map([](duration) {});
+}
+
+result<void> apply_processors(layout_builder& builder, const cluster_line& line) {
+    builder.defaults.processors = joined(line.words, " ");
+    return check_processors(builder.defaults.processors);
+}
+
+// ---- machines ----------------------------------------------------------------------------------
+
+result<void> apply_faulty(layout_builder& builder, const cluster_line& line) {
+    for (const std::string& each : line.words) builder.mark_faulty(lower_case(each), line);
+    return {};
+}
+
+result<void> apply_node(layout_builder& builder, const cluster_line& line) {
+    return builder.add_host(host_role::server, line.name, line.words).map([&](cluster_host* it) {
+        builder.add_command(line, it->address.name, line.words);
+    });
+}
+
+/// Clients with one name share a machine.
+result<void> add_client(layout_builder& builder, const cluster_line& line, host_role role) {
+    cluster_host* host = builder.find(line.name);
+    if (host == nullptr || host->role == host_role::server || builder.is_faulty(line.name) ||
+        !host->tests.commands.empty()) {
+        const auto added = builder.add_host(role, line.name, line.words);
+        if (!added) return tl::unexpected(added.error());
+        host = *added;
+    } else {
+        host->is_group = true;
+        if (role == host_role::client) host->role = role;
+    }
+    builder.add_command(
+        line, host->address.name, line.words,
+        role == host_role::client ? &cluster_host::clients : &cluster_host::final_clients);
+    return {};
+}
+
+result<void> apply_client(layout_builder& builder, const cluster_line& line) {
+    return add_client(builder, line, host_role::client);
+}
+
+result<void> apply_final(layout_builder& builder, const cluster_line& line) {
+    return add_client(builder, line, host_role::final_client);
+}
+
+result<void> apply_template(layout_builder& builder, const cluster_line& line) {
+    if (builder.layout.template_host() != nullptr)
+        return bad_input("a second template: expected one");
+    if (line.words.size() != 1) return bad_values(line);
+    if (builder.is_faulty(line.name)) return bad_input("a template cannot be faulty");
+    auto tests = test_template::read(line.words[0], builder.directory());
+    if (!tests) return tl::unexpected(tests.error());
+    const std::string name = line.name.empty() ? builder.unless_taken("tests") : line.name;
+    return builder.add_host(host_role::client, name).map([&](cluster_host* host) {
+        host->is_group = builder.layout.has_setup = true;
+        host->tests = std::move(*tests);
+        for (const template_command& each : host->tests.commands)
+            builder.add_command(line, host->address.name, {each.path});
+    });
+}
+
+// ---- phases and checks -------------------------------------------------------------------------
+
+result<void> apply_setup(layout_builder& builder, const cluster_line& line) {
+    const result<std::string> host =
+        line.name.empty() ? builder.helper_host(host_role::setup, "setup") : line.name;
+    if (!host) return tl::unexpected(host.error());
+    builder.layout.has_setup = true;
+    builder.add_command(line, *host, line.words, &cluster_host::setup);
+    return {};
+}
+
+result<void> apply_ready(layout_builder& builder, const cluster_line& line) {
+    builder.layout.has_setup = true;
+    if (line.name.empty() && lower_case(shell_line(line.words)) == "announced") {
+        builder.layout.awaits_announcement = true;
+        return {};
+    }
+    const cluster_host* const host = builder.find(line.name);
+    if (line.name.empty() || (host != nullptr && host->role != host_role::server))
+        return bad_input(
+            "expected `ready NODE: COMMAND` with the name of a server, or `ready: announced`");
+    if (host == nullptr) return builder.fail_unknown_host(line.name);
+    builder.add_command(line, line.name, line.words, &cluster_host::probes);
+    return {};
+}
+
+result<void> apply_check_line(layout_builder& builder, const cluster_line& line) {
+    auto check = parse_check(line.words, [&](const std::string& name) -> result<node_id> {
+        const cluster_host* const host = builder.find(lower_case(name));
+        if (host == nullptr || host->role == host_role::server)
+            return bad_input("found " + shown(name) + ", expected the name of a client");
+        return host->address.node;
+    });
+    if (!check) return tl::unexpected(check.error());
+    if (!line.name.empty()) check->property = line.name;
+    if (check->property != "history" && property_of_assertion(line.name) != line.name)
+        return bad_input("found " + shown(line.name) + ", expected a name that no property has");
+    builder.layout.checks.push_back(*check);
+    if (check->checker != nullptr) return {};
+    return builder.helper_host(host_role::checker, "checker").map([&](const std::string& host) {
+        builder.add_command(line, host, check->command);
+    });
+}
+
+// ---- settings ----------------------------------------------------------------------------------
+
+result<void> apply_env(layout_builder& builder, const cluster_line& line) {
+    for (const std::string& each : line.words) {
+        const auto name = assigned_name(each);
+        if (!name) return tl::unexpected(name.error());
+        for (cluster_host& host : builder.hosts_of(line)) {
+            std::erase_if(host.program.environment,
+                          [&](const std::string& it) { return it.starts_with(*name + "="); });
+            host.program.environment.push_back(each);
+        }
+    }
+    return {};
+}
+
+result<void> apply_user(layout_builder& builder, const cluster_line& line) {
+    if (line.words.size() != 1 || line.words[0].empty()) return bad_values(line);
+    for (cluster_host& host : builder.hosts_of(line)) host.program.user = line.words[0];
+    // Checked before the commands, so that an unknown user is reported at its own line.
+    builder.layout.requirements.emplace_back(
+        line.number, program{.command = {"/bin/sh"}, .user = line.words[0]});
+    return {};
+}
+
+result<void> apply_forbid(layout_builder& builder, const cluster_line& line) {
+    return line_pattern::parse(joined(line.words, " ")).map([&](const line_pattern& it) {
+        for (cluster_host& host : builder.hosts_of(line)) host.forbidden_lines.push_back(it);
+    });
+}
+
+result<void> apply_memory(layout_builder& builder, const cluster_line& line) {
+    builder.layout.limits_memory = true;
+    return parse_byte_count("memory", joined(line.words, "")).map([&](std::uint64_t it) {
+        for (cluster_host& host : builder.hosts_of(line))
+            host.program.memory_bytes_max = std::min<std::uint64_t>(it, INT64_MAX);
+    });
+}
+
+/// Parses `KIND ... [, at most N [at once]]`. Commas count as blanks.
+result<declared_faults> faults_in(const word_list& line) {
+    std::string text = joined(line, " ");
+    std::ranges::replace(text, ',', ' ');
+    const word_list words = words_in(text);
+    if (words.empty()) return bad_input("expected faults, such as `kill crash, at most 1`");
+    const auto limit = std::ranges::find(words, "at");
+    const word_list kinds(words.begin(), limit);
+    application programs;
+    programs.runs_programs = true;
+    for (const std::string& each : kinds) {
+        fault_plan plan;
+        if (const auto status = allow_kinds(plan, each, programs); !status)
+            return bad_input(shown(each) + ": " + status.error().message);
+    }
+    declared_faults faults{joined(kinds, ","), std::nullopt};
+    if (limit == words.end()) return faults;
+    const word_list rest(limit, words.end());
+    const std::string number = rest.size() > 2 ? rest[2] : "";
+    const std::string phrase = joined(rest, " ");
+    faults.tolerance = parse_number<std::uint32_t>(number, 0, cluster_hosts_max);
+    if (faults.tolerance &&
+        (phrase == "at most " + number || phrase == "at most " + number + " at once"))
+        return faults;
+    return bad_input("found " + shown(phrase) + ", expected `at most N`, a number of nodes");
+}
+
+result<void> apply_faults(layout_builder& builder, const cluster_line& line) {
+    if (std::exchange(builder.has_faults, true))
+        return bad_input("a second `faults:`: expected one");
+    return faults_in(line.words).map([&](const declared_faults& it) {
+        builder.layout.faults = it;
+    });
+}
+
+// ---- the table ---------------------------------------------------------------------------------
+
+constexpr auto keyword_table = [] {
+    using enum value_syntax;
+    using enum keyword_stage;
+    constexpr bool named = true;
+    constexpr bool unnamed = false;
+    // clang-format off
+    return std::to_array<cluster_keyword>({
+        {"node",       named,   "COMMAND",                command,     machines, apply_node},
+        {"client",     named,   "COMMAND",                command,     machines, apply_client},
+        {"final",      named,   "COMMAND",                command,     machines, apply_final},
+        {"template",   named,   "DIRECTORY",              words,       machines, apply_template},
+        {"faulty",     unnamed, "NAME ...",               words,       roles,    apply_faulty},
+        {"setup",      named,   "COMMAND",                command,     phases,   apply_setup},
+        {"ready",      named,   "COMMAND",                command,     phases,   apply_ready},
+        {"check",      named,   "MODEL [CONSISTENCY]",    words,       checks,   apply_check_line},
+        {"env",        named,   "VARIABLE=value ...",     assignments, settings, apply_env},
+        {"user",       named,   "USER",                   words,       settings, apply_user},
+        {"forbid",     named,   "PATTERN",                pattern,     settings, apply_forbid},
+        {"memory",     named,   "SIZE",                   words,       settings, apply_memory},
+        {"faults",     unnamed, "KIND ... [, at most N]", words,       settings, apply_faults},
+        {"param",      unnamed, "PARAMETER=value ...",    assignments, defaults, apply_param},
+        {"recovers",   unnamed, "DURATION",               words,       defaults, apply_recovers},
+        {"processors", unnamed, "N",                      words,       defaults, apply_processors},
+        {"children",   unnamed, "on|off",                 words,       defaults, apply_children},
+    });
+    // clang-format on
+}();
+
+}  // namespace
+
+std::string cluster_keyword::usage() const {
+    return std::string(word) + (takes_name ? " [NAME]: " : ": ") + std::string(values);
+}
+
+std::span<const cluster_keyword> cluster_keywords() { return keyword_table; }
+
+const cluster_keyword* find_keyword(std::string_view word) {
+    const auto* const row = std::ranges::find(keyword_table, word, &cluster_keyword::word);
+    return row == keyword_table.end() ? nullptr : row;
+}
+
+}  // namespace partita::detail

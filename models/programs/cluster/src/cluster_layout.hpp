@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <partita/processes/process_actor.hpp>
+#include <partita/trials/application.hpp>
+
+#include "cluster_checks.hpp"
+#include "line_pattern.hpp"
+#include "test_template.hpp"
+
+/// What a cluster file describes; see docs/cluster-files.md.
+namespace partita::detail {
+
+inline constexpr std::size_t cluster_hosts_max = 254;
+
+inline constexpr std::string_view usual_recovery_bound = "10m";
+/// The bound for a value of the parameter `recovers`. `off` has the usual one.
+[[nodiscard]] result<duration> recovery_bound(const std::string& value);
+
+using word_list = std::vector<std::string>;
+
+/// `setup` is the machine that runs the `setup:` lines. `checker` runs the user's own checkers.
+/// Neither has a program.
+enum class host_role { server, client, final_client, setup, checker };
+
+/// One machine.
+struct cluster_host {
+    host_role role = host_role::server;
+    network_host address;
+    partita::program program;
+    std::vector<word_list> setup{};   ///< run in order, before the program first starts
+    std::vector<word_list> probes{};  ///< all must succeed before the server is ready
+    bool is_faulty = false;           ///< a client that is a node like the servers
+    std::vector<line_pattern> forbidden_lines{};
+    // A machine of several clients, or of a template, runs them as jobs in place of `program`.
+    bool is_group = false;
+    std::vector<word_list> clients{};
+    std::vector<word_list> final_clients{};
+    test_template tests{};
+
+    [[nodiscard]] bool has_final_clients() const {
+        return role == host_role::final_client || !final_clients.empty() || tests.has_last();
+    }
+};
+
+/// The system that a cluster file describes, with its parameters filled in.
+struct cluster_layout {
+    std::vector<cluster_host> hosts;  ///< in the order of their addresses
+    std::vector<cluster_check> checks;
+    declared_faults faults;
+    bool has_setup = false;            ///< the file has a `setup`, `ready` or `template` line
+    bool awaits_announcement = false;  ///< `ready: announced`
+    bool limits_memory = false;
+    std::string search_path;  ///< see program::search_path
+    /// Every command and user of the file, with the number of its line.
+    std::vector<std::pair<std::size_t, program>> requirements;
+
+    [[nodiscard]] std::vector<node_id> nodes_with(host_role) const;
+    [[nodiscard]] std::vector<node_id> final_nodes() const;
+    /// The machine of the `template` line, or null.
+    [[nodiscard]] const cluster_host* template_host() const;
+    /// The servers and the faulty clients.
+    [[nodiscard]] std::size_t node_count() const;
+};
+
+/// The parameters that a cluster file declares, and its defaults for those of every cluster.
+struct cluster_defaults {
+    std::vector<parameter> parameters;
+    std::vector<std::size_t> parameter_lines;  ///< the line of each parameter
+    std::string children = "on";
+    std::string recovers{usual_recovery_bound};
+    std::string processors = "auto";
+};
+
+}  // namespace partita::detail

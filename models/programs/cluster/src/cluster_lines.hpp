@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <partita/text/result.hpp>
+
+/// The syntax that all lines of a cluster file share: `KEYWORD [NAME]: WORDS`.
+namespace partita::detail {
+
+struct cluster_keyword;
+
+struct cluster_line {
+    std::size_t number = 0;
+    const cluster_keyword* keyword = nullptr;  ///< a row of the table
+    std::string name{};                        ///< in lower case; may be empty
+    std::vector<std::string> words{};          ///< at least one
+};
+
+/// Returns the lines after `app processes`, each in the form that its row allows.
+[[nodiscard]] result<std::vector<cluster_line>> read_cluster_lines(std::string_view text,
+                                                                   const std::string& path);
+
+/// `PATH:LINE: message`, or only the message if there is no file.
+[[nodiscard]] tl::unexpected<error> fail_at_line(const std::string& path, std::size_t line,
+                                                 const std::string& message);
+
+/// The name of a variable or parameter with which the text begins. May be empty.
+[[nodiscard]] std::string_view leading_variable(std::string_view text);
+
+/// Replaces each `${NAME}` that has a value. Does not look into the values.
+[[nodiscard]] std::string substituted(std::string_view word,
+                                      const std::map<std::string, std::string>& values);
+
+}  // namespace partita::detail

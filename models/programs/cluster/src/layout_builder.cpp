@@ -1,0 +1,162 @@
+#include "layout_builder.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <tuple>
+#include <utility>
+
+#include <partita/text/assert.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+
+#include "cluster_keywords.hpp"
+
+namespace partita::detail {
+namespace {
+
+bool is_host_name(const std::string& name) {
+    constexpr std::size_t name_bytes_max = 63;
+    return name.size() <= name_bytes_max && name != "localhost" && name[0] >= 'a' &&
+           name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos;
+}
+
+bool is_setting_of_one_host(const cluster_line& line) {
+    return line.keyword->stage == keyword_stage::settings && !line.name.empty();
+}
+
+result<void> apply_line(layout_builder& builder, const cluster_line& line) {
+    PARTITA_ASSERT(!line.words.empty() && (line.keyword->takes_name || line.name.empty()));
+    const result<void> status = is_setting_of_one_host(line) && builder.find(line.name) == nullptr
+                                    ? builder.fail_unknown_host(line.name)
+                                    : line.keyword->apply(builder, line);
+    if (status) return {};
+    return fail_at_line(builder.path(), line.number, status.error().message);
+}
+
+}  // namespace
+
+result<cluster_defaults> build_defaults(const std::vector<cluster_line>& lines,
+                                        const std::string& path) {
+    layout_builder builder(path);
+    for (const cluster_line& each : lines) {
+        if (each.keyword->stage != keyword_stage::defaults) continue;
+        if (auto status = apply_line(builder, each); !status) return tl::unexpected(status.error());
+    }
+    return std::move(builder.defaults);
+}
+
+result<cluster_layout> build_layout(std::vector<cluster_line> lines, const std::string& path) {
+    std::ranges::sort(lines, {}, [](const cluster_line& it) {
+        return std::tuple(it.keyword->stage, is_setting_of_one_host(it), it.number);
+    });
+    layout_builder builder(path);
+    for (const cluster_line& each : lines) {
+        if (each.keyword->stage == keyword_stage::defaults) continue;
+        if (auto status = apply_line(builder, each); !status) return tl::unexpected(status.error());
+    }
+    return std::move(builder).finish();
+}
+
+std::string layout_builder::directory() const {
+    return std::filesystem::path(path_).parent_path() / ".";
+}
+
+result<cluster_host*> layout_builder::add_host(host_role role, const std::string& name,
+                                               const word_list& command) {
+    if (layout.hosts.size() == cluster_hosts_max)
+        return fail(error_code::bad_input, "more than " + counted(cluster_hosts_max, "program"));
+    const std::size_t servers = layout.nodes_with(host_role::server).size();
+    const std::size_t outsiders = layout.hosts.size() - layout.node_count();
+    const node_id id(role == host_role::server ? "n" + std::to_string(servers + 1)
+                                               : "c" + std::to_string(outsiders + 1));
+    const std::string host_name = name.empty() ? id.name() : name;
+    if (!is_host_name(host_name)) {
+        return fail(error_code::bad_input,
+                    "found " + shown(host_name) + ", expected a host name such as db-1");
+    }
+    if (find(host_name) != nullptr)
+        return fail(error_code::bad_input, "the name " + host_name + " is used twice");
+    layout.hosts.push_back({role, {host_name, id}, {command, directory()}});
+    cluster_host& host = layout.hosts.back();
+    host.is_faulty = role == host_role::client && is_faulty(name);
+    host.program.restarts = !host.is_faulty;
+    // Faulty clients are numbered after all servers, including this one.
+    std::size_t nodes = layout.nodes_with(host_role::server).size();
+    for (cluster_host& each : layout.hosts) {
+        if (each.is_faulty) each.address.node = node_id("n" + std::to_string(++nodes));
+    }
+    return &host;
+}
+
+result<std::string> layout_builder::helper_host(host_role role, const std::string& usual_name) {
+    const auto host = std::ranges::find(layout.hosts, role, &cluster_host::role);
+    if (host != layout.hosts.end()) return host->address.name;
+    return add_host(role, unless_taken(usual_name)).map([](const cluster_host* it) {
+        return it->address.name;
+    });
+}
+
+std::string layout_builder::unless_taken(const std::string& name) {
+    return find(name) == nullptr ? name : "";
+}
+
+cluster_host* layout_builder::find(const std::string& name) {
+    const auto host = std::ranges::find_if(
+        layout.hosts, [&](const cluster_host& it) { return it.address.name == name; });
+    return host == layout.hosts.end() ? nullptr : &*host;
+}
+
+std::span<cluster_host> layout_builder::hosts_of(const cluster_line& line) {
+    if (line.name.empty()) return layout.hosts;
+    cluster_host* const host = find(line.name);
+    PARTITA_ASSERT(host != nullptr);
+    return {host, 1};
+}
+
+tl::unexpected<error> layout_builder::fail_unknown_host(const std::string& name) const {
+    word_list names;
+    for (const cluster_host& each : layout.hosts) names.push_back(each.address.name);
+    return fail_unknown("unknown host " + shown(name), names);
+}
+
+void layout_builder::mark_faulty(const std::string& name, const cluster_line& line) {
+    faulty_.emplace(name, line.number);
+}
+
+void layout_builder::add_command(const cluster_line& line, const std::string& host,
+                                 word_list command, command_list list) {
+    commands_.push_back(
+        {.line = line.number, .host = host, .words = std::move(command), .list = list});
+}
+
+result<cluster_layout> layout_builder::finish() && {
+    for (const auto& [name, line] : faulty_) {
+        if (const cluster_host* const host = find(name); host == nullptr || !host->is_faulty) {
+            return fail_at_line(
+                path_, line,
+                "found " + shown(name) + ", expected the NAME of a line `client NAME: COMMAND`");
+        }
+    }
+    std::ranges::stable_sort(commands_, {}, &host_command::line);
+    for (const host_command& each : commands_) {
+        cluster_host* const host = find(each.host);
+        if (host == nullptr)
+            return fail_at_line(path_, each.line, fail_unknown_host(each.host).value().message);
+        if (each.list != nullptr) (host->*each.list).push_back(each.words);
+        layout.requirements.emplace_back(each.line, host->program).second.command = each.words;
+    }
+    std::vector<word_list> commands;
+    commands.reserve(layout.requirements.size());
+    for (const auto& [line, target] : layout.requirements) commands.push_back(target.command);
+    layout.search_path = directories_for(commands, directory());
+    for (cluster_host& host : layout.hosts) {
+        // The only client of a machine is its program, and not a job.
+        if (!host.is_group) host.clients = host.final_clients = {};
+        host.program.search_path = layout.search_path;
+        for (const cluster_host& each : layout.hosts) host.program.hosts.push_back(each.address);
+    }
+    return std::move(layout);
+}
+
+}  // namespace partita::detail
