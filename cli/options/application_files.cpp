@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/terminal.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 
@@ -55,9 +56,12 @@ result<const application*> remember_loaded(const session& invocation, const appl
     });
 }
 
-const application* loaded_before(const session& invocation, const std::string& path) {
+const application* loaded_before(const session& invocation, const std::string& path,
+                                 bool tolerates_mistakes = false) {
     const auto entry = invocation.loaded.find(absolute_file(path));
-    return entry == invocation.loaded.end() ? nullptr : entry->second.get();
+    if (entry == invocation.loaded.end()) return nullptr;
+    const application* const app = entry->second.get();
+    return !tolerates_mistakes && app->file && app->file->tolerates_mistakes ? nullptr : app;
 }
 
 }  // namespace
@@ -68,6 +72,26 @@ result<const application*> load_application(const session& invocation, const app
     return description_in(path).and_then([&](const std::string& text) {
         return remember_loaded(invocation, blank, {path, text});
     });
+}
+
+result<const application*> load_with_mistakes(const session& invocation, const application& blank,
+                                              const std::string& path) {
+    if (const application* const app = loaded_before(invocation, path, true)) return app;
+    const auto text = description_in(path);
+    if (!text) return tl::unexpected(text.error());
+    auto strict = remember_loaded(invocation, blank, {path, *text});
+    if (strict) return strict;
+    auto app = remember_loaded(invocation, blank,
+                               {.path = path, .text = *text, .tolerates_mistakes = true});
+    if (app) {
+        complain("warning: " + strict.error().message +
+                 ". A stored counterexample still runs with the line as it is");
+    }
+    return app;
+}
+
+bool has_description(const std::string& path, const std::string& text) {
+    return description_in(path) == text;
 }
 
 const application* application_in_file(const session& invocation, const std::string& target) {

@@ -12,6 +12,15 @@ namespace partita::cli {
 [[nodiscard]] result<const application*> load_application(const session&, const application& blank,
                                                           const std::string& path);
 
+/// The same for a stored counterexample, which an earlier release may have found with a line that
+/// is now refused as a mistake. Reads such a line as that release did, and prints a warning.
+[[nodiscard]] result<const application*> load_with_mistakes(const session&,
+                                                            const application& blank,
+                                                            const std::string& path);
+
+/// Whether the file can be read and has this text.
+[[nodiscard]] bool has_description(const std::string& path, const std::string& text);
+
 /// Returns the application that `target` describes, or null if it is not such a file. Throws
 /// failure if the description is invalid.
 [[nodiscard]] const application* application_in_file(const session&, const std::string& target);

@@ -83,17 +83,14 @@ const std::string* stored_text(const stored_schedule& read, const application& a
 
 /// Looks next to the schedule first, and then in the working directory. Of two files, a
 /// counterexample takes the one with the stored text.
-std::string locate_file(const session& invocation, const stored_schedule& read,
-                        const application& blank, const std::string& path) {
+std::string locate_file(const stored_schedule& read, const application& blank,
+                        const std::string& path) {
     const std::string near = path_within(read.directory, path);
     if (!is_file(path)) return near;
     if (!is_file(near)) return path;
     const std::string* const text = stored_text(read, blank);
-    const auto matches = [&](const std::string& candidate) {
-        const auto app = load_application(invocation, blank, candidate);
-        return app && (*app)->file->text == *text;
-    };
-    return text != nullptr && !matches(near) && matches(path) ? path : near;
+    return text != nullptr && !has_description(near, *text) && has_description(path, *text) ? path
+                                                                                            : near;
 }
 
 result<const application*> load_for(const session& invocation, stored_schedule& read,
@@ -105,7 +102,7 @@ result<const application*> load_for(const session& invocation, stored_schedule& 
         parameters.erase("nodes");
         parameters[key] = *file;
     } else if (parameters.contains(key)) {
-        parameters[key] = locate_file(invocation, read, blank, parameters[key]);
+        parameters[key] = locate_file(read, blank, parameters[key]);
     } else if (is_file(read.name) && load_application(invocation, blank, read.name)) {
         // It is that file itself, and stands for a trial without faults.
         parameters = {{key, read.name}};
@@ -122,7 +119,8 @@ result<const application*> load_for(const session& invocation, stored_schedule& 
         "; the counterexample has the stored text in its lines `# input " + key + "`";
     if (text != nullptr && !is_file(parameters[key]))
         return fail(error_code::not_found, subject + " is missing" + hint);
-    const auto app = load_application(invocation, blank, parameters[key]);
+    const auto app = read.finding ? load_with_mistakes(invocation, blank, parameters[key])
+                                  : load_application(invocation, blank, parameters[key]);
     if (app && text != nullptr && *text != (*app)->file->text)
         read.notices.push_back(subject + " has changed" + hint);
     return app;

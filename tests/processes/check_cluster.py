@@ -32,6 +32,29 @@ class Input(ClusterCase):
                 text = self.partita("run", self.cluster("node a: cat", line), code=2)
                 self.assertRegex(text, r"^partita: .*a.cluster:3: .*\n\Z")
 
+    def test_a_line_that_would_switch_a_check_off_gets_its_right_spelling(self) -> None:
+        for wrong, right in [("client: true && false", "sh -c 'true && false'"),
+                             ('forbid: "ERROR"', "forbid: ERROR"),
+                             ("forbid: ERROR # never", "forbid: ERROR")]:
+            text = self.partita("run", self.cluster("node: cat", wrong), code=2)
+            self.assertRegex(text, rf"^partita: a.cluster:3: .*write `{right}`.*\n\Z")
+
+    def test_an_operator_after_two_hyphens_is_an_argument(self) -> None:
+        self.partita("run", "--", "find", "server.py", "-exec", "test", "&&", ";")
+
+    def test_a_counterexample_with_such_a_line_replays_with_a_warning(self) -> None:
+        file = self.cluster("node: cat", "client: test a '&&' b")
+        self.partita("explore", file, "--trials=1", code=1)
+        self.partita("corpus", "export", "--all", "--out=found")
+        found = str(next(pathlib.Path("found").iterdir()))
+        # Without the quotes, the program has the same arguments as it had with them.
+        self.cluster("node: cat", "client: test a && b")
+        self.partita("run", file, code=2)
+        for words in (["replay", found], ["why", found], ["regress"], ["regress", "--from=found"]):
+            text = self.partita(*words, code=1)
+            self.assertEqual(text.count("a.cluster:3: found"), 1, text)
+            self.assertIn("warning: ", text)
+
     def test_a_schedule_without_its_cluster_file_gets_a_hint(self) -> None:
         self.assertIn("cluster=FILE", self.text("run", self.cluster("sleep 1"), code=2))
 

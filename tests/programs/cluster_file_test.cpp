@@ -17,6 +17,7 @@ using detail::cluster_host;
 using detail::cluster_keyword;
 using detail::cluster_layout;
 using detail::word_list;
+using testing::AllOf;
 using testing::HasSubstr;
 using testing::StartsWith;
 
@@ -103,6 +104,84 @@ TEST(cluster_file, names_the_line_of_an_error_in_any_stage) {
     for (const char* const line : {"param seed=2", "faulty: db", "client db: x", "setup other: x",
                                    "ready other: x", "check: nothing", "user other: root"})
         EXPECT_THAT(refusal(line), StartsWith("f:3: ")) << line;
+}
+
+// ---- mistakes ----
+
+TEST(cluster_mistakes, include_a_shell_operator_in_any_command) {
+    for (const std::string label :
+         {"node:", "client a:", "final:", "setup:", "setup db:", "ready db:", "check: run"}) {
+        for (const std::string command :
+             {"a && b", "a||b", "a | b", "a; b", "a &", "a >out", "a >> b", "a <b", "a 2>&1",
+              "a $(b)", "a `b`", "A=$(b) a"}) {
+            EXPECT_THAT(refusal(label + " " + command),
+                        AllOf(StartsWith("f:3: "), HasSubstr("`sh -c '" + command + "'`")));
+        }
+    }
+}
+
+TEST(cluster_mistakes, give_a_spelling_that_keeps_the_quotes_of_the_command) {
+    EXPECT_THAT(refusal("client: a 'b c'>\"d\" \\\n e\\ f # g"),
+                HasSubstr(R"(`sh -c 'a '\''b c'\''>"d" e\ f'`)"));
+}
+
+TEST(cluster_mistakes, do_not_include_what_is_quoted_or_no_command) {
+    EXPECT_EQ(layout_of({R"x(node: a ';' "&&" \| b'>'c "$(d)" $'('e \` $HOME # f && g)x"})
+                  .hosts.at(0)
+                  .program.command,
+              (word_list{"a", ";", "&&", "|", "b>c", "$(d)", "$(e", "`", "$HOME"}));
+    for (const char* const line :
+         {"env URL=x?a=1&b=2", "param A=$(b)", "check: register initial=a|b"})
+        EXPECT_EQ(refusal(line), "read");
+}
+
+TEST(cluster_mistakes, include_quotes_and_comments_in_a_pattern) {
+    for (const std::string pattern :
+         {R"("ERROR")", "ERROR # never", "ERROR\t#never", "ERROR #", "'ERROR' # never",
+          "'ERROR' #1", "'ERROR' # or 'x'", R"("ERROR" # never)", "\u201cERROR\u201d"}) {
+        EXPECT_THAT(refusal("forbid db: " + pattern),
+                    AllOf(StartsWith("f:3: "), HasSubstr("write `forbid db: ERROR`")))
+            << pattern;
+    }
+    for (const std::string pattern : {R"("A"|"B")", "'A' 'B'"})
+        EXPECT_THAT(refusal("forbid: " + pattern), HasSubstr("write `forbid: A|B`"));
+    for (const std::string pattern : {"# nothing", "''", R"("")", R"("a \"b\"")"})
+        EXPECT_THAT(refusal("forbid: " + pattern), StartsWith("f:3: found ")) << pattern;
+}
+
+TEST(cluster_mistakes, leave_a_spelling_for_each_pattern) {
+    const std::vector<std::pair<std::string, std::string>> matches{
+        {R"('"ERROR"')", R"("ERROR")"}, {"'a # b'", "a # b"},     {"a [#] b", "a # b"},
+        {"('A' 'B')", "'A' 'B'"},       {"issue #4", "issue #4"}, {R"("a":"b")", R"("a":"b")"},
+        {"a#b|c&&d", "c&&d"},           {"'can't'", "can't"}};
+    for (const auto& [pattern, line] : matches) {
+        const cluster_layout layout = layout_of({"node: cat", "forbid: " + pattern});
+        EXPECT_TRUE(layout.hosts.at(0).forbidden_lines.at(0).matches(line)) << pattern;
+    }
+}
+
+TEST(cluster_mistakes, include_lines_that_would_be_lost_or_left_unexpanded) {
+    for (const char* const lines :
+         {"client: a ${B}", "client: a ${B}\nparam B=1", "env PATH=${PATH}:/a", "env A=$(b)",
+          "client: a \\\ncheck: register", "client: a \\\nforbid db: x", "forbid: ${A}"})
+        EXPECT_THAT(refusal(lines), StartsWith("f:3: ")) << lines;
+    for (const char* const lines : {"param B=1\nclient: a $B", "param B=1\nclient: a ${B:-2}",
+                                    "children: on\nchildren: off", "memory db: 1MB\nmemory db: 1GB",
+                                    "faults: kill\nfaults: crash", "client: a # b \\\nforbid: \\d"})
+        EXPECT_THAT(refusal(lines), StartsWith("f:4: ")) << lines;
+}
+
+TEST(cluster_mistakes, that_are_tolerated_keep_their_literal_meaning) {
+    const auto file = cluster_file::parse(
+        {.path = "f",
+         .text = "app processes\nnode: a && ${B}\nforbid: \"E\"\nchildren: on\nchildren: off",
+         .tolerates_mistakes = true},
+        {});
+    ASSERT_TRUE(file);
+    const cluster_host& host = (*file)->usual_layout().hosts.at(0);
+    EXPECT_EQ(host.program.command, (word_list{"a", "&&", "${B}"}));
+    EXPECT_FALSE(host.forbidden_lines.at(0).matches("E"));
+    EXPECT_EQ((*file)->children(), "off");
 }
 
 }  // namespace partita::cluster_file_test

@@ -28,21 +28,27 @@ std::optional<std::string> take_quoted(std::string_view& text, char quote) {
 
 }  // namespace
 
-result<std::vector<word_line>> shell_words(std::string_view text, std::string_view source) {
-    std::vector<word_line> lines;
+result<std::vector<std::vector<spelled_word>>> spelled_words(std::string_view text,
+                                                             std::string_view source) {
+    std::vector<std::vector<spelled_word>> lines;
     std::size_t number = 1;
-    bool in_line = false;  // lines.back() is unfinished
-    bool in_word = false;  // and so is its last word
-    const auto current_word = [&]() -> std::string& {
-        if (!std::exchange(in_line, true)) lines.push_back({number, {}});
-        if (!std::exchange(in_word, true)) lines.back().words.emplace_back();
-        return lines.back().words.back();
+    bool in_line = false;             // lines.back() is unfinished
+    bool in_word = false;             // and so is its last word
+    const char* piece = text.data();  // where the present character or quoted string begins
+    const auto append = [&](std::string_view content, bool is_quoted) {
+        if (!std::exchange(in_line, true)) lines.emplace_back();
+        if (!std::exchange(in_word, true)) lines.back().push_back({number});
+        spelled_word& word = lines.back().back();
+        word.text += content;
+        word.spelling.append(piece, text.data());
+        word.unquoted += is_quoted ? std::string(content.size(), ' ') : std::string(content);
     };
     const auto expected = [&](const std::string& expectation) {
         return fail(error_code::bad_input, std::string(source) + ":" + std::to_string(number) +
                                                ": expected " + expectation);
     };
     while (!text.empty()) {
+        piece = text.data();
         char character = take_character(text);
         const bool is_escaped = character == '\\';
         if (is_escaped) {
@@ -53,7 +59,7 @@ result<std::vector<word_line>> shell_words(std::string_view text, std::string_vi
         if (character == '\0') return expected("text, found a null byte");
         if (character == '\n') ++number;
         if (is_escaped) {
-            if (character != '\n') current_word() += character;
+            if (character != '\n') append({&character, 1}, true);
         } else if (character == '\n') {
             in_line = in_word = false;
         } else if (character == ' ' || character == '\t' || character == '\r') {
@@ -63,10 +69,21 @@ result<std::vector<word_line>> shell_words(std::string_view text, std::string_vi
         } else if (character == '\'' || character == '"') {
             const auto content = take_quoted(text, character);
             if (!content) return expected(std::string("a closing ") + character + " on this line");
-            current_word() += *content;
+            append(*content, true);
         } else {
-            current_word() += character;
+            append({&character, 1}, false);
         }
+    }
+    return lines;
+}
+
+result<std::vector<word_line>> shell_words(std::string_view text, std::string_view source) {
+    const auto spelled = spelled_words(text, source);
+    if (!spelled) return tl::unexpected(spelled.error());
+    std::vector<word_line> lines;
+    for (const std::vector<spelled_word>& words : *spelled) {
+        lines.push_back({words.front().line, {}});
+        for (const spelled_word& each : words) lines.back().words.push_back(each.text);
     }
     return lines;
 }

@@ -7,6 +7,7 @@
 #include <partita/text/shell_words.hpp>
 
 #include "cluster_keywords.hpp"
+#include "cluster_mistakes.hpp"
 #include "layout_builder.hpp"
 
 namespace partita::detail {
@@ -45,6 +46,10 @@ result<std::shared_ptr<const cluster_file>> cluster_file::parse(
     if (!lines) return tl::unexpected(lines.error());
     auto defaults = build_defaults(*lines, source.path);
     if (!defaults) return tl::unexpected(defaults.error());
+    if (!source.tolerates_mistakes) {
+        if (const auto status = refuse_mistakes(*lines, *defaults, source.path); !status)
+            return tl::unexpected(status.error());
+    }
     word_list values;
     for (const parameter& each : defaults->parameters) {
         if (std::ranges::count(reserved, each.name, &parameter::name) != 0) {

@@ -143,7 +143,7 @@ result<void> apply_ready(layout_builder& builder, const cluster_line& line) {
     return {};
 }
 
-result<void> apply_check_line(layout_builder& builder, const cluster_line& line) {
+result<void> apply_checker(layout_builder& builder, const cluster_line& line) {
     auto check = parse_check(line.words, [&](const std::string& name) -> result<node_id> {
         const cluster_host* const host = builder.find(lower_case(name));
         if (host == nullptr || host->role == host_role::server)
@@ -227,8 +227,6 @@ result<declared_faults> faults_in(const word_list& line) {
 }
 
 result<void> apply_faults(layout_builder& builder, const cluster_line& line) {
-    if (std::exchange(builder.has_faults, true))
-        return bad_input("a second `faults:`: expected one");
     return faults_in(line.words).map([&](const declared_faults& it) {
         builder.layout.faults = it;
     });
@@ -241,27 +239,27 @@ constexpr auto keyword_table = [] {
     using enum keyword_stage;
     constexpr bool named = true;
     constexpr bool unnamed = false;
-    // clang-format off
+    constexpr bool single = true;
+    constexpr bool many = false;
     return std::to_array<cluster_keyword>({
-        {"node",       named,   "COMMAND",                command,     machines, apply_node},
-        {"client",     named,   "COMMAND",                command,     machines, apply_client},
-        {"final",      named,   "COMMAND",                command,     machines, apply_final},
-        {"template",   named,   "DIRECTORY",              words,       machines, apply_template},
-        {"faulty",     unnamed, "NAME ...",               words,       roles,    apply_faulty},
-        {"setup",      named,   "COMMAND",                command,     phases,   apply_setup},
-        {"ready",      named,   "COMMAND",                command,     phases,   apply_ready},
-        {"check",      named,   "MODEL [CONSISTENCY]",    words,       checks,   apply_check_line},
-        {"env",        named,   "VARIABLE=value ...",     assignments, settings, apply_env},
-        {"user",       named,   "USER",                   words,       settings, apply_user},
-        {"forbid",     named,   "PATTERN",                pattern,     settings, apply_forbid},
-        {"memory",     named,   "SIZE",                   words,       settings, apply_memory},
-        {"faults",     unnamed, "KIND ... [, at most N]", words,       settings, apply_faults},
-        {"param",      unnamed, "PARAMETER=value ...",    assignments, defaults, apply_param},
-        {"recovers",   unnamed, "DURATION",               words,       defaults, apply_recovers},
-        {"processors", unnamed, "N",                      words,       defaults, apply_processors},
-        {"children",   unnamed, "on|off",                 words,       defaults, apply_children},
+        {"node", named, "COMMAND", command, many, machines, apply_node},
+        {"client", named, "COMMAND", command, many, machines, apply_client},
+        {"final", named, "COMMAND", command, many, machines, apply_final},
+        {"template", named, "DIRECTORY", words, many, machines, apply_template},
+        {"faulty", unnamed, "NAME ...", words, many, roles, apply_faulty},
+        {"setup", named, "COMMAND", command, many, phases, apply_setup},
+        {"ready", named, "COMMAND", command, many, phases, apply_ready},
+        {"check", named, "MODEL [CONSISTENCY]", run_command, many, checks, apply_checker},
+        {"env", named, "VARIABLE=value ...", assignments, many, settings, apply_env},
+        {"user", named, "USER", words, single, settings, apply_user},
+        {"forbid", named, "PATTERN", pattern, many, settings, apply_forbid},
+        {"memory", named, "SIZE", words, single, settings, apply_memory},
+        {"faults", unnamed, "KIND ... [, at most N]", words, single, settings, apply_faults},
+        {"param", unnamed, "PARAMETER=value ...", assignments, many, defaults, apply_param},
+        {"recovers", unnamed, "DURATION", words, single, defaults, apply_recovers},
+        {"processors", unnamed, "N", words, single, defaults, apply_processors},
+        {"children", unnamed, "on|off", words, single, defaults, apply_children},
     });
-    // clang-format on
 }();
 
 }  // namespace

@@ -18,6 +18,7 @@ class layout_builder;
 enum class value_syntax : std::uint8_t {
     words,        ///< quoted as in a shell
     command,      ///< the same; they are a program and its arguments
+    run_command,  ///< the same; a command may follow the word `run`
     assignments,  ///< the same; each is `NAME=value`, and the line needs no colon
     pattern,      ///< the rest of the line is one word
 };
@@ -38,6 +39,7 @@ struct cluster_keyword {
     bool takes_name;          ///< before the colon, where it is optional
     std::string_view values;  ///< their form, for messages
     value_syntax syntax;
+    bool is_single;  ///< a second line with the same name would replace the first
     keyword_stage stage;
     /// The error needs no file and line. In the stage `settings`, the named machine exists.
     result<void> (*apply)(layout_builder&, const cluster_line&);

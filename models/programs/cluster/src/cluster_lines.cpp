@@ -13,12 +13,14 @@
 namespace partita::detail {
 namespace {
 
-/// Quotes each pattern, whose backslashes, quotes and blanks are its own.
-std::string with_quoted_patterns(std::string_view text) {
+/// Quotes each pattern, whose backslashes, quotes and blanks are its own. `spellings` receives them
+/// as they were written, by line.
+std::string with_quoted_patterns(std::string_view text,
+                                 std::map<std::size_t, std::string>& spellings) {
     constexpr std::string_view blanks = " \t\r\n";
     std::string quoted;
     bool is_continued = false;
-    while (!text.empty()) {
+    for (std::size_t number = 1; !text.empty(); ++number) {
         const std::string_view line =
             text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
         text.remove_prefix(line.size());
@@ -35,6 +37,7 @@ std::string with_quoted_patterns(std::string_view text) {
             continue;
         }
         std::string_view pattern = line.substr(start, last + 1 - start);
+        spellings[number] = pattern;
         if (pattern.size() > 2 && pattern.front() == '\'' && pattern.back() == '\'')
             pattern = pattern.substr(1, pattern.size() - 2);
         quoted +=
@@ -43,10 +46,17 @@ std::string with_quoted_patterns(std::string_view text) {
     return quoted;
 }
 
+word_list texts_of(const std::vector<spelled_word>& words) {
+    word_list texts;
+    texts.reserve(words.size());
+    for (const spelled_word& each : words) texts.push_back(each.text);
+    return texts;
+}
+
 /// A label ends with its colon. Lines that list `NAME=value` need none, and their values may end
 /// in one.
-result<cluster_line> labelled(const word_line& source) {
-    const word_list& words = source.words;
+result<cluster_line> labelled(const std::vector<spelled_word>& source) {
+    const word_list words = texts_of(source);
     const auto ends_label = [](const std::string& it) {
         return it.ends_with(':') || it.find('=') != std::string::npos;
     };
@@ -68,19 +78,21 @@ result<cluster_line> labelled(const word_line& source) {
     if (label.size() > label_words_max || rest == words.end() ||
         (!has_colon && keyword->syntax != value_syntax::assignments))
         return fail(error_code::bad_input, found + ", expected `" + keyword->usage() + "`");
-    return cluster_line{.number = source.number,
+    return cluster_line{.number = source.front().line,
                         .keyword = keyword,
                         .name = label.size() == 2 ? lower_case(label[1]) : "",
-                        .words = {rest, words.end()}};
+                        .words = {rest, words.end()},
+                        .spelled = {source.begin() + (rest - words.begin()), source.end()}};
 }
 
 }  // namespace
 
 result<std::vector<cluster_line>> read_cluster_lines(std::string_view text,
                                                      const std::string& path) {
-    const auto sources = shell_words(with_quoted_patterns(text), path);
+    std::map<std::size_t, std::string> patterns;
+    const auto sources = spelled_words(with_quoted_patterns(text, patterns), path);
     if (!sources) return tl::unexpected(sources.error());
-    if (sources->empty() || lower_case(shell_line(sources->front().words)) != "app processes")
+    if (sources->empty() || lower_case(shell_line(texts_of(sources->front()))) != "app processes")
         return fail(error_code::bad_input, path + ": expected `app processes` as the first line");
     std::vector<cluster_line> lines;
     for (auto source = sources->begin() + 1; source != sources->end(); ++source) {
@@ -89,7 +101,12 @@ result<std::vector<cluster_line>> read_cluster_lines(std::string_view text,
             // Without `cluster=`, a schedule has the first line of a cluster file.
             const char* const hint =
                 lines.empty() ? "; a schedule begins with `app processes cluster=FILE`" : "";
-            return fail_at_line(path, source->number, line.error().message + hint);
+            return fail_at_line(path, source->front().line, line.error().message + hint);
+        }
+        if (const auto pattern = patterns.find(line->number); pattern != patterns.end()) {
+            line->spelled.front().spelling = pattern->second;
+        } else if (line->keyword->syntax == value_syntax::pattern) {
+            line->spelled.clear();
         }
         lines.push_back(std::move(*line));
     }

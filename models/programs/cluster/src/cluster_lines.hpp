@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <partita/text/result.hpp>
+#include <partita/text/shell_words.hpp>
 
 /// The syntax that all lines of a cluster file share: `KEYWORD [NAME]: WORDS`.
 namespace partita::detail {
@@ -18,6 +19,9 @@ struct cluster_line {
     const cluster_keyword* keyword = nullptr;  ///< a row of the table
     std::string name{};                        ///< in lower case; may be empty
     std::vector<std::string> words{};          ///< at least one
+    /// The same words as they were written. Empty for a pattern that was read as words of a shell,
+    /// because the line above seemed to continue.
+    std::vector<spelled_word> spelled{};
 };
 
 /// Returns the lines after `app processes`, each in the form that its row allows.

@@ -29,7 +29,6 @@ class layout_builder {
 
     cluster_defaults defaults;
     cluster_layout layout;
-    bool has_faults = false;
 
     [[nodiscard]] const std::string& path() const { return path_; }
     /// The working directory of the programs.

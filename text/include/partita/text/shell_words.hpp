@@ -24,4 +24,16 @@ struct word_line {
 [[nodiscard]] result<std::vector<word_line>> shell_words(std::string_view text,
                                                          std::string_view source);
 
+/// A word, and how it was written.
+struct spelled_word {
+    std::size_t line = 0;    ///< on which it begins
+    std::string text{};      ///< as from shell_words()
+    std::string spelling{};  ///< with its quotes and backslashes
+    std::string unquoted{};  ///< `text` with a blank for each quoted or escaped character
+};
+
+/// Like shell_words(), for a reader to which quotes matter. No line is empty.
+[[nodiscard]] result<std::vector<std::vector<spelled_word>>> spelled_words(std::string_view text,
+                                                                           std::string_view source);
+
 }  // namespace partita
