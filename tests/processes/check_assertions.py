@@ -191,6 +191,14 @@ class Templates(ClusterCase):
         self.assertIn("other commands of the template",
                       self.text("exhaust", self.template(anytime_a=""), "--kinds=kill"))
 
+    def test_a_template_may_have_data_but_no_command_that_cannot_run(self):
+        file = self.template(parallel_driver_a="grep -q 7 tests/data.txt || exit 1")
+        write("tests/README.md", "# Tests")
+        write("tests/data.txt", "7")
+        self.assertIn("t prints parallel_driver_a ends", self.account(file))
+        write("tests/finally_b", "#!/bin/sh", "exit 1")
+        self.assertRegex(self.text("run", file, code=2), "a.cluster:3: .*finally_b.*chmod")
+
     def test_a_bad_template_is_refused(self):
         self.assertIn("expected a driver", self.text("run", self.template(first_a=""), code=2))
         self.assertIn("expected a name that begins",

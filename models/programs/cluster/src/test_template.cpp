@@ -1,8 +1,11 @@
 #include "test_template.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <optional>
 
 #include <partita/processes/process_actor.hpp>
 #include <partita/text/list.hpp>
@@ -16,6 +19,16 @@ using namespace std::chrono_literals;
 constexpr std::array<std::string_view, 7> role_prefixes{
     "first_",   "parallel_driver_", "serial_driver_", "singleton_driver_",
     "anytime_", "eventually_",      "finally_"};
+
+/// Returns nothing for a name without a prefix.
+std::optional<command_role> role_of(std::string_view name) {
+    const auto* const prefix =
+        std::ranges::find_if(role_prefixes, [&](auto it) { return name.starts_with(it); });
+    if (prefix == role_prefixes.end()) return std::nullopt;
+    return static_cast<command_role>(prefix - role_prefixes.begin());
+}
+
+bool is_executable(const std::filesystem::path& file) { return ::access(file.c_str(), X_OK) == 0; }
 
 step start_step(const std::string& name, std::uint64_t seed = 0) {
     command start{{}, "start", {name}};
@@ -31,29 +44,33 @@ result<test_template> test_template::read(const std::string& directory,
     const auto refuse = [&](const std::string& reason) {
         return fail(error_code::bad_input, "the template " + shown(directory) + ": " + reason);
     };
+    const auto folder = std::filesystem::path(original_path(working_directory)) / directory;
     std::error_code status;
     std::vector<std::string> names;
-    for (std::filesystem::directory_iterator it(
-             std::filesystem::path(original_path(working_directory)) / directory, status);
+    for (std::filesystem::directory_iterator it(folder, status);
          !status && it != std::filesystem::directory_iterator(); it.increment(status)) {
         std::error_code ignored;
         const std::string name = it->path().filename();
-        if (!name.starts_with("helper_") && !name.starts_with('.') && !it->is_directory(ignored))
-            names.push_back(name);
+        if (name.starts_with("helper_") || name.starts_with('.') || it->is_directory(ignored))
+            continue;
+        // A prefix or the permission shows that a file is meant as a command, and it needs both.
+        if (role_of(name) || is_executable(it->path())) names.push_back(name);
         if (names.size() > commands_max) return refuse("expected at most 1,000 commands");
     }
     if (status) return refuse(status.message());
     std::ranges::sort(names);
     test_template tests;
     for (const std::string& name : names) {
-        const auto* const prefix =
-            std::ranges::find_if(role_prefixes, [&](auto it) { return name.starts_with(it); });
-        if (prefix == role_prefixes.end()) {
-            return refuse("found " + shown(name) + ", expected a name that begins with helper_, " +
-                          joined(role_prefixes));
+        const std::optional<command_role> role = role_of(name);
+        if (!role) {
+            return refuse("found the executable " + shown(name) +
+                          ", expected a name that begins with helper_, " + joined(role_prefixes));
         }
-        tests.commands.push_back({name, static_cast<command_role>(prefix - role_prefixes.begin()),
-                                  std::filesystem::path(".") / directory / name});
+        if (!is_executable(folder / name)) {
+            return refuse(shown(name) + " has the prefix of a command, but is not executable: " +
+                          "use `chmod +x`, or another name");
+        }
+        tests.commands.push_back({name, *role, std::filesystem::path(".") / directory / name});
     }
     const auto does_work = [](const template_command& it) {
         return it.is_driver() || it.role == command_role::anytime;
