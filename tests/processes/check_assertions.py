@@ -1,6 +1,7 @@
 """Assertions, test templates and further properties: `check_assertions.py PARTITA [TEST...]`."""
 import json
 import os
+import pathlib
 import unittest
 
 from case import IMPORTS
@@ -57,7 +58,7 @@ class Assertions(AssertingCase):
 
     def test_a_search_names_what_never_happened(self):
         file = self.client(REPORT + "report(sometimes='rare', ok=False)\nreport(reachable='near')\n"
-                                    "report(always='declared')")
+                                    "report(always='declared', hit=False)")
         text = self.search(file)
         self.assertIn("sometimes rare: NEVER in 4 trials", text)
         self.assertIn("sometimes near: in 4 of 4 trials", text)
@@ -124,11 +125,43 @@ class Assertions(AssertingCase):
         self.assertIn("0 fixed", self.text("regress", code=1))
 
     def test_a_line_that_is_no_report_is_bad_input(self):
-        for message in ("allways='a', ok=False", "always='a', ok='no'", "stop_faults=-1"):
+        for message in ("allways='a', ok=False", "always='a', ok='no'", "stop_faults=-1",
+                        "always='a'"):
             self.assertIn("the report `",
                           self.text("run", self.client(REPORT + f"report({message})"), code=2))
         both = REPORT + "report(sometimes='a', ok=False)\nreport(always='a', ok=False)"
         self.assertIn("expected two names", self.text("run", self.client(both), code=2))
+
+    def reporting(self, *writes, code):
+        """Runs a server that writes these bytes to one open file, which it never closes."""
+        for index, each in enumerate(writes):
+            pathlib.Path(f"write{index}").write_bytes(each)
+        commands = "".join(f"cat write{index}; " for index in range(len(writes)))
+        write("report.sh", "exec >> $PARTITA_REPORT", commands + "exec sleep infinity")
+        return self.text("run", self.cluster("node: sh report.sh"), code=code)
+
+    def test_details_do_not_decide_a_result(self):
+        for details in (b'"\xff"', b'"a\nb"', b'"a"b"', b'{"a": 1', b'[\n {"a": 1},\n {}\n]',
+                        b'"' + b"x" * (1 << 20) + b'"'):
+            for form in (b'{"always":"a","ok":OK,"details":DETAILS}\n',
+                         b'{"always":"a","details":DETAILS,"ok":OK}\n'):
+                with self.subTest(details=details[:20], form=form):
+                    true, false = (form.replace(b"OK", it).replace(b"DETAILS", details)
+                                   for it in (b"true", b"false"))
+                    self.reporting(true, true, code=0)
+                    self.assertIn('"a" is false', self.reporting(true, false, code=1))
+
+    def test_details_may_close_their_object_or_take_several_writes(self):
+        self.reporting(b'{"always":"a","ok":true,"details":"a"}b"}\n', code=0)
+        self.reporting(b'{"always":"a","details":[\n', b'1],"ok":true}\n', code=0)
+        self.reporting(b'{"always":"a","ok":true\n', code=2)
+
+    def test_a_false_assertion_counts_next_to_an_unusable_line(self):
+        false = b'{"always":"a","ok":false}\n'
+        for unusable in (b"nonsense\n", b'{"always":"b"}\n', b'{"always":"b\n'):
+            self.reporting(unusable, code=2)
+            self.assertIn('"a" is false', self.reporting(unusable, false, code=1))
+            self.assertIn('"a" is false', self.reporting(false, unusable, code=1))
 
     def test_random_numbers_repeat_and_depend_on_the_seed(self):
         file = self.servers(LIBRARY + "print(library.fuzz_get_random(), library.fuzz_get_random())")

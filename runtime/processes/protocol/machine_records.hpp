@@ -185,10 +185,13 @@ struct input_used {
     static constexpr record_kind kind = machine_record(21);
 };
 
-/// Data: a line that a process has written to `message_file`, without its end.
+/// Data: a message that a process has written to `message_file`, or a piece of a long one.
 struct program_message {
     static constexpr record_kind kind = machine_record(25);
     std::uint32_t job = 0;
+    std::uint16_t has_more_pieces = 0;  ///< the next record continues the data
+    /// A line has ended inside the object. The message is sent again if it gets an end.
+    std::uint16_t is_unfinished = 0;
 };
 
 /// The node's program uses more than configure::memory_bytes_max. Sent once. Data: the name of the

@@ -34,19 +34,22 @@ bool is_reserved_property(std::string_view name) {
     return std::ranges::count(names, name) != 0;
 }
 
-/// Finds the first assertion that fails, or with a name only that one.
+/// Finds the first assertion that fails, or with a name only that one. A violation is certain even
+/// if another line cannot be used, so such a line is bad input only if there is none.
 std::optional<finding> check_assertions(const trace& log, const name_map& hosts,
                                         const std::optional<std::string>& name) {
     std::map<std::string, assertion_kind> kinds;
+    std::optional<std::string> problem;
     for (const traced_event& each : log.events()) {
         const std::string host = each.kind == event_kind::note ? host_name(hosts, each.node) : "";
-        if (const auto invalid = note_in<invalid_report>(log, each))
-            throw unusable_output(host + ": " + invalid->problem);
+        if (const auto invalid = note_in<invalid_report>(log, each); invalid && !problem)
+            problem = host + ": " + invalid->problem;
         const auto assertion = note_in<program_assertion>(log, each);
         if (!assertion) continue;
         if (kinds.try_emplace(assertion->name, assertion->kind).first->second != assertion->kind) {
-            throw unusable_output(host + ": \"" + assertion->name +
-                                  "\" is both an always and a sometimes; expected two names");
+            problem = problem.value_or(host + ": \"" + assertion->name +
+                                       "\" is both an always and a sometimes; expected two names");
+            continue;
         }
         if (!assertion->is_violated()) continue;
         const std::string property = property_of_assertion(assertion->name);
@@ -65,6 +68,7 @@ std::optional<finding> check_assertions(const trace& log, const name_map& hosts,
                        .property = property,
                        .failure = failure};
     }
+    if (problem) throw unusable_output(*problem);
     return std::nullopt;
 }
 

@@ -29,7 +29,7 @@ bool takes_messages(std::string_view path) {
     return path == protocol::message_file || path == "/run/partita/sdk.json";
 }
 
-/// Sends each line to the simulator. The file stays empty, so truncating it loses nothing.
+/// Sends each message to the simulator. The file stays empty, so truncating it loses nothing.
 class open_message_file final : public open_file {
    public:
     using open_file::open_file;
@@ -39,24 +39,58 @@ class open_message_file final : public open_file {
     long write_at(io_buffer& buffer, long /*offset*/) override {
         const long total = as<long>(buffer.remaining());
         while (buffer.remaining() > 0) add(TRY(buffer.take(protocol::data_bytes_max)));
+        // The object may never end, and its first lines may suffice for a false assertion.
+        if (has_line_end_ && !std::exchange(was_sent_unfinished_, true)) send_message(true);
         return total;
     }
 
     /// The beginning of an object may be all that a killed program has written.
     ~open_message_file() override {
-        if (depth_ == 0) send_message();
+        if (depth_ == 0 || has_line_end_) end_message();
     }
 
    private:
-    /// A message ends with its line, or with its object, because a line end is easily forgotten.
+    /// A message ends with its object, because a line end is easily forgotten. Details may be any
+    /// bytes, so they may span lines, or seem to close the object too early.
     void add(std::string_view bytes) {
+        constexpr std::size_t message_bytes_max = 64 << 20;
         job_ = this_process().job;
         for (const char each : bytes) {
-            if (each != '\n') message_ += each;
-            if (message_.size() > protocol::data_bytes_max)
-                reach_limit("message limit: a program has reported a line of more than 1 MiB");
-            if (each == '\n' || closes_object(each)) send_message();
+            if (each == '\n' && depth_ == 0) {
+                end_message();
+                continue;
+            }
+            if (each == '{' && starts_message()) end_message();
+            message_ += each;
+            if (message_.size() > message_bytes_max)
+                reach_limit("message limit: a program has reported a line of more than 64 MiB");
+            if (each == '\n') has_line_end_ = is_at_line_start_ = true;
+            if (each == ' ' || each == '\t' || each == '\r' || each == '\n') {
+                is_escaped_ = false;
+            } else {
+                add_visible(each);
+            }
         }
+    }
+
+    void add_visible(char next) {
+        is_at_line_start_ = false;
+        last_visible_ = next;
+        if (phase_ != phase::open) {
+            phase_ = phase::trailing;
+        } else if (closes_object(next)) {
+            send_message(false);
+            phase_ = phase::sent;
+            has_line_end_ = false;
+        }
+    }
+
+    /// Whether a brace begins the next message: after an object, or on a new line where JSON
+    /// allows no value.
+    [[nodiscard]] bool starts_message() const {
+        const bool expects_value = !is_in_string_ && (last_visible_ == '[' ||
+                                                      last_visible_ == ',' || last_visible_ == ':');
+        return phase_ == phase::sent || (is_at_line_start_ && !expects_value);
     }
 
     bool closes_object(char next) {
@@ -68,17 +102,36 @@ class open_message_file final : public open_file {
         return next == '}' && depth_ > 0 && --depth_ == 0;
     }
 
-    void send_message() {
-        if (!message_.empty()) send(protocol::program_message{job_}, std::exchange(message_, {}));
-        depth_ = 0;
-        is_in_string_ = is_escaped_ = false;
+    void send_message(bool is_unfinished) {
+        for (std::string_view rest = message_; !rest.empty();) {
+            const std::string_view piece = rest.substr(0, protocol::data_bytes_max);
+            rest.remove_prefix(piece.size());
+            send(protocol::program_message{job_, !rest.empty(), is_unfinished}, piece);
+        }
     }
 
-    std::string message_;  // that has no end yet
+    void end_message() {
+        if (phase_ != phase::sent) send_message(false);
+        message_.clear();
+        phase_ = phase::open;
+        depth_ = 0;
+        is_in_string_ = is_escaped_ = false;
+        has_line_end_ = is_at_line_start_ = was_sent_unfinished_ = false;
+    }
+
+    /// `trailing`: text follows the object that was sent, so the whole line is sent again.
+    enum class phase : std::uint8_t { open, sent, trailing };
+
+    std::string message_;
     decltype(process::job) job_ = 0;
+    phase phase_ = phase::open;
     long depth_ = 0;  // of its braces
+    char last_visible_ = 0;
     bool is_in_string_ = false;
     bool is_escaped_ = false;
+    bool has_line_end_ = false;  // inside an object that is still open
+    bool is_at_line_start_ = false;
+    bool was_sent_unfinished_ = false;
 };
 
 /// Serves the directory, which takes other files too, and the library.

@@ -431,7 +431,7 @@ class process_actor::session final : public machine_port, public inspected_machi
                                   .thread_number = static_cast<std::uint32_t>(call.thread_number)});
         } else if (next.is<protocol::program_message>()) {
             if (!is_kill_pending_ || next.as<protocol::program_message>().job != program_job_)
-                reports_.add(self, next.data, node_->resources());
+                reports_.add(self, next, node_->resources());
         } else if (next.is<protocol::memory_exceeded>()) {
             self.note(memory_excess{std::string(next.data)});
         } else if (next.is<protocol::input_used>()) {

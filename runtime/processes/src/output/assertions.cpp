@@ -9,11 +9,12 @@
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
+#include "report_payloads.hpp"
+
 namespace partita {
 namespace {
 
 constexpr std::size_t name_bytes_max = 1'000;
-constexpr std::size_t details_bytes_max = 4'000;
 
 template <typename Type>
 const Type* value_as(const json_reader& value) {
@@ -42,12 +43,18 @@ bool flag_in(const json_reader& value) {
     return *flag;
 }
 
-long double number_in(const json_reader& value) {
+std::optional<long double> optional_number(const json_reader& value) {
     if (const auto* const it = value_as<std::int64_t>(value)) return static_cast<long double>(*it);
     if (const auto* const it = value_as<std::uint64_t>(value)) return static_cast<long double>(*it);
     const auto* const digits = value_as<json_digits>(value);
-    if (digits == nullptr) value.expected("a number");
+    if (digits == nullptr) return std::nullopt;
     return std::strtold(digits->text.c_str(), nullptr);
+}
+
+long double number_in(const json_reader& value) {
+    const std::optional<long double> number = optional_number(value);
+    if (!number) value.expected("a number");
+    return *number;
 }
 
 std::string name_in(const json_reader& value) {
@@ -56,30 +63,41 @@ std::string name_in(const json_reader& value) {
     return without_controls(value.text(), name_bytes_max);
 }
 
+/// The first member with this key. Never refuses: the value need not be an object.
+std::optional<json_reader> optional_member(const json_reader& value, std::string_view key) {
+    if (value_as<json_value::object>(value) == nullptr) return std::nullopt;
+    for (const auto& [name, member] : value.members()) {
+        if (name == key) return member;
+    }
+    return std::nullopt;
+}
+
 /// Empty if the object has no such text.
 std::string optional_text(const json_reader& object, std::string_view key) {
-    const std::string* const text = object.has(key) ? value_as<std::string>(object[key]) : nullptr;
+    const auto member = optional_member(object, key);
+    const std::string* const text = member ? value_as<std::string>(*member) : nullptr;
     return text == nullptr ? "" : without_controls(*text, name_bytes_max);
 }
 
 std::string details_in(const json_reader& object) {
-    if (!object.has("details") || object["details"].is_null()) return "";
-    const std::string text = json_text_of(object["details"].value());
-    return text == "{}" ? "" : without_controls(text, details_bytes_max);
+    const auto details = optional_member(object, "details");
+    if (!details || details->is_null()) return "";
+    const std::string text = json_text_of(details->value());
+    return text == "{}" ? "" : without_controls(text, detail::details_bytes_max);
 }
 
 /// The directory of a source differs between the machines that build it, so it is left out.
 std::string location_in(const json_reader& object) {
-    if (!object.has("location") || object["location"].is_null()) return "";
-    const json_reader location = object["location"];
-    if (value_as<std::string>(location) != nullptr) return optional_text(object, "location");
-    std::string file = optional_text(location, "file");
+    const auto location = optional_member(object, "location");
+    if (!location) return "";
+    if (value_as<std::string>(*location) != nullptr) return optional_text(object, "location");
+    std::string file = optional_text(*location, "file");
     file.erase(0, file.rfind('/') + 1);
-    if (!file.empty() && location.has("begin_line")) {
-        const auto* const line = value_as<std::int64_t>(location["begin_line"]);
+    if (const auto begin = optional_member(*location, "begin_line"); begin && !file.empty()) {
+        const auto* const line = value_as<std::int64_t>(*begin);
         if (line != nullptr && *line > 0) file += ":" + std::to_string(*line);
     }
-    const std::string function = optional_text(location, "function");
+    const std::string function = optional_text(*location, "function");
     return function.empty() || file.empty() ? function + file : function + " (" + file + ")";
 }
 
@@ -113,7 +131,9 @@ program_report sdk_assertion(const json_reader& body) {
         .details = details_in(body)};
 }
 
-program_report sdk_guidance(const json_reader& body) {
+/// Guidance only steers a search, so it is ignored if it cannot be used. The SDKs write a number
+/// that is not finite as null or as a string.
+program_report sdk_guidance(const json_reader& body) try {
     if (!flag_in(body["hit"]) || !body.has("guidance_data")) return {};
     const json_reader data = body["guidance_data"];
     long double value = 0;
@@ -126,6 +146,8 @@ program_report sdk_guidance(const json_reader& body) {
     }
     return program_guidance{sdk_name_in(body),
                             score_of(flag_in(body["maximize"]) ? value : -value)};
+} catch (const json_refusal&) {
+    return {};
 }
 
 // ---- the short form ----
@@ -139,8 +161,9 @@ std::optional<program_report> short_report(const json_reader& message) {
         if (!has_condition && message.has("ok"))
             message.expect_keys({key}, {"hit", "details", "location"});
         const bool is_always = key == "always" || key == "unreachable";
-        const bool is_evaluated = (!has_condition || message.has("ok")) &&
-                                  (!message.has("hit") || flag_in(message["hit"]));
+        const bool is_evaluated = !message.has("hit") || flag_in(message["hit"]);
+        if (has_condition && is_evaluated && !message.has("ok"))
+            message.refuse("expected the key ok, or \"hit\": false to declare the assertion");
         return program_assertion{
             .name = name_in(message[key]),
             .kind = is_always ? assertion_kind::always : assertion_kind::sometimes,
@@ -152,10 +175,11 @@ std::optional<program_report> short_report(const json_reader& message) {
     }
     for (const std::string_view key : {"maximize", "minimize"}) {
         if (!message.has(key)) continue;
-        message.expect_keys({key, "value"});
-        const long double value = number_in(message["value"]);
+        message.expect_keys({key, "value"}, {"details", "location"});
+        const std::optional<long double> value = optional_number(message["value"]);
+        if (!value) return program_report{};
         return program_guidance{name_in(message[key]),
-                                score_of(key == "maximize" ? value : -value)};
+                                score_of(key == "maximize" ? *value : -*value)};
     }
     // A misspelt `always` would otherwise pass as an event, and never fail.
     if (message.has("ok")) message.refuse("found the key ok, expected always or sometimes with it");
@@ -170,23 +194,14 @@ program_report suspension_in(const json_reader& seconds) {
         std::chrono::duration_cast<duration>(std::chrono::duration<long double>(time))};
 }
 
-/// Python writes numbers that JSON does not have. They become strings.
-std::string with_quoted_infinities(std::string_view line) {
-    std::string text;
-    bool is_in_string = false;
-    while (!line.empty()) {
-        std::size_t size = is_in_string && line.front() == '\\' ? 2 : 1;
-        if (line.front() == '"') is_in_string = !is_in_string;
-        std::string_view quote;
-        for (const std::string_view each : {"NaN", "Infinity", "-Infinity"}) {
-            if (is_in_string || !line.starts_with(each)) continue;
-            size = each.size();
-            quote = "\"";
-        }
-        text.append(quote).append(line.substr(0, size)).append(quote);
-        line.remove_prefix(std::min(size, line.size()));
-    }
-    return text;
+/// An SDK writes an event as `{NAME: DETAILS}`, and the user selects any name.
+bool is_sdk_event(const json_reader& message) {
+    const auto members = message.members();
+    if (members.size() != 1 || value_as<json_value::object>(members[0].second) == nullptr)
+        return false;
+    // This is an assertion of a wrong form, which would never fail as an event.
+    const auto& [name, content] = members[0];
+    return (name != "always" && name != "sometimes") || !content.has("ok");
 }
 
 program_report report_in(const json_reader& message) {
@@ -195,19 +210,33 @@ program_report report_in(const json_reader& message) {
     if (message.has("antithesis_sdk")) return {};
     if (message.has("antithesis_setup") || message.has("setup_complete"))
         return setup_announcement{};
+    if (is_sdk_event(message)) return logged_event{};
     if (message.has("stop_faults")) return suspension_in(message["stop_faults"]);
     return short_report(message).value_or(logged_event{});
+}
+
+result<program_report> report_or_error(const json_value& message, const std::string& source) try {
+    return report_in(json_reader(message, source));
+} catch (const json_refusal& refusal) {
+    return tl::unexpected(refusal.why);
 }
 
 }  // namespace
 
 result<program_report> parse_report(std::string_view line) {
-    constexpr std::size_t depth_max = 256;
     constexpr std::size_t quoted_bytes_max = 200;
-    if (line.find_first_not_of(" \t\r") == std::string_view::npos) return program_report{};
-    return read_json(with_quoted_infinities(line),
-                     "the report `" + without_controls(line, quoted_bytes_max) + "`",
-                     {.noun = "a report", .depth_max = depth_max}, report_in);
+    if (line.find_first_not_of(" \t\r\n") == std::string_view::npos) return program_report{};
+    const std::string source = "the report `" + without_controls(line, quoted_bytes_max) + "`";
+    const auto message = detail::parse_report_json(line);
+    if (message) return report_or_error(*message, source);
+    for (const detail::payload_repair& each : detail::payload_repairs(line)) {
+        result<program_report> report = report_or_error(each.message, source);
+        if (!report) continue;
+        const auto* const assertion = std::get_if<program_assertion>(&*report);
+        if (!each.may_hide_assertion || (assertion != nullptr && assertion->is_violated()))
+            return report;
+    }
+    return fail(error_code::bad_input, source + message.error().message);
 }
 
 }  // namespace partita

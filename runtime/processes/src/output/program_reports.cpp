@@ -3,12 +3,25 @@
 #include <utility>
 
 #include "machine/guest_process.hpp"
+#include "report_payloads.hpp"
 
 namespace partita::detail {
 
-void program_reports::add(context& self, std::string_view line, const trial_resources* resources) {
+void program_reports::add(context& self, const protocol::record& next,
+                          const trial_resources* resources) {
+    const auto message = next.as<protocol::program_message>();
+    pieces_ += next.data;
+    if (message.has_more_pieces == 0)
+        add_line(self, std::exchange(pieces_, {}), message.is_unfinished != 0, resources);
+}
+
+void program_reports::add_line(context& self, std::string_view line, bool is_unfinished,
+                               const trial_resources* resources) {
     constexpr std::size_t assertions_max = 30'000;
     const result<program_report> report = parse_report(line);
+    // A payload may span lines, and the rest of the message may follow it.
+    const bool is_assertion = report && std::holds_alternative<program_assertion>(*report);
+    if (is_unfinished && !is_assertion && has_payload(line)) return;
     if (!report) {
         if (!std::exchange(has_invalid_line_, true))
             self.note(invalid_report{report.error().message});

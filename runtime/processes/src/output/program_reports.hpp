@@ -10,16 +10,22 @@
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/trial_resources.hpp>
 
+#include "../../protocol/machine_records.hpp"
+
 namespace partita::detail {
 
 /// Turns the lines that the programs of one machine report into notes. A line that says nothing new
 /// has none, so that an assertion in a loop does not fill the trace.
 class program_reports {
    public:
-    /// `resources` may be null.
-    void add(context&, std::string_view line, const trial_resources* resources);
+    /// Takes a record of the type program_message. `resources` may be null.
+    void add(context&, const protocol::record&, const trial_resources* resources);
 
    private:
+    void add_line(context&, std::string_view line, bool is_unfinished,
+                  const trial_resources* resources);
+
+    std::string pieces_;  // of a long message
     /// The name, whether it was evaluated, and its condition.
     std::set<std::tuple<std::string, assertion_kind, bool, bool>> assertions_;
     std::map<std::string, std::int64_t> best_scores_;

@@ -62,10 +62,10 @@ PARTITA_MESSAGE(invalid_report, problem)
 /// A message that only belongs into the log.
 struct logged_event {};
 
-/// std::monostate: the line is empty, or only describes the SDK.
+/// std::monostate: the line is empty, only describes the SDK, or is guidance without a number.
 using program_report = std::variant<std::monostate, program_assertion, program_guidance,
                                     setup_announcement, fault_suspension, logged_event>;
-/// The error says what was found and what was expected.
+/// The error says what was found and what was expected. Details and locations may be any bytes.
 [[nodiscard]] result<program_report> parse_report(std::string_view line);
 
 }  // namespace partita
