@@ -4,12 +4,12 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/workers/messages.hpp>
 
-#include <cli/real_cluster/cluster_venue.hpp>
-#include <cli/real_cluster/recording.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/site_check.hpp>
 #include <cli/options/trial_options.hpp>
+#include <cli/real_cluster/cluster_venue.hpp>
+#include <cli/real_cluster/recording.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>

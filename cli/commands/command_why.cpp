@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include <cli/real_cluster/recording_replay.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/trial_options.hpp>
+#include <cli/real_cluster/recording_replay.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/exports.hpp>

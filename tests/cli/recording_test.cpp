@@ -11,8 +11,8 @@
 #include <partita/runtime/overlay.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include <cli/real_cluster/recording.hpp>
 #include <cli/options/schedule_source.hpp>
+#include <cli/real_cluster/recording.hpp>
 
 namespace partita::test::recording_test {
 

@@ -18,9 +18,9 @@ defect_context::~defect_context() { innermost_context = outer_; }
 
 void fail_assertion(const char* condition, const char* file, int line) {
     constexpr int inconclusive_exit_code = 4;
-    std::string text = "partita: a defect of Partita, not of the system under test: " +
-                       std::string(file) + ":" + std::to_string(line) + ": expected " + condition +
-                       "\n";
+    std::string text =
+        "partita: a defect of Partita, not of the system under test: " + std::string(file) + ":" +
+        std::to_string(line) + ": expected " + condition + "\n";
     // Formatting the schedule may fail another assertion.
     if (const defect_context* const context = std::exchange(innermost_context, nullptr))
         text += "please report it with this schedule:\n" + context->schedule_text_();

@@ -5,9 +5,9 @@
 
 /// Checks a contract of Partita's own code, in every build. A failure is a defect of Partita, so
 /// the condition must not depend on unchecked input or on the application under test.
-#define PARTITA_ASSERT(condition)                                    \
-    (static_cast<bool>(condition)                                    \
-         ? void()                                                    \
+#define PARTITA_ASSERT(condition) \
+    (static_cast<bool>(condition) \
+         ? void()                 \
          : ::partita::detail::fail_assertion(#condition, __FILE__, __LINE__))
 
 namespace partita::detail {
