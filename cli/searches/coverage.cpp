@@ -131,6 +131,12 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
     return gaps;
 }
 
+std::uint64_t effect_total(const explore_outcome& result, std::size_t index) {
+    if (index < trial_tally::effect_count) return result.effects.at(index);
+    const std::size_t later = index - trial_tally::effect_count;
+    return later < result.later_effects.size() ? result.later_effects[later] : 0;
+}
+
 bool has_acted(fault_kind kind, const explore_outcome& result) {
     return std::ranges::count(result.acting_kinds, kind) != 0;
 }
@@ -218,7 +224,7 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
         report.faults.emplace_back(event_effects[index].key, result.effects[index]);
     for (const fault_kind kind : all_fault_kinds(app)) {
         if (const fault_effect* const effect = row_of(kind).effect)
-            report.faults.emplace_back(effect->key, result.effects.at(effect_index_of(kind)));
+            report.faults.emplace_back(effect->key, effect_total(result, effect_index_of(kind)));
     }
     report.behaviours = result.behaviours;
     report.work = result.work;

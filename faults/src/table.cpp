@@ -215,7 +215,6 @@ std::size_t effect_index_of(fault_kind kind) {
     std::size_t index = trial_tally::event_effect_count;
     for (const fault_row* const each : std::span(rows).first(static_cast<std::size_t>(kind)))
         index += each->effect != nullptr ? 1 : 0;
-    PARTITA_ASSERT(index < trial_tally::effects_max);
     return index;
 }
 

@@ -109,7 +109,7 @@ TEST(fault_rows, the_parts_of_each_row_agree) {
         SCOPED_TRACE(to_text(kind));
         const fault_row& row = row_of(kind);
         EXPECT_EQ(row.effect != nullptr, row.needs_program);
-        EXPECT_TRUE(row.effect == nullptr || effect_index_of(kind) < trial_tally::effects_max);
+        EXPECT_TRUE(row.effect == nullptr || effect_index_of(kind) >= trial_tally::killed);
         EXPECT_TRUE(row.impact == node_impact::none || row.makes_faulty);
         std::size_t steps = 0;
         for (const milder_fault* each = row.milder; each != nullptr;

@@ -268,6 +268,9 @@ class random_search {
             outcome_.occurred[index] += report.occurred >> index & 1;
         for (std::size_t index = 0; index < outcome_.effects.size(); ++index)
             outcome_.effects[index] += report.tally.effects[index];
+        for (std::size_t index = 0; index < report.tally.later_effects.size(); ++index)
+            effect_in(outcome_, trial_tally::effect_count + index) +=
+                report.tally.later_effects[index];
         count_assertions(outcome_.assertions, report);
         add_operations(outcome_.operations, report.tally.operations);
         for (std::size_t index = 0; index < report.tally.commands.size(); ++index) {

@@ -65,7 +65,7 @@ class behaviour_meter final : public observer {
         // The machine keeps running, so these have no events of their own kind.
         for (const fault_kind kind : all_fault_kinds()) {
             if (const std::uint32_t total = programs.count_of(kind); total != 0)
-                tally_.effects.at(effect_index_of(kind)) = total;
+                effect_in(tally_, effect_index_of(kind)) = total;
         }
         tally_.effects[trial_tally::restarted] += programs.starts();
         tally_.events = static_cast<std::uint32_t>(causes_.size());

@@ -297,7 +297,7 @@ PARTITA_FAULTS(PARTITA_DECLARE_ROW)
 [[nodiscard]] const fault_row& row_of(fault_kind);
 /// Whether `kind` is `other`, or its row includes that.
 [[nodiscard]] bool includes_kind(fault_kind kind, fault_kind other);
-/// The index of the kind's count in trial_tally::effects. Requires: its row has an effect.
+/// The index of the kind's count for effect_in(). Requires: its row has an effect.
 [[nodiscard]] std::size_t effect_index_of(fault_kind);
 /// Null if no row has a sentence for that trace_event::reason.
 [[nodiscard]] const fault_sentence* find_fault_sentence(std::string_view reason);

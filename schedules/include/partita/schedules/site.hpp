@@ -68,7 +68,7 @@ enum class site_relation : std::uint8_t {
     in_thread,  ///< `n2 thread 3 at munmap #2`
 };
 
-/// The parts of a label. This is the only parser of labels. It refers to the text and allocates
+/// The parts of a label. It refers to the text and allocates
 /// nothing, so a search can apply it to each label of a trial. A part that the label lacks is
 /// empty.
 class site_parts {

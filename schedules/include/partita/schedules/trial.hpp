@@ -2,6 +2,7 @@
 
 #include <array>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -35,7 +36,12 @@ struct violation {
     std::optional<program_failure> failure{};  ///< from which `identity` derives; not stored
     /// The event of the trace that shows it, if a single one does; not stored.
     std::optional<std::uint64_t> event{};
-    bool operator==(const violation&) const = default;
+
+    /// Compares the three texts, which a stored violation has too. To compare bugs, use
+    /// same_failure().
+    bool operator==(const violation& other) const {
+        return property == other.property && kind == other.kind && explanation == other.explanation;
+    }
 };
 
 /// Whether two violations show one bug: they have the same property and kind, and the same identity
@@ -127,8 +133,7 @@ struct trial_tally {
     };
     static constexpr std::size_t effect_count = stalled + 1;  ///< of those with a name
     static constexpr std::size_t event_effect_count = killed;
-    static constexpr std::size_t effects_max = 24;
-    std::array<std::uint32_t, effects_max> effects{};
+    std::array<std::uint32_t, effect_count> effects{};
     /// For each command of the application, in order: counts of ok, failed and unknown outcomes.
     std::vector<std::array<std::uint32_t, 3>> commands;
     std::chrono::nanoseconds slowest{0};  ///< the longest latency of a successful command
@@ -149,7 +154,17 @@ struct trial_tally {
     std::uint64_t acting_kinds = 0;
     /// Whether one of those faults began while the workload was running.
     bool has_met_workload = false;
+    std::vector<std::uint32_t> later_effects{};  ///< see effect_in()
 };
+
+/// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator
+/// follow in `later_effects`, which grows as needed.
+[[nodiscard]] auto& effect_in(auto& counts, std::size_t index) {
+    if (index < trial_tally::effect_count) return counts.effects.at(index);
+    const std::size_t later = index - trial_tally::effect_count;
+    if (later >= counts.later_effects.size()) counts.later_effects.resize(later + 1);
+    return counts.later_effects[later];
+}
 
 /// What one trial has shown about an assertion in a program.
 struct assertion_status {

@@ -87,7 +87,7 @@ PARTITA_MESSAGE(site_traffic, request, connection)
 PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
                 crashed_after, waited_for, operations, places, timeline, initiator, acting_kinds,
-                has_met_workload)
+                has_met_workload, later_effects)
 PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)

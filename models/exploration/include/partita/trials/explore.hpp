@@ -62,7 +62,7 @@ struct explore_outcome {
     /// of faults and outcomes of commands (see trial_tally).
     std::uint64_t behaviours = 0;
     std::uint64_t last_fresh = 0;
-    std::array<std::uint64_t, trial_tally::effects_max> effects{};
+    std::array<std::uint64_t, trial_tally::effect_count> effects{};
     std::vector<std::array<std::uint64_t, 3>> commands;
     /// The maximum time and clients of any trial, and the union of their event kinds.
     trial_tally most{};
@@ -89,6 +89,9 @@ struct explore_outcome {
     std::vector<fault_kind> acting_kinds{};
     /// The kinds for which `left_out` has the reason.
     std::vector<fault_kind> left_out_kinds{};
+    /// Whether steps start the clients, so that a trial may have no workload at all.
+    bool starts_clients = false;
+    std::vector<std::uint64_t> later_effects{};  ///< see effect_in()
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that
