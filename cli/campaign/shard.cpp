@@ -191,9 +191,11 @@ unit_outcome run_unit(const session& invocation, const regression_search& search
     }
     if (input.finding) {
         result.found.push_back(*input.finding);
-    } else if (trial.reproduces()) {
-        result.found.push_back(
-            undated(counterexample_of(*trial.app, input.schedule, report, "scenario")));
+    }
+    // A baseline that knows the stored failure must not excuse another one.
+    if (trial.reproduces() && (!input.finding || trial.fails_differently)) {
+        const schedule& failing = input.finding ? trial.outcome.replayed : input.schedule;
+        result.found.push_back(undated(counterexample_of(*trial.app, failing, report, "scenario")));
     }
     for (counterexample& each : result.found) each.status = status_of(trial);
     return result;

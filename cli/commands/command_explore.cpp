@@ -294,6 +294,10 @@ std::string format_search(const explore_report& report) {
             ? "until the budget of " + to_text(*report.args.budget) + " was used up (--budget)"
             : "";
     const fault_plan searched = searched_part_of(report.bounds.plan, report.result.outcome);
+    std::vector<std::string> fault_lines = random_bound_lines(searched, report.bounds.lengths);
+    if (const std::size_t count = fault_count(report.target.base); count != 0)
+        fault_lines.push_back("in addition, " + counted(count, "line") +
+                              " of faults in every schedule, which these bounds do not count");
     const std::string scope = "at random: " + format_scope(report.bounds) +
                               (report.bounds.membership ? "" : ", except by lasting faults");
     return fields("searched", {counts, limit, scope,
@@ -302,8 +306,8 @@ std::string format_search(const explore_report& report) {
                                    : ""}) +
            fields("settings", shared_settings(report.bounds)) +
            fields("limits", {format_limits(report.target.app.bounds)}) +
-           fields("faults", random_bound_lines(searched, report.bounds.lengths)) +
-           format_coverage(report.tested) + format_assertions(report.assertions) +
+           fields("faults", fault_lines) + format_coverage(report.tested) +
+           format_assertions(report.assertions) +
            format_occurrences(report.sometimes, report.trials) +
            format_uncontrolled(report.target.app, report.target.base);
 }

@@ -88,13 +88,13 @@ std::vector<std::string> former_parts(const session& invocation, const applicati
 // ---- assertions --------------------------------------------------------------------------------
 
 /// What shows that the stored assertion still exists, if no trial evaluates it: one of the words
-/// below. Without this input, it is `written`.
+/// below.
 constexpr const char* assertion_input = "assertion";
-/// Nothing does: the program reported it when it was true too, so a fixed one would.
+/// Nothing does: it is an `always`, which a fixed program must still evaluate.
 constexpr const char* must_be_evaluated = "evaluated";
 /// It must not be reached, and the program declared it.
 constexpr const char* must_be_declared = "declared";
-/// It was only seen to fail. A fix and its deletion then give the same trials, and differ only in
+/// It must not be reached. A fix and its deletion then give the same trials, and differ only in
 /// whether the program's files still contain its name.
 constexpr const char* must_be_written = "written";
 /// It must not be reached, and its name was computed or compressed. A deletion cannot be seen.
@@ -106,11 +106,17 @@ std::string name_in_program(const std::string& property) {
     return property.starts_with(prefix) ? property.substr(prefix.size()) : property;
 }
 
+/// Earlier releases have stored the kind of an assertion only in the wording of the explanation.
+std::string stored_sign(const counterexample& finding) {
+    if (finding.inputs.contains(assertion_input)) return stored_input(finding, assertion_input);
+    const std::string lead = "\"" + name_in_program(finding.violation.property) + "\" is false on ";
+    return finding.violation.explanation.starts_with(lead) ? must_be_evaluated : must_be_written;
+}
+
 const char* sign_of(const application& app, const counterexample& finding,
                     const assertion_count& count) {
     const bool is_declared = count.mentioned > count.evaluated;
-    if (count.declaration.must_be_reached)
-        return count.satisfied != 0 || is_declared ? must_be_evaluated : must_be_written;
+    if (count.declaration.must_be_reached) return must_be_evaluated;
     if (is_declared) return must_be_declared;
     const bool is_written =
         stored_files_contain(app, finding, name_in_program(count.declaration.name));
@@ -161,7 +167,7 @@ std::optional<std::string> lost_assertion(const application& app, const countere
     const std::string& name = finding.violation.property;
     if (!is_assertion(app, name)) return std::nullopt;
     const std::string subject = "the assertion " + shown(name_in_program(name));
-    const std::string sign = stored_input(finding, assertion_input);
+    const std::string sign = stored_sign(finding);
     if (const auto entry = counts.find(name); entry != counts.end()) {
         const assertion_count& count = entry->second;
         if (!count.declaration.is_always) return subject + " can no longer fail";

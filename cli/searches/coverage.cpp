@@ -137,6 +137,10 @@ std::uint64_t effect_total(const explore_outcome& result, std::size_t index) {
     return later < result.later_effects.size() ? result.later_effects[later] : 0;
 }
 
+bool misses_workload(const explore_outcome& result) {
+    return !result.acting_kinds.empty() && result.disturbed == 0;
+}
+
 bool has_acted(fault_kind kind, const explore_outcome& result) {
     return std::ranges::count(result.acting_kinds, kind) != 0;
 }
@@ -186,9 +190,10 @@ std::optional<violation> lack_of_faults(const fault_plan& plan,
     if (is_out_of_time && result.acting_kinds.empty() && !kinds_of(plan).empty())
         return reason("the budget ended after " + counted(result.trials, "trial") +
                       ", before any fault had acted");
-    // A few trials may miss the workload by chance.
+    // A few trials may miss the workload by chance. Clients that always run have tested the system
+    // even if all faults came after them.
     constexpr std::uint64_t trials_min = 16;
-    if (!result.acting_kinds.empty() && result.disturbed == 0 && result.trials >= trials_min) {
+    if (result.starts_clients && misses_workload(result) && result.trials >= trials_min) {
         return violation{"bounds", "no workload met",
                          "no fault met a running workload in " + counted(result.trials, "trial")};
     }
@@ -235,6 +240,7 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     report.clients_max = result.most.clients;
     report.not_tried = gaps_of(app, plan, result);
     report.saturated = is_saturated(result, report.not_tried);
+    if (misses_workload(result)) report.not_tried.emplace_back("faults while a client was running");
     // More trials would not change these, so they do not keep a search from being saturated.
     std::ranges::move(idle_kinds(plan, result), std::back_inserter(report.not_tried));
     std::ranges::move(faults_left_off(plan, target), std::back_inserter(report.not_tried));

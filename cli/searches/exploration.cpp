@@ -42,7 +42,14 @@ class isolated_search {
         result_.outcome = explore(request_.app, request_.reference, request_.plan, options,
                                   counted_, [&](const progress& status) { bar.show(status); });
         trials_.set_deadline(real_clock::time_point::max());
-        note_deadline();
+        const bool is_cut_off = note_deadline();
+        // The deadline can come between a failure and the end of its batch.
+        explore_outcome& outcome = result_.outcome;
+        if (groups && is_cut_off && outcome.found) {
+            (void)add_group(*outcome.found, *outcome.report);
+            if (!result_.leak) outcome.found.reset();
+            if (!result_.leak) outcome.report.reset();
+        }
         result_.seconds = bar.seconds() - result_.shrink_seconds;
         if (!result_.outcome.interrupted && !result_.outcome.found &&
             result_.outcome.inconclusive < result_.outcome.trials)
@@ -74,16 +81,17 @@ class isolated_search {
         trials_.set_deadline(start_ + shrinking + *request_.budget + overrun);
     }
 
-    /// The runner reports its deadline as an interruption.
-    void note_deadline() {
+    /// The runner reports its deadline as an interruption. Returns whether it has come.
+    bool note_deadline() {
         explore_outcome& outcome = result_.outcome;
         if (!outcome.interrupted || !request_.budget || request_.overrun ||
             interruptions::came() != 0)
-            return;
+            return false;
         outcome.interrupted = false;
         result_.is_out_of_time = true;
         outcome.left_out.emplace_back(
             "the rest of the trials that were running when the budget ended");
+        return true;
     }
 
     /// Whether the budget has ended after so few trials that repeating two of them would exceed it

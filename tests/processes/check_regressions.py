@@ -111,14 +111,19 @@ class LostChecks(RegressionCase):
         self.server(ASSERTS, syncs=True)
         self.assertEqual(self.regress(code=0)["status"], "fixed")
 
-    def test_an_assertion_that_only_fails_is_fixed_while_the_program_has_it(self) -> None:
-        for code in UNREACHABLE, f"[ -s number ] || {IS_FALSE}":
-            with self.subTest(code):
-                self.store(code)
-                self.server(code, syncs=True)
-                self.assertEqual(self.regress(code=0)["status"], "fixed")
-                self.server(":")
-                self.expect_stale("do not contain its name")
+    def test_an_unreachable_is_fixed_while_the_program_has_it(self) -> None:
+        self.store(UNREACHABLE)
+        self.server(UNREACHABLE, syncs=True)
+        self.assertEqual(self.regress(code=0)["status"], "fixed")
+        self.server(":")
+        self.expect_stale("do not contain its name")
+
+    def test_an_always_in_dead_code_is_stale(self) -> None:
+        self.store(f"[ -s number ] || {IS_FALSE}")
+        old = self.export_as_released()
+        self.server(f"true || {IS_FALSE}")
+        self.expect_stale("no longer evaluated")
+        self.expect_stale("no longer evaluated", old, FEW)
 
     def test_a_removed_pattern_is_stale_although_another_remains(self) -> None:
         self.store("[ -s number ] || echo LOST", "forbid: LOST", "forbid: FATAL")

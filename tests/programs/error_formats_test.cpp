@@ -282,6 +282,44 @@ TEST(failure_reader, an_exception_that_the_program_has_survived_is_not_blamed) {
     EXPECT_EQ(failure.lines, std::vector<std::string>{"the disk is full"});
 }
 
+TEST(failure_reader, a_clean_up_does_not_hide_the_reason) {
+    const auto after_clean_up = [](const std::string& reason, const std::string& clean_up,
+                                   duration delay) {
+        failure_reader reader;
+        print_to(reader, reason);
+        print_to(reader, clean_up, delay);
+        return identity_of(reader.blame(time_point{} + delay, nullptr));
+    };
+    const std::string one = traceback("pay()", "KeyError: 'k'");
+    const std::string other = traceback("ship()", "OSError: reset");
+    EXPECT_NE(after_clean_up(one, "done\n", 2s), after_clean_up(other, "done\n", 2s));
+    const std::string at_exit =
+        "Exception ignored in atexit callback\n" + traceback("f()", "ValueError: x");
+    EXPECT_NE(after_clean_up(one, at_exit, 0s), after_clean_up(other, at_exit, 0s));
+    EXPECT_NE(after_clean_up("FAIL: money\n", "done\n", 1s),
+              after_clean_up("FAIL: orders\n", "done\n", 1s));
+}
+
+TEST(failure_reader, a_panic_that_the_program_has_survived_does_not_hide_the_reason) {
+    const auto identity_with = [](const std::string& reason) {
+        failure_reader reader;
+        print_to(reader,
+                 "thread 'worker' panicked at src/main.rs:3:5:\nharmless\nnote: run with "
+                 "`RUST_BACKTRACE=1`\n");
+        print_to(reader, reason, 2s);
+        return identity_of(reader.blame(time_point{} + 2s, nullptr));
+    };
+    EXPECT_NE(identity_with("the ledger is corrupt\n"), identity_with("the disk is full\n"));
+}
+
+TEST(failure_identity, crashes_without_symbols_differ_by_their_machines) {
+    const auto crash_of = [](const std::string& name) {
+        return identity_of({.program = name, .signal = "SIGSEGV", .errors = {backtrace_error({})}});
+    };
+    EXPECT_FALSE(same_identity(crash_of("db"), crash_of("cache")));
+    EXPECT_TRUE(same_identity(crash_of("db-1"), crash_of("db-2")));
+}
+
 TEST(failure_reader, a_watched_line_gets_the_errors_of_its_report) {
     failure_reader reader;
     print_to(reader, "ERROR in the handler\n");

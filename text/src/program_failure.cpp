@@ -175,9 +175,12 @@ failure_identity identity_of(const program_failure& failure) {
     const std::string code =
         failure.exit_code && !has_test ? "code " + std::to_string(*failure.exit_code) : "";
     // If a program has given no reason, only its name sets it apart from others.
-    const std::string reasons = texts.empty() ? stable_words(failure.program) : joined(texts, "\n");
-    return {joined_parts({failure.signal, code, reasons}, "\n"), joined(statements, "\n"),
-            joined(lines, "\n")};
+    // A backtrace is no reason, because it may lack symbols.
+    const bool has_reason =
+        std::ranges::any_of(texts, [](const std::string& it) { return it != backtrace_format; });
+    const std::string name = has_reason ? "" : stable_words(failure.program);
+    return {joined_parts({failure.signal, code, name, joined(texts, "\n")}, "\n"),
+            joined(statements, "\n"), joined(lines, "\n")};
 }
 
 bool same_identity(const failure_identity& left, const failure_identity& right) {

@@ -15,8 +15,7 @@ bool has_effect(const application& app, const step& line, command_effect effect)
     const auto* const request = std::get_if<command>(&line);
     if (request == nullptr) return false;
     const command_definition* const definition = app.find_command(request->name);
-    PARTITA_ASSERT(definition != nullptr);
-    return definition->effect == effect;
+    return definition != nullptr && definition->effect == effect;
 }
 
 /// How long the next step waits for this one, if that is all that it does. A command with a bad

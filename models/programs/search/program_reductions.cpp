@@ -101,7 +101,10 @@ class program_reductions final : public reductions {
         if (stalls == 0) return true;
         const bool has_other_faults = stalls != fault_count(replay.replayed);
         work_budget part(budget.share(has_other_faults ? 2 : 1));
-        nearby_stalls found = search_stalls_within(part, replay.replayed, expected, trials, {});
+        // An edit can change both the places and the message of a race that it does not fix. So any
+        // failure of this kind counts, and the replay then fails differently.
+        const violation of_same_kind{expected.property, expected.kind, expected.explanation};
+        nearby_stalls found = search_stalls_within(part, replay.replayed, of_same_kind, trials, {});
         budget.charge(part);
         if (found.failing) {
             replay.fit = replay_fit::repaired;
@@ -123,8 +126,9 @@ class program_reductions final : public reductions {
 
     std::optional<duration> idle_time_of(const application& app,
                                          const command& call) const override {
-        if (!app.runs_programs || call.name != "sleep" || call.background ||
-            call.arguments.size() != 1)
+        const command_definition* const definition = app.find_command(call.name);
+        if (definition == nullptr || definition->effect != command_effect::time ||
+            call.background || call.arguments.size() != 1)
             return std::nullopt;
         const auto time = parse_duration(call.arguments.front() + "s");
         return time ? std::optional(*time) : std::nullopt;

@@ -118,7 +118,8 @@ class program_shapes final : public shape_table {
         : commands_(search),
           command_shapes_(commands_.names().size()),
           user_lines_(given_lines_of(search)),
-          generators_{user_lines_ ? user_lines_->background() : search.undisturbed} {
+          generators_{user_lines_ ? user_lines_->background() : search.undisturbed},
+          starts_clients_(search.app.draw_workload != nullptr) {
         const std::uint64_t seed = search.options.seed;
         if (user_lines_) generators_.faults.emplace(search.app, *user_lines_, search.plan, seed);
         if (search.plan.allows(fault_kind::stall))
@@ -176,6 +177,7 @@ class program_shapes final : public shape_table {
     void report(explore_outcome& outcome) const override {
         commands_.report(outcome);
         outcome.draws_commands = !user_lines_;
+        outcome.starts_clients = starts_clients_;
         outcome.draws_lengths = generators_.faults.has_value();
         if (generators_.stalls && has_surveyed_) {
             outcome.stalls = generators_.stalls->coverage();
@@ -195,6 +197,7 @@ class program_shapes final : public shape_table {
     std::size_t command_shapes_;
     std::optional<given_lines> user_lines_;
     program_generators generators_;
+    bool starts_clients_;
     bool needs_world_ = false;  // for the next draw
     bool has_surveyed_ = false;
 };

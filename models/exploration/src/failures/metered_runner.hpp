@@ -33,7 +33,12 @@ class metered_runner final : public runner {
         if (trials_ >= trials_max_) throw interrupted("the trials are used up");
         next_.run(requests, [&](std::size_t index, const trial_report& report) {
             PARTITA_ASSERT(requests[index].decisions.empty());
-            count(*requests[index].base, report);
+            // A program may notice a survey, so the verdict of one is not that of its schedule.
+            if (requests[index].what == wanted::survey) {
+                add_cost(report);
+            } else {
+                count(*requests[index].base, report);
+            }
             callback(index, report);
         });
     }
@@ -44,8 +49,7 @@ class metered_runner final : public runner {
 
     /// Counts a trial, which may have run elsewhere.
     void count(const schedule& input, const trial_report& report) {
-        ++trials_;
-        work_ += report.work;
+        add_cost(report);
         if (on_trial) on_trial(input, report);
     }
     [[nodiscard]] std::size_t trials() const { return trials_; }
@@ -54,6 +58,11 @@ class metered_runner final : public runner {
     std::function<void(const schedule&, const trial_report&)> on_trial;
 
    private:
+    void add_cost(const trial_report& report) {
+        ++trials_;
+        work_ += report.work;
+    }
+
     runner& next_;
     std::size_t trials_max_;
     std::optional<std::pair<schedule, trial_report>> remembered_;

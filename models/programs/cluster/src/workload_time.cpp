@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include <partita/runtime/packet_types.hpp>
 #include <partita/trials/account.hpp>
 
 #include "cluster_actor.hpp"
@@ -41,21 +40,10 @@ time_range time_of_client(node_id client, const trace& log) {
     return {time_point{}, exit == log.events().end() ? time_point::max() : exit->at};
 }
 
-/// Whether a machine has a template, or has a client that sends a packet.
-bool drives_servers(const cluster_host& host, const trace& log) {
-    const auto is_own_packet = [&](const traced_event& it) {
-        return it.kind == event_kind::send && it.source.node == host.address.node &&
-               it.type != nullptr && std::ranges::count(packet_types, it.type->name) != 0;
-    };
-    return host.role == host_role::client &&
-           (!host.tests.commands.empty() || std::ranges::any_of(log.events(), is_own_packet));
-}
-
 }  // namespace
 
 std::optional<time_range> workload_time_in(const cluster_layout& cluster, const trace& log) {
-    if (std::ranges::none_of(cluster.hosts,
-                             [&](const cluster_host& it) { return drives_servers(it, log); }))
+    if (cluster.nodes_with(host_role::client).empty())
         return time_range{time_point{}, time_point::max()};
     std::optional<time_range> whole;
     for (const cluster_host& each : cluster.hosts) {

@@ -10,8 +10,7 @@
 namespace partita::detail {
 
 /// For application::workload_time. The workload consists of the `client` lines and of the drivers
-/// and `anytime_` commands of a template. If there is no template and no client sends a
-/// packet, it is the programs' own work, for the whole trial.
+/// and `anytime_` commands of a template. In a cluster without those, it is the servers' own work.
 [[nodiscard]] std::optional<std::pair<time_point, time_point>> workload_time_in(
     const cluster_layout&, const trace&);
 

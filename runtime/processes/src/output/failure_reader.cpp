@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -17,6 +18,8 @@ namespace {
 constexpr std::chrono::seconds logged_age_max{1};
 constexpr std::chrono::seconds fatal_age_max{10};
 constexpr std::uint64_t lines_after_logged_max = 20;
+constexpr std::uint64_t lines_between_logged_max = 2;
+constexpr std::size_t logged_errors_max = 8;
 /// Lines within this time of the last one are part of the same message.
 constexpr std::chrono::milliseconds message_time_max{10};
 
@@ -113,7 +116,14 @@ report_splitter::report_sink failure_reader::sink_of(std::size_t stream) {
         if (report.format->weight != report_weight::logged) {
             for (reported_error& each : errors) keep(std::move(each), report.format->weight, end);
         } else if (!errors.empty() && end.number > logged_end_.number) {
-            logged_ = std::move(errors);
+            // A handler that runs at the exit may fail too, right after the exception that counts.
+            const std::uint64_t lines_between =
+                end.number - logged_end_.number - (report.last - report.first + 1);
+            const bool continues = end.time - logged_end_.time <= message_time_max &&
+                                   lines_between <= lines_between_logged_max &&
+                                   logged_.size() < logged_errors_max;
+            if (!continues) logged_.clear();
+            std::ranges::move(errors, std::back_inserter(logged_));
             logged_end_ = end;
         }
     };
@@ -148,7 +158,8 @@ void failure_reader::keep_line(stream_state& state, const kept_line& line) {
     if (alarms_.size() > kept_alarms_max) alarms_.pop_front();
 }
 
-/// The last lines of both streams and the alarms, if they are part of the last message.
+/// The last lines of both streams and the alarms, if they are part of the last message. If that
+/// message speaks of no failure, it may only be a clean-up, so a recent alarm precedes it.
 std::vector<std::string> failure_reader::last_words(std::uint64_t after_number) const {
     std::map<std::uint64_t, const kept_line*> lines;  // by number
     for (const auto* const source : {&alarms_, &streams_[0].last_lines, &streams_[1].last_lines}) {
@@ -161,6 +172,10 @@ std::vector<std::string> failure_reader::last_words(std::uint64_t after_number) 
         if (lines.rbegin()->second->place.time - line->place.time <= message_time_max)
             texts.push_back(line->text);
     }
+    if (!alarms_.empty() && alarms_.back().place.number > after_number &&
+        last_.time - alarms_.back().place.time <= fatal_age_max &&
+        std::ranges::none_of(texts, speaks_of_failure))
+        texts.insert(texts.begin(), alarms_.back().text);
     return texts;
 }
 
@@ -174,26 +189,34 @@ program_failure failure_reader::blame(time_point now, const crash_backtrace* cra
 
 program_failure failure_reader::blame_closed(time_point now, const crash_backtrace* crash) const {
     program_failure failure{.omitted_digest = omitted_digest_};
-    std::uint64_t last_number = 0;
+    position last_error;
     bool has_fatal = false;
+    bool has_test = false;
     for (const kept_error& each : errors_) {
         if (each.weight == report_weight::fatal && now - each.end.time > fatal_age_max) continue;
         failure.errors.push_back(each.error);
-        last_number = std::max(last_number, each.end.number);
+        if (each.end.number > last_error.number) last_error = each.end;
+        has_test = has_test || each.weight == report_weight::test;
         has_fatal = has_fatal || (each.weight != report_weight::test && !each.error.frames.empty());
     }
     drop_summaries(failure.errors);
+    // Without another reason, the program may have waited for its threads after the exception.
+    const duration age_max = failure.errors.empty() ? fatal_age_max : logged_age_max;
     if (crash != nullptr) {
         // A program that aborts has usually said why. Other signals come without warning.
         if (failure.errors.empty() && crash->signal == "SIGABRT") failure.lines = last_words(0);
-        if (!has_fatal) failure.errors.push_back(backtrace_error(crash->stack));
-    } else if (logged_end_.number > last_number && now - logged_end_.time <= logged_age_max &&
+        if (!has_fatal || crash->signal != "SIGABRT")
+            failure.errors.push_back(backtrace_error(crash->stack));
+    } else if (logged_end_.number > last_error.number && now - logged_end_.time <= age_max &&
                last_.number - logged_end_.number <= lines_after_logged_max) {
         failure.errors.insert(failure.errors.end(), logged_.begin(), logged_.end());
         // It may have handled the exception, and then failed for the reason that these lines give.
         failure.lines = last_words(logged_end_.number);
     } else if (failure.errors.empty()) {
         failure.lines = last_words(0);
+    } else if (!has_test && last_.time - last_error.time > message_time_max) {
+        // It may have survived the error, such as the panic of one thread.
+        failure.lines = last_words(last_error.number);
     }
     return failure;
 }
