@@ -9,6 +9,7 @@
 
 #include <cli/options/search_origin.hpp>
 #include <cli/options/stored_inputs.hpp>
+#include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
@@ -123,7 +124,32 @@ const char* sign_of(const application& app, const counterexample& finding,
     return is_written ? must_be_written : may_be_absent;
 }
 
+// ---- assertions of a language --------------------------------------------------------------------
+
+/// The source text of an `assert` that has ended a program. No trial shows whether one is evaluated,
+/// so only its removal from the program's files can be seen.
+constexpr const char* assertion_text_input = "assertion.text";
+
+/// Empty if the error is not a failed assertion.
+std::string assertion_text_of(const reported_error& error) {
+    if (!error.assertion.empty()) return error.assertion;
+    const auto is_assertion_call = [](const source_place& it) {
+        return lower_case(it.statement.substr(0, it.statement.find_first_of(" (")))
+                   .find("assert") != std::string::npos;
+    };
+    const auto frame = std::ranges::find_if(error.frames, is_assertion_call);
+    return frame == error.frames.end() ? "" : frame->statement;
+}
+
 }  // namespace
+
+void store_assertion_text(const application& app, const program_failure& failure,
+                          counterexample& finding) {
+    if (failure.errors.empty()) return;
+    const std::string text = assertion_text_of(failure.errors.front());
+    if (!text.empty() && stored_files_contain(app, finding, text))
+        finding.inputs[assertion_text_input] = text;
+}
 
 void store_property(const application& app, counterexample& finding) {
     const std::vector<std::string> parts = checked_parts(app, finding, finding.schedule);
@@ -164,6 +190,9 @@ std::optional<std::string> lost_property(const session& invocation, const applic
 std::optional<std::string> lost_assertion(const application& app, const counterexample& finding,
                                           const schedule& input, const assertion_counts& counts,
                                           const isolation_options& isolation) {
+    const std::string text = stored_input(finding, assertion_text_input);
+    if (!text.empty() && !trial_files_contain(app, input, text, isolation))
+        return "the programs no longer contain the assertion " + shown(text);
     const std::string& name = finding.violation.property;
     if (!is_assertion(app, name)) return std::nullopt;
     const std::string subject = "the assertion " + shown(name_in_program(name));

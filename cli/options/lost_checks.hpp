@@ -18,6 +18,8 @@ void store_property(const application&, counterexample&);
 /// Adds what lost_assertion() needs, from the assertions of the search and of the failing trial.
 /// Requires: add_program_inputs() has run, if it applies.
 void store_assertion(const application&, const assertion_counts&, counterexample&);
+/// The same for an `assert` of the program's language, which the failure quotes.
+void store_assertion_text(const application&, const program_failure&, counterexample&);
 
 /// Whether the property was checked by default when the counterexample was stored, and is not now.
 /// False if an earlier release has stored it, because its user may have selected the property.

@@ -46,6 +46,13 @@ declared_faults declared_faults_of(const subject& target) {
     return target.app.usual_faults ? target.app.usual_faults(target.config()) : declared_faults{};
 }
 
+/// An application can have usual kinds of its own, as a single program has its stalls. `usual` then
+/// stands for those. A `faults:` line is the user's own choice, which `usual` overrides.
+std::string with_own_usual_kinds(const std::string& list, const subject& target) {
+    const std::string own = target.app.file ? "" : declared_faults_of(target).kinds;
+    return own.empty() ? list : with_usual_replaced(list, own);
+}
+
 /// Throws failure for an unknown node.
 std::vector<node_id> nodes_named(const std::string& list, const subject& target) {
     const std::vector<node_id> all = nodes_of(target.config());
@@ -75,7 +82,7 @@ fault_plan plan_of(const plan_options& options, const subject& target, const fau
     const declared_faults declared = declared_faults_of(target);
     fault_plan plan;
     if (options.kinds) {
-        allow_or_refuse(plan, *options.kinds, app, "--kinds");
+        allow_or_refuse(plan, with_own_usual_kinds(*options.kinds, target), app, "--kinds");
     } else if (!declared.kinds.empty()) {
         allow_or_refuse(plan, declared.kinds, app, "faults:");
     } else {

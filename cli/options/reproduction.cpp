@@ -57,6 +57,7 @@ counterexample counterexample_of(const application& app, schedule input, const t
     assertion_counts assertions = origin.assertions;
     count_assertions(assertions, report);
     store_assertion(app, assertions, finding);
+    if (problem.failure) store_assertion_text(app, *problem.failure, finding);
     if (app.former_defaults.empty()) return finding;
     const settings parameters = value_or_throw(settings_of(app, finding.schedule.application));
     for (const auto& [name, former] : app.former_defaults)

@@ -125,6 +125,16 @@ class LostChecks(RegressionCase):
         self.expect_stale("no longer evaluated")
         self.expect_stale("no longer evaluated", old, FEW)
 
+    def test_a_deleted_assert_of_the_language_is_stale(self) -> None:
+        write("check.py", "import os", "assert os.path.getsize('number') > 0")
+        check = "python3 -S check.py || exit 1"
+        self.store(check)
+        self.server(check, syncs=True)
+        self.assertEqual(self.regress(code=0)["status"], "fixed")
+        self.server(check)
+        write("check.py", "import os")
+        self.expect_stale("no longer contain the assertion")
+
     def test_a_removed_pattern_is_stale_although_another_remains(self) -> None:
         self.store("[ -s number ] || echo LOST", "forbid: LOST", "forbid: FATAL")
         old = self.export_as_released()

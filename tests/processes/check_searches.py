@@ -136,7 +136,8 @@ class Defaults(SearchCase):
 
     def test_a_kind_that_cannot_act_is_named(self) -> None:
         report = self.search(self.stores(db="safe"), "--kinds=partition", "--trials=2", code=0)
-        self.assertIn("partitions, which have no place here", report["tested"]["not_tried"])
+        self.assertIn("partitions, which need a second server or a client in `faulty:`",
+                      report["tested"]["not_tried"])
 
     def test_exhaust_tries_kinds_that_harm_programs(self) -> None:
         self.assertIn("db has lost a word",

@@ -1,4 +1,5 @@
 """A green search has tested something, and says what it has left out."""
+import json
 import os
 import pathlib
 import re
@@ -135,6 +136,11 @@ class Claims(SearchCase):
         default = self.search(self.idle(), "--trials=12")
         named = self.search(self.idle(), "--trials=12", "--kinds=usual")
         self.assertEqual((named["bounds"], named["digest"]), (default["bounds"], default["digest"]))
+
+    def test_the_usual_kinds_of_one_program_are_its_stalls(self):
+        text = self.partita("explore", "--trials=2", "--kinds=usual=3", "--json", "--", "true")
+        kinds = json.loads(text)["bounds"]["kinds"]
+        self.assertEqual({kind: it["most"] for kind, it in kinds.items()}, {"stall": 3})
 
     def test_given_lines_keep_the_shapes_and_are_in_the_counterexample(self):
         report = self.search(self.store(), "--trials=200", "--with=fault clock db +1s", code=1)

@@ -222,8 +222,7 @@ SUMMARY: AddressSanitizer: heap-use-after-free /shop/s.c:3 in pay
      "UndefinedBehaviorSanitizer: division by zero at s.c:3"},
     {"[ RUN      ] shop.pays\nt.cpp:3: Failure\nExpected equality of these values:\n  total\n"
      "    Which is: 3\n  4\n[  FAILED  ] shop.pays (0 ms)\n[  FAILED  ] shop.pays\n",
-     "shop.pays fails: `total == 4`: Expected equality of these values: Which is: 3 at "
-     "t.cpp:3"},
+     "shop.pays fails: `total == 4`: Which is: 3 at t.cpp:3"},
     {"------------------------------\npays\n------------------------------\nt.cpp:2\n"
      "..............................\n\nt.cpp:3: FAILED:\n  REQUIRE( total == 4 )\n"
      "with expansion:\n  3 == 4\n\n",

@@ -169,7 +169,10 @@ void program_generator::name_gaps(explore_outcome& outcome) const {
             is_usable(rule.kind) || std::ranges::count(other_kinds_, rule.kind) != 0;
         if (!plan_.allows(rule.kind) || is_drawn || row_of(rule.kind).in_programs.is_hidden_by_tcp)
             continue;
-        lines.push_back(std::string(row_of(rule.kind).plural) + ", which have no place here");
+        lines.push_back(std::string(row_of(rule.kind).plural) +
+                        (nodes_.size() < rule.nodes_min
+                             ? ", which need a second server or a client in `faulty:`"
+                             : ", which have no place here"));
         outcome.left_out_kinds.push_back(rule.kind);
     }
     if (!packet_kinds_.empty())

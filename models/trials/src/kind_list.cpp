@@ -110,6 +110,28 @@ result<void> allow_kinds(fault_plan& plan, const std::string& list, const applic
     return {};
 }
 
+std::string with_usual_replaced(const std::string& list, const std::string& kinds) {
+    const auto text_of = [](const kind_part& it) {
+        return it.name + (it.most.empty() ? "" : "=" + it.most) +
+               (it.sizes.empty() ? "" : ":" + it.sizes);
+    };
+    std::vector<kind_part> parts;
+    bool has_usual = false;
+    for (const kind_part& each : kind_parts_of(list)) {
+        if (each.name != "usual" || !each.sizes.empty()) {
+            parts.push_back(each);
+            continue;
+        }
+        has_usual = true;
+        for (kind_part replacement : kind_parts_of(kinds)) {
+            if (replacement.most.empty()) replacement.most = each.most;
+            parts.push_back(std::move(replacement));
+        }
+    }
+    // A list with a mistake stays as it is, so that its error quotes what the user has written.
+    return has_usual && !list.ends_with(',') ? joined_names(parts, text_of, ",") : list;
+}
+
 bool names_group(const std::string& list) {
     return std::ranges::any_of(kind_parts_of(list), [](const kind_part& it) {
         return it.name == "all" || it.name == "usual";

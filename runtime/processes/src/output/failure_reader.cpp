@@ -25,7 +25,7 @@ constexpr std::chrono::milliseconds message_time_max{10};
 
 constexpr std::size_t read_bytes_max = 1024;  // of a line
 constexpr std::size_t kept_errors_max = 128;
-constexpr std::size_t kept_lines_max = 3;  // of each stream
+constexpr std::size_t kept_lines_max = 8;  // of each stream
 constexpr std::size_t kept_alarms_max = 16;
 
 /// The beginning of the line, without the sequences that set colours or move the cursor.
@@ -46,11 +46,6 @@ std::string without_colours(std::string_view line) {
 bool is_history_record(std::string_view text) {
     return report_text::starts_with_any(text, {"{", "["}) &&
            report_text::contains_any(text, {"\"f\":", ":f "});
-}
-
-bool speaks_of_failure(std::string_view text) {
-    return report_text::contains_any(
-        lower_case(text), {"error", "fail", "fatal", "panic", "assert", "exception", "expected"});
 }
 
 /// Templates, and in a static program the C library, are in the program's own file.
@@ -78,6 +73,11 @@ void drop_summaries(error_list& errors) {
 }
 
 }  // namespace
+
+bool speaks_of_failure(std::string_view text) {
+    return report_text::contains_any(
+        lower_case(text), {"error", "fail", "fatal", "panic", "assert", "exception", "expected"});
+}
 
 reported_error backtrace_error(const std::vector<stack_frame>& stack) {
     std::vector<source_place> places;

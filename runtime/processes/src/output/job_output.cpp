@@ -30,6 +30,16 @@ bool announces_crash(std::string_view line) {
            (line.starts_with("thread '") && line.find("' panicked at ") != line.npos);
 }
 
+/// `` after `FAIL: ...` `` if the last line that speaks of a failure is not in the description.
+std::string unquoted_alarm(const program_failure& failure, const std::string& description) {
+    constexpr std::size_t line_bytes_max = 200;
+    const auto alarm =
+        std::find_if(failure.lines.rbegin(), failure.lines.rend(), speaks_of_failure);
+    if (alarm == failure.lines.rend()) return "";
+    const std::string line = escaped(alarm->substr(0, line_bytes_max));
+    return description.find(line) == std::string::npos ? " after `" + line + "`" : "";
+}
+
 /// Continues a sentence about how a process has ended. Requires: the failure has errors.
 std::string reasons_text(const program_failure& failure) {
     constexpr std::size_t quoted_lines_max = 3;
@@ -107,8 +117,10 @@ program_end job_output::finish(const protocol::job_ended& ending, const crash_ba
     const bool lacks_errors = errors.empty() && end.status != 0;
     end.description += lacks_errors ? quoted_end("standard output", output) : last_errors();
     end.quotes_output = lacks_errors && !output.empty();
-    end.failure.description =
-        end.failure.errors.empty() ? end.description : headline + reasons_text(end.failure);
+    end.failure.description = end.failure.errors.empty()
+                                  ? headline + unquoted_alarm(end.failure, end.description) +
+                                        end.description.substr(headline.size())
+                                  : headline + reasons_text(end.failure);
     return end;
 }
 

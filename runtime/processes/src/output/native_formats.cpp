@@ -222,6 +222,10 @@ error_list read_googletest(report_lines report) {
             add_detail(error, line);
         }
     }
+    // The assertion says that already.
+    for (reported_error& each : errors) {
+        if (!each.assertion.empty()) each.message.clear();
+    }
     return in_test(test, std::move(errors));
 }
 

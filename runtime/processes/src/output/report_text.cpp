@@ -70,8 +70,9 @@ std::vector<source_place> own_frames(const std::vector<source_place>& stack,
         frames.push_back(each);
         if (frames.size() == frames_max || !is_assertion_helper(each)) break;
     }
-    // An installed program lies among the libraries.
-    if (frames.empty() && !stack.empty()) frames.push_back(stack.front());
+    // An installed program lies among the libraries, but never inside Node.js itself.
+    if (frames.empty() && !stack.empty() && !stack.front().file.starts_with("node:"))
+        frames.push_back(stack.front());
     return frames;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "../../protocol/machine_records.hpp"
 #include "report_text.hpp"
@@ -27,6 +28,8 @@ std::vector<std::string> source_paths_of(const source_place& frame) {
     return paths;
 }
 
+bool is_continued(std::string_view code) { return code.ends_with('(') || code.ends_with(','); }
+
 /// A call whose arguments are on further lines differs from other calls only in those.
 std::string statement_at(std::string_view source, std::uint32_t line) {
     constexpr std::size_t bytes_max = 400;
@@ -37,8 +40,7 @@ std::string statement_at(std::string_view source, std::uint32_t line) {
         const std::string_view next = report_text::before(report_text::before(source, "\n"), "\r");
         text += report_text::stripped(next).substr(0, bytes_max - text.size());
         source = report_text::after(source, "\n");
-    } while ((text.ends_with('(') || text.ends_with(',')) && text.size() < bytes_max &&
-             !source.empty());
+    } while (is_continued(text) && text.size() < bytes_max && !source.empty());
     return text;
 }
 
@@ -51,10 +53,13 @@ void add_statements(program_failure& failure, const machine_files& files) {
         if (!error.assertion.empty() || error.format == backtrace_format) continue;
         for (source_place& frame : error.frames) {
             for (const std::string& path : source_paths_of(frame)) {
-                if (frame.line == 0 || !frame.statement.empty()) break;
+                // Python prints only the first line of a statement.
+                if (frame.line == 0 || !(frame.statement.empty() || is_continued(frame.statement)))
+                    break;
                 const auto [source, is_new] = sources.try_emplace(path);
                 if (is_new) source->second = files.first_bytes(path, source_bytes_max);
-                frame.statement = statement_at(source->second, frame.line);
+                std::string whole = statement_at(source->second, frame.line);
+                if (whole.starts_with(frame.statement)) frame.statement = std::move(whole);
             }
         }
     }

@@ -15,5 +15,7 @@ namespace partita {
 [[nodiscard]] bool names_kind(const std::string& list, fault_kind);
 /// Whether the list names `all` or `usual`.
 [[nodiscard]] bool names_group(const std::string& list);
+/// Replaces `usual` by these kinds, each of which gets its bound unless it has one.
+[[nodiscard]] std::string with_usual_replaced(const std::string& list, const std::string& kinds);
 
 }  // namespace partita
