@@ -124,10 +124,10 @@ const char* sign_of(const application& app, const counterexample& finding,
     return is_written ? must_be_written : may_be_absent;
 }
 
-// ---- assertions of a language --------------------------------------------------------------------
+// ---- assertions of a language -------------------------------------------------------------------
 
-/// The source text of an `assert` that has ended a program. No trial shows whether one is evaluated,
-/// so only its removal from the program's files can be seen.
+/// The source text of an `assert` that has ended a program. No trial shows whether one is
+/// evaluated, so only its removal from the program's files can be seen.
 constexpr const char* assertion_text_input = "assertion.text";
 
 /// Empty if the error is not a failed assertion.

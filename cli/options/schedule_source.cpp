@@ -82,12 +82,14 @@ const std::string* stored_text(const stored_schedule& read, const application& a
 }
 
 /// Looks next to the schedule first, and then in the working directory. Of two files, a
-/// counterexample takes the one with the stored text.
+/// counterexample takes the one with the stored text. But the path of an export leads up from its
+/// directory, and from the working directory it would leave the project.
 std::string locate_file(const stored_schedule& read, const application& blank,
                         const std::string& path) {
     const std::string near = path_within(read.directory, path);
     if (!is_file(path)) return near;
     if (!is_file(near)) return path;
+    if (path.starts_with("../")) return near;
     const std::string* const text = stored_text(read, blank);
     return text != nullptr && !has_description(near, *text) && has_description(path, *text) ? path
                                                                                             : near;

@@ -53,11 +53,15 @@ void apply(const application& application, const setting& each, application_refe
 }
 
 /// Removes parameters with default values so that equal trials get equal schedules and ids. Keeps
-/// the node count, on which every label depends.
-void normalise(const application& application, application_reference& reference) {
+/// the node count, on which every label depends, and what the user has set if it could change: the
+/// seed, which a search varies, and the parameters of a file, whose defaults can be edited.
+void normalise(const application& application, const std::vector<setting>& flags,
+               application_reference& reference) {
     const settings usual = value_or_throw(settings_of(application, {application.name, {}}));
     std::erase_if(reference.parameters, [&](const auto& each) {
-        return each.first != "nodes" && usual.value(each.first) == each.second;
+        const bool is_kept = (application.file || each.first == "seed") &&
+                             std::ranges::count(flags, each.first, &setting::name) != 0;
+        return each.first != "nodes" && !is_kept && usual.value(each.first) == each.second;
     });
     reference.parameters.emplace("nodes", usual.value("nodes"));
 }
@@ -206,7 +210,7 @@ subject subject_of(const session& invocation, const trial_options& options) {
         target.base.steps = undisturbed(target.app, target.base.application.parameters).steps;
     target.replaces_workload = add_lines(options, target.base, target.story);
     target.base = with_node_ids(app.host_names, std::move(target.base));
-    normalise(unchecked, target.base.application);
+    normalise(unchecked, settings_in(options), target.base.application);
     value_or_throw(check_schedule(target.app, target.base));
     value_or_throw(options.lines.empty() ? check_nodes(target.app, target.base)
                                          : check_input(target.app, target.base));

@@ -148,6 +148,13 @@ class Claims(SearchCase):
         self.assertEqual(report["bounds"]["tolerance"], 2)
         self.assertIn("clock", str(report["generated"]["steps"][0]))
 
+    def test_a_parameter_that_is_set_to_its_default_stays_in_the_counterexample(self):
+        file = self.store("param MODE=fast")
+        report = self.report("explore", file, "--seed=1", "--trials=200", "--set=MODE=fast",
+                             "--world-seed=0", code=1)
+        parameters = report["schedule"]["application"]["parameters"]
+        self.assertEqual((parameters["MODE"], parameters["seed"]), ("fast", "0"))
+
     def test_faults_are_placed_while_a_faulty_client_works(self):
         file = self.store("client two: python3 -S ask.py 4", "faulty: two", "faults: kill", delay=1)
         # The files are written after the first client has ended, and before the faulty one asks.
