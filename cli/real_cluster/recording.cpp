@@ -130,7 +130,7 @@ recorded_event event_in(const json_reader& reader) {
     return result;
 }
 
-recording recording_in(const json_reader& reader) {
+recording read_recording(const json_reader& reader) {
     const json_reader version = reader["partita_recording"];
     constexpr int oldest_version = 2;
     const auto number = version.count();
@@ -200,7 +200,7 @@ std::string to_json(const recording& recording) {
 }
 
 recording parse_recording(std::string_view text, const std::string& source) {
-    return value_or_throw(read_json(text, source, {.noun = "a recording"}, recording_in));
+    return value_or_throw(read_json(text, source, {.noun = "a recording"}, read_recording));
 }
 
 }  // namespace partita::cli

@@ -313,7 +313,8 @@ TEST(failure_reader, a_panic_that_the_program_has_survived_does_not_hide_the_rea
 
 TEST(failure_identity, crashes_without_symbols_differ_by_their_machines) {
     const auto crash_of = [](const std::string& name) {
-        return identity_of({.program = name, .signal = "SIGSEGV", .errors = {backtrace_error({})}});
+        return identity_of(
+            {.program = name, .signal = "SIGSEGV", .errors = {detail::backtrace_error({})}});
     };
     EXPECT_FALSE(same_identity(crash_of("db"), crash_of("cache")));
     EXPECT_TRUE(same_identity(crash_of("db-1"), crash_of("db-2")));

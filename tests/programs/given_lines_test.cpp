@@ -13,12 +13,12 @@ schedule schedule_with(const std::string& lines) {
     return parse_schedule("app processes\n" + lines, "test").value();
 }
 
-class GivenLines : public testing::Test {
+class given_lines_of_a_cluster : public testing::Test {
    protected:
     application app_ = process_cluster();
 };
 
-TEST_F(GivenLines, without_lines_a_drawn_schedule_is_unchanged) {
+TEST_F(given_lines_of_a_cluster, without_lines_a_drawn_schedule_is_unchanged) {
     const schedule base = schedule_with("sleep 5\n");
     const given_lines lines(app_, base, true);
     EXPECT_EQ(lines.background(), base);
@@ -28,7 +28,7 @@ TEST_F(GivenLines, without_lines_a_drawn_schedule_is_unchanged) {
     EXPECT_EQ(lines.removed_from(drawn), drawn);
 }
 
-TEST_F(GivenLines, given_and_drawn_steps_keep_their_times) {
+TEST_F(given_lines_of_a_cluster, given_and_drawn_steps_keep_their_times) {
     const given_lines lines(
         app_, schedule_with("fault kill n1\nwait 2s\nfault restart n1\nsleep 5\n"), true);
     const schedule drawn = schedule_with("wait 1s\nfault clock n1 +5s\nwait 3s\n");
@@ -38,7 +38,8 @@ TEST_F(GivenLines, given_and_drawn_steps_keep_their_times) {
     EXPECT_EQ(lines.removed_from(trial), drawn);
 }
 
-TEST_F(GivenLines, a_workload_of_the_user_sets_the_length_and_its_final_step_stays_last) {
+TEST_F(given_lines_of_a_cluster,
+       a_workload_of_the_user_sets_the_length_and_its_final_step_stays_last) {
     const given_lines lines(app_, schedule_with("sleep 2\nfinal\n"), false);
     EXPECT_TRUE(lines.has_workload());
     EXPECT_EQ(lines.length(), 2s);
@@ -46,7 +47,7 @@ TEST_F(GivenLines, a_workload_of_the_user_sets_the_length_and_its_final_step_sta
               schedule_with("fault kill n1\nwait 3s\nfault restart n1\nfinal\n"));
 }
 
-TEST_F(GivenLines, a_given_deviation_replaces_a_drawn_one_at_its_site) {
+TEST_F(given_lines_of_a_cluster, a_given_deviation_replaces_a_drawn_one_at_its_site) {
     const given_lines lines(app_, schedule_with("sleep 5\nkill n1 at sync log #1\n"), true);
     const schedule trial =
         lines.added_to(schedule_with("crash n1 at sync log #1\ncrash n1 at sync log #2\n"));

@@ -9,7 +9,7 @@
 
 namespace partita::detail::system_kind_test {
 
-TEST(SystemKind, the_released_members_of_an_application_select_the_parts) {
+TEST(system_kind_of, the_released_members_of_an_application_select_the_parts) {
     application app = define_application("plain");
     EXPECT_EQ(system_of(app).judge, actor_system().judge);
     EXPECT_FALSE(check_fault_kind(app, fault_kind::kill));
@@ -24,7 +24,7 @@ TEST(SystemKind, the_released_members_of_an_application_select_the_parts) {
     EXPECT_FALSE(check_fault_kind(app, fault_kind::local_order));
 }
 
-TEST(SystemKind, only_a_command_that_can_be_drawn_gives_a_cluster_the_search_of_actors) {
+TEST(system_kind_of, only_a_command_that_can_be_drawn_gives_a_cluster_the_search_of_actors) {
     application app = process_cluster();
     EXPECT_TRUE(has_own_clients(app));
     const application extra = define_application("extra").command({.usage = "sleep SECONDS"});
@@ -35,7 +35,7 @@ TEST(SystemKind, only_a_command_that_can_be_drawn_gives_a_cluster_the_search_of_
     EXPECT_FALSE(has_own_clients(app));
 }
 
-TEST(Assertion, a_failure_in_a_trial_blames_partita_and_prints_the_schedule) {
+TEST(assertion, a_failure_in_a_trial_blames_partita_and_prints_the_schedule) {
     const application app = define_application("broken").on_start(
         [](node&, const settings& parameters) { PARTITA_ASSERT(parameters.is("nodes", "0")); });
     EXPECT_EXIT((void)run(app, undisturbed(app)), testing::ExitedWithCode(4),
