@@ -236,7 +236,6 @@ void translate_search(maelstrom_arguments& args) {
     if (const auto limit = time_limit_of(args))
         args.values["--budget"] = {std::to_string(limit->count()) + "s"};
     if (args.exhaust) return;
-    if (!args.has("--kinds")) args.values["--kinds"] = {"partition"};
     if (!args.has("--tolerance")) args.values["--tolerance"] = {std::to_string(args.nodes)};
 }
 
@@ -257,7 +256,6 @@ duration test_time_of(const maelstrom_arguments& args) {
     return std::chrono::seconds(std::min(args.time_limit_s.value_or(time_usual_s), time_max_s));
 }
 
-/// Requires: translate_search() has not added the default faults yet.
 maelstrom_extension::options extension_options_of(const maelstrom_arguments& args) {
     constexpr double load_requests_max = 2'000;
     maelstrom_extension::options options;
@@ -283,6 +281,10 @@ application application_for(const session& invocation, const maelstrom_arguments
     application app = *value_or_throw(
         find_application(invocation, std::string(maelstrom::name_prefix) + args.workload));
     if (args.concurrency) app.clients_most = clients_of(args);
+    // Not passed as --kinds: a search is inconclusive if no kind that the user has named acts.
+    if (!args.exhaust && !args.has("--kinds")) {
+        app.usual_faults = [](const settings&) { return declared_faults{"partition", {}}; };
+    }
     if (rate_of(args) == 0) {
         app.workload = {wait_step{test_time_of(args)}};
         for (command_definition& each : app.commands) each.arguments = {};

@@ -297,8 +297,9 @@ class Options(CommandTest):
                 ("--nemesis partition --nemesis-interval 3 --test-count 5 --log-net-send", 3, True),
                 ("-w txn-list-append --consistency-models read-atomic", 3, True)]:
             with self.subTest(options):
+                trials = 12 if "--nemesis" in options else 3  # a named kind must have acted
                 report = self.search(
-                    f"--bin stored.py --trials 3 --no-load {options} lin-kv lin-kv")
+                    f"--bin stored.py --trials {trials} --no-load {options} lin-kv lin-kv")
                 successes = sum(each["ok"] for each in report["tested"]["commands"].values())
                 self.assertEqual((report["bounds"]["nodes"], successes > 0), (nodes, has_requests))
 

@@ -17,7 +17,7 @@ add_custom_target(partita_process_programs ALL DEPENDS edited_store random_calls
 function(partita_add_process_tests name)
     set(script ${CMAKE_CURRENT_SOURCE_DIR}/check_${name}.py)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
-    file(STRINGS ${script} classes REGEX "^class [A-Za-z0-9]+\\(.*Case\\):")
+    file(STRINGS ${script} classes REGEX "^class [A-Za-z0-9]+\\(.*Case\\):$")
     list(TRANSFORM classes REPLACE "^class ([A-Za-z0-9]+).*" "\\1")
     list(FILTER classes EXCLUDE REGEX "Case$")
     foreach(class IN LISTS classes)

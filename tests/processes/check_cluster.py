@@ -358,12 +358,14 @@ class Storing(ClusterCase):
         self.assertIn(f"{file} is missing", self.text("replay", entry, code=4))
 
     def test_only_an_entry_of_an_earlier_build_is_tried_with_the_former_disk_model(self) -> None:
-        self.servers("if time.time() > 1700000001: sys.exit(1)")
+        self.servers(SYNCED_FILE.splitlines()[0])
         entry = self.stored(write("a", "app processes cluster=a.cluster", *POWER_LOSS))
         self.servers(SYNCED_FILE)
         self.partita("regress", entry, "--neighbours=2")
         with closing(sqlite3.connect("partita.db")) as corpus:
-            corpus.execute("DROP TABLE inputs")
+            # The identity of the failure is part of the entry's id, so it must stay.
+            corpus.execute("DELETE FROM inputs WHERE name NOT LIKE 'failure.%'")
+            corpus.commit()
         report = self.report("replay", entry, code=1)
         self.assertEqual(report["replay"], "repaired")
         self.assertIn("added disk=posix", report["edits"][0])

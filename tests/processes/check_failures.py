@@ -12,7 +12,7 @@ from cluster_case import ClusterCase, write
 # The file `broken` names the check that fails. unittest ends both failures with the same lines.
 CHECKS = """import unittest
 BROKEN = open('broken').read().strip()
-class Checks(unittest.TestCase):
+class Checks(unittest.TestCase):  # not a test of this file
     def test_1(self): self.assertNotEqual(BROKEN, 'money', 'money was lost')
     def test_2(self): self.assertNotEqual(BROKEN, 'orders', 'shipped twice')
 unittest.main()

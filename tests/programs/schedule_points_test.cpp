@@ -40,11 +40,14 @@ TEST(schedule_points, each_difference_of_a_variant_is_one_edit) {
                 ElementsAre("set seed=7", "waited 5s instead of 1s before fault crash n2"));
 }
 
-TEST(schedule_points, only_the_sleep_of_a_cluster_is_a_wait) {
+TEST(schedule_points, only_a_command_of_a_cluster_that_passes_time_is_a_wait) {
     application app = greetings();
     const schedule input = schedule_of("sleep 2\nfault crash n2");
     EXPECT_THAT(schedule_points(app, input).original().gaps, ElementsAre(0s, 0s, 0s));
     app.runs_programs = true;
+    app.commands.push_back({.usage = "sleep SECONDS", .name = "sleep"});
+    EXPECT_THAT(schedule_points(app, input).original().gaps, ElementsAre(0s, 0s, 0s));
+    app.commands.back().effect = command_effect::time;
     EXPECT_THAT(schedule_points(app, input).original().gaps, ElementsAre(2s, 0s));
 }
 

@@ -145,8 +145,8 @@ schedule schedule_generator::draw_first_leader() {
 schedule schedule_generator::draw_at_leader() {
     if (led_.empty() || random_.chance(1, 16)) return draw_first_leader();
     // Most bugs need few leaders.
-    const tried_schedules& series =
-        led_[std::min(random_.below(led_.size()), random_.below(led_.size() + 1))];
+    const std::size_t leaders_max = random_.below(led_.size() + 1);
+    const tried_schedules& series = led_[std::min(random_.below(led_.size()), leaders_max)];
     const tried_schedule& origin = pick((series.all.empty() ? led_.front() : series).all, random_);
     schedule draft = origin.schedule;
     // A series that keeps to one command leaves more of its effects to conflict.
@@ -186,7 +186,8 @@ void schedule_generator::add_act_at(node_id leader, schedule& draft) {
     const bool was_slow = random_.chance(1, 4);
     if (was_slow) {
         const node_id slow = random_.chance(1, 2) ? leader : draw_node_except(leader);
-        add_during(draw_slowness(slow), {draw_wait(scale / 4, scale)}, draft);
+        const auto wait = draw_wait(scale / 4, scale);
+        add_during(draw_slowness(slow), {wait}, draft);
     } else if (random_.chance(1, 8)) {
         draft.steps.push_back(draw_wait(0, scale / 2));
     }
