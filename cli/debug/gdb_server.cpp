@@ -226,7 +226,10 @@ std::string gdb_server::answer_query(std::string_view packet) {
         return "PacketSize=8000;QStartNoAckMode+;swbreak+;vContSupported+;qXfer:features:read+;"
                "qXfer:auxv:read+;qXfer:threads:read+;qXfer:exec-file:read+";
     }
-    if (packet == "QStartNoAckMode" || packet.starts_with("qSymbol")) return "OK";
+    if (packet == "QStartNoAckMode") return "OK";
+    if (packet.starts_with("qSymbol:")) return take_symbol(packet.substr(packet.find(':') + 1));
+    if (packet.starts_with("qGetTLSAddr:"))
+        return thread_local_address(packet.substr(packet.find(':') + 1));
     if (packet == "vCont?") return "vCont;c;C;s;S";
     if (packet.starts_with("qAttached")) return "1";
     if (packet == "qC") return "QC" + hex_number(thread_);
@@ -238,6 +241,29 @@ std::string gdb_server::answer_query(std::string_view packet) {
     if (packet.starts_with("qXfer:auxv:read:"))
         return part_of_object(auxiliary_vector_of(process_), packet);
     return "";
+}
+
+/// gdb offers to look up symbols whenever it has read a file. Its answer is `ADDRESS:NAME`, with
+/// neither in the offer, and without an address for an unknown name. Returns the next question.
+std::string gdb_server::take_symbol(std::string_view answer) {
+    const std::uint64_t address = take_number(answer);
+    if (answer.empty()) return "qSymbol:" + hex_of(module_number_symbol);
+    if (answer == hex_of(module_number_symbol)) {
+        symbols_.module_number = address;
+        return "qSymbol:" + hex_of(block_distance_symbol);
+    }
+    symbols_.block_distance = address;
+    return "OK";
+}
+
+/// Answers `THREAD,OFFSET,LINK_MAP`.
+std::string gdb_server::thread_local_address(std::string_view request) const {
+    const auto id = static_cast<std::int32_t>(take_number(request));
+    const std::uint64_t offset = take_number(request);
+    const auto thread = std::ranges::find(process_.threads, id, &inspected_thread::id);
+    if (thread == process_.threads.end()) return refusal;
+    const auto block = thread_local_block(process_, *thread, take_number(request), symbols_);
+    return block ? to_hex(*block + offset) : refusal;
 }
 
 std::string gdb_server::thread_list() const {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include <cli/debug/gdb_channel.hpp>
+#include <cli/debug/thread_locals.hpp>
 #include <partita/processes/inspection.hpp>
 
 namespace partita::cli {
@@ -32,6 +33,8 @@ class gdb_server {
 
     next_step handle(std::string_view packet);
     [[nodiscard]] std::string answer_query(std::string_view packet);
+    [[nodiscard]] std::string take_symbol(std::string_view answer);
+    [[nodiscard]] std::string thread_local_address(std::string_view request) const;
     [[nodiscard]] std::string registers() const;
     [[nodiscard]] std::string read_memory(std::string_view range) const;
     [[nodiscard]] std::string set_breakpoint(std::string_view packet);
@@ -45,6 +48,7 @@ class gdb_server {
     gdb_channel channel_;
     inspected_machine* machine_;  // null once the debugger has left or the process has ended
     inspected_process process_;
+    loader_symbols symbols_;
     std::string stop_reply_;
     std::int32_t thread_;  // that the debugger has selected
     std::int32_t stepped_thread_ = 0;

@@ -88,6 +88,25 @@ class Native(DebuggerCase):
 
 
 @unittest.skipUnless(shutil.which("go"), "needs go")
+class ThreadLocals(DebuggerCase):
+    def test_each_thread_has_its_own_variables_in_each_file(self):
+        write("late.cpp", "thread_local int late = 1;", 'extern "C" void set() { late = 9; }')
+        subprocess.run(["g++", "-g", "-shared", "-fPIC", "late.cpp", "-o", "late.so"], check=True)
+        write("a.cpp", "#include <cerrno>", "#include <dlfcn.h>", "#include <thread>",
+              "thread_local char letter = 'a'; alignas(64) thread_local int own;",
+              "void run() { own = 7; errno = 5; __builtin_trap(); }",
+              'int main() { ((void (*)())dlsym(dlopen("./late.so", RTLD_NOW), "set"))();',
+              "    own = 3; std::thread(run).join(); }")
+        self.prepare("g++", "-g", "a.cpp", "-o", "counter")
+        text = self.gdb("print own", "print (int) errno", "thread 1", "print own", "print late")
+        self.assertEqual(re.findall(r"\$\d = (\d+)", text), ["7", "5", "3", "9"], text)
+
+    def test_a_static_executable_has_them_too(self):
+        write("a.cpp", "thread_local int own;", "int main() { own = 7; __builtin_trap(); }")
+        self.prepare("g++", "-g", "-static", "a.cpp", "-o", "counter")
+        self.assertIn("$1 = 7", self.gdb("print own"))
+
+
 class Go(DebuggerCase):
     def test_gdb_stops_in_a_goroutine(self):
         self.prepare("go", "build", "-gcflags=-N -l", "-o", "counter",
