@@ -48,7 +48,7 @@ add_custom_command(
     DEPENDS ${guest_objects} voidstar.so embed.cmake
     VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} ${guest_objects} -static -nostdlib
-            -Wl,-Ttext-segment=0x600000000000,--no-relax,-z,noexecstack
+            -Wl,-Ttext-segment=0x7ff000000000,--no-relax,-z,noexecstack
             -Wl,-b,binary,voidstar.so,-b,elf64-x86-64 -lstdc++ -o guest
     COMMAND ${CMAKE_STRIP} guest -o guest_image
     COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake)

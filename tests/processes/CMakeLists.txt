@@ -42,7 +42,7 @@ endforeach()
 partita_add_process_tests(
     entrances $<TARGET_FILE:partita_tickets_0> $<TARGET_FILE:partita_tickets_1>)
 foreach(name assertions certificates cluster debugger disks failures faults inputs network recovery
-             regressions searches services sockets tested threads tree)
+             regressions sanitizers searches services sockets tested threads tree)
     partita_add_process_tests(${name})
 endforeach()
 

@@ -129,6 +129,7 @@ TEST(machine_files, maps_lists_the_stack_and_mapped_files) {
     CHECK(contains(maps, line.str()));
     CHECK(contains(maps, working_directory() + "/a\n"));
     CHECK(contains(maps, "[stack]\n"));
+    CHECK(contains(maps, "[vdso]\n"));
     pthread_attr_t attributes;
     EQ(pthread_getattr_np(pthread_self(), &attributes), 0);
     void* stack = nullptr;

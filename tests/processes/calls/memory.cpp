@@ -156,6 +156,26 @@ TEST(memory, advice_discards_or_keeps_pages) {
     FAILS(madvise(start, page, 999), EINVAL);
 }
 
+TEST(memory, a_page_is_resident_once_it_is_written) {
+    for (const int sharing : {MAP_PRIVATE, MAP_SHARED}) {
+        char* start = map(2 * page, sharing | MAP_ANONYMOUS);
+        start[page] = 1;
+        unsigned char residence[2] = {};
+        OK(mincore(start, 2 * page, residence));
+        EQ(residence[0] & 1, 0);
+        EQ(residence[1] & 1, 1);
+    }
+}
+
+TEST(memory, high_addresses_can_be_mapped) {
+    for (const long address : {0x6000'0000'0000, 0x6100'0000'0000, 0x6f00'0000'0000}) {
+        char* start = reinterpret_cast<char*>(address);
+        EQ(try_map(start, page, read_write, anonymous | MAP_FIXED_NOREPLACE), address);
+        OK(getcwd(start, page) == nullptr ? -1 : 0);
+        OK(munmap(start, page));
+    }
+}
+
 TEST(memory, locked_pages_are_resident) {
     char* start = map(page);
     unsigned char residence = 0;

@@ -15,7 +15,8 @@
 namespace partita::guest {
 
 inline constexpr long page_bytes = 4096;
-inline constexpr long kernel_address = 0x6000'0000'0000;  ///< programs have all memory below
+/// Programs have all memory below. The real stack is above, in the last 17 GiB.
+inline constexpr long kernel_address = 0x7ff0'0000'0000;
 
 // Times are in nanoseconds.
 inline constexpr long microsecond = 1'000;

@@ -157,7 +157,11 @@ void add_machine_calls() {
     on(SYS_prctl, control_process);
     on(SYS_personality, [](unsigned persona) -> long {
         constexpr unsigned query = ~0U;
-        return persona == query || persona == 0 ? 0 : missing("another personality", -EINVAL);
+        // Addresses are never random, so the flag that sanitizers ask for is only read back.
+        constexpr unsigned without_random_addresses = 0x40000;
+        if (persona == query) return this_process().persona;
+        if (has(persona, ~without_random_addresses)) return missing("another personality", -EINVAL);
+        return std::exchange(this_process().persona, persona);
     });
 }
 

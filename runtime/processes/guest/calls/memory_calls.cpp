@@ -9,6 +9,7 @@
 #include "../memory/address_space.hpp"
 #include "../memory/futex.hpp"
 #include "../memory/ipc.hpp"
+#include "../memory/memory_use.hpp"
 #include "dispatch.hpp"
 
 namespace partita::guest {
@@ -128,9 +129,14 @@ long advise_memory(long address, std::size_t size, int advice) {
             TRY(real(SYS_madvise, address, bytes, MADV_FREE));
             [[fallthrough]];
         case MADV_DONTNEED:
+            own_memory().set_populated(address, bytes, false);
             return real(SYS_madvise, address, bytes, MADV_DONTNEED);
         case MADV_REMOVE:
             return real(SYS_madvise, address, bytes, MADV_REMOVE);
+        case MADV_NOHUGEPAGE:
+            // Sparse memory, such as that of a sanitizer, would otherwise be slow to copy.
+            real(SYS_madvise, address, bytes, MADV_NOHUGEPAGE);
+            return 0;
         case MADV_DONTFORK:
             return own_memory().set_fork_advice(address, bytes, fork_advice::leave_out);
         case MADV_WIPEONFORK:
@@ -148,8 +154,20 @@ long advise_memory(long address, std::size_t size, int advice) {
 }
 
 long describe_residence(long address, std::size_t size, user<char> pages) {
-    const std::string resident(as<std::size_t>(TRY(mapped_length(address, size)) / page_bytes), 1);
-    return copy_to_user(pages.address, resident.data(), resident.size());
+    const auto count = as<std::size_t>(TRY(mapped_length(address, size)) / page_bytes);
+    for (std::size_t index = 0; index < count; ++index) {
+        const long page = address + as<long>(index) * page_bytes;
+        TRY((pages + index).write(is_resident(own_memory(), page) ? 1 : 0));
+    }
+    return 0;
+}
+
+/// Nothing is swapped out, so a lock only makes its pages resident.
+long lock_memory(long address, std::size_t size, bool populates) {
+    const long start = address & -page_bytes;
+    const long bytes = TRY(mapped_length(start, size + as<std::size_t>(address - start)));
+    if (populates) own_memory().set_populated(start, bytes, true);
+    return 0;
 }
 
 /// One thread runs at a time, so every barrier is complete.
@@ -182,10 +200,12 @@ void add_memory_calls() {
     on(SYS_madvise, advise_memory);
     on(SYS_mincore, describe_residence);
     on(SYS_membarrier, memory_barrier);
-    on({SYS_mlock, SYS_mlock2, SYS_munlock}, [](long address, std::size_t size) {
-        const long offset = address & (page_bytes - 1);
-        return std::min(mapped_length(address - offset, size + as<std::size_t>(offset)), 0L);
+    on(SYS_mlock, [](long address, std::size_t size) { return lock_memory(address, size, true); });
+    on(SYS_mlock2, [](long address, std::size_t size, int flags) -> long {
+        return has(flags, ~MLOCK_ONFAULT) ? -EINVAL : lock_memory(address, size, flags == 0);
     });
+    on(SYS_munlock,
+       [](long address, std::size_t size) { return lock_memory(address, size, false); });
     on(SYS_mlockall, [](int flags) {
         const bool is_valid = has(flags, MCL_CURRENT | MCL_FUTURE) &&
                               !has(flags, ~(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT));

@@ -41,6 +41,7 @@ process& copy_process(process& parent, unsigned long flags) {
     child.is_dumpable = parent.is_dumpable;
     child.oom_score_adjustment = parent.oom_score_adjustment;
     child.settings = parent.settings;
+    child.persona = parent.persona;
     child.has_no_new_privileges = parent.has_no_new_privileges;
     const bool shares_memory = has(flags, CLONE_VM);
     child.carrier = shares_memory ? parent.carrier : new_carrier(true);

@@ -45,9 +45,17 @@ address_space::address_space(const address_space& parent)
       first_stack_pointer(parent.first_stack_pointer),
       ranges_(parent.ranges_),
       total_bytes_(parent.total_bytes_),
+      layout_(parent.layout_),
       next_address_(parent.next_address_),
       break_(parent.break_),
       identity_(new_memory_object()) {}
+
+void address_space::set_layout(const memory_layout& layout) {
+    GUEST_ASSERT(ranges_.empty());
+    layout_ = layout;
+    next_address_ = layout.stack_top;
+    break_ = layout.break_start();
+}
 
 // ---- the list of ranges ----
 
@@ -95,7 +103,8 @@ void address_space::merge_at(long address) {
     auto& [start, lower] = *std::prev(upper);
     const mapping& next = upper->second;
     if (lower.end != address || lower.protection != next.protection ||
-        lower.on_fork != next.on_fork || lower.source != next.source ||
+        lower.on_fork != next.on_fork || lower.is_populated != next.is_populated ||
+        lower.source != next.source ||
         (lower.source && lower.offset + (address - start) != next.offset))
         return;
     lower.end = next.end;
@@ -145,10 +154,13 @@ long address_space::choose_address(const map_request& request) {
         const long address = TRY(find_gap(low_area_start, request.bytes));
         return address + request.bytes <= 2 * low_area_start ? address : -ENOMEM;
     }
-    long address = find_gap(next_address_, request.bytes);
-    if (address < 0) address = TRY(find_gap(stack_top, request.bytes));
-    next_address_ = address + request.bytes;
-    return address;
+    for (const long start : {next_address_, layout_.stack_top}) {
+        const long address = find_gap(start, request.bytes);
+        if (address < 0 || address + request.bytes > layout_.mapping_end) continue;
+        next_address_ = address + request.bytes;
+        return address;
+    }
+    return find_gap(layout_.spare_start, request.bytes);
 }
 
 bool address_space::exceeds_data_limit(long address, long bytes) const {
@@ -156,7 +168,7 @@ bool address_space::exceeds_data_limit(long address, long bytes) const {
     if (limit == RLIM_INFINITY) return false;
     long total = bytes;
     for (const auto& [start, range] : ranges_) {
-        const bool is_stack = range.end == stack_top;
+        const bool is_stack = range.end == layout_.stack_top;
         if (is_stack || range.is_shared() || !has(range.protection, PROT_WRITE)) continue;
         const long overlap = std::min(range.end, address + bytes) - std::max(start, address);
         total += range.end - start - std::max(overlap, 0L);
@@ -178,6 +190,7 @@ long address_space::map(const map_request& request) {
     TRY(map_real(address, request));
     remember(address, {.end = address + request.bytes,
                        .protection = request.protection,
+                       .is_populated = has(request.flags, MAP_POPULATE | MAP_LOCKED),
                        .offset = request.offset,
                        .source = request.source});
     return address;
@@ -253,6 +266,15 @@ long address_space::set_fork_advice(long address, long bytes, mapping::fork_advi
     return 0;
 }
 
+void address_space::set_populated(long address, long bytes, bool is_populated) {
+    split_at(address);
+    split_at(address + bytes);
+    for (auto it = ranges_.lower_bound(address); it != ranges_.end() && it->first < address + bytes;
+         ++it)
+        it->second.is_populated = is_populated;
+    merge_within(address, bytes);
+}
+
 void address_space::apply_fork_advice() {
     for (auto it = ranges_.begin(); it != ranges_.end();) {
         const auto& [address, range] = *it++;
@@ -275,7 +297,8 @@ void address_space::map_shared_again() const {
 }
 
 long address_space::set_break(long address) {
-    if (address < break_start || address >= stack_top ||
+    const long break_start = layout_.break_start();
+    if (address < break_start || address >= layout_.stack_top ||
         as<rlim_t>(address - break_start) > this_process().limits[RLIMIT_DATA].rlim_cur)
         return break_;
     const long end = whole_pages(break_);

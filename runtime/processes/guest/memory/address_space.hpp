@@ -8,11 +8,9 @@
 
 #include "../files/file_tree.hpp"
 #include "call_stubs.hpp"
+#include "layout.hpp"
 
 namespace partita::guest {
-
-inline constexpr long stack_top = 0x2000'0000'0000;  ///< mmap chooses addresses above it
-inline constexpr long break_start = stack_top - (1L << 36);
 
 class watched_code;
 
@@ -37,6 +35,7 @@ struct mapping {
     long end = 0;
     int protection = PROT_NONE;
     fork_advice on_fork = fork_advice::copy;
+    bool is_populated = false;                     ///< by mlock or MAP_POPULATE
     long offset = 0;                               ///< in its source
     std::shared_ptr<const mapping_source> source;  ///< null for private anonymous memory
 
@@ -62,12 +61,17 @@ class address_space {
     address_space(const address_space&);
     address_space& operator=(const address_space&) = delete;
 
+    /// Requires: nothing is mapped yet.
+    void set_layout(const memory_layout&);
+    [[nodiscard]] const memory_layout& layout() const { return layout_; }
+
     /// Returns the address.
     long map(const map_request&);
     long unmap(long address, long bytes);
     long protect(long address, long bytes, int protection);
     long remap(long address, long bytes, long new_bytes, int flags, long target);
     long set_fork_advice(long address, long bytes, mapping::fork_advice);
+    void set_populated(long address, long bytes, bool is_populated);
     /// Call in a new copy, before its thread first runs.
     void apply_fork_advice();
     /// Call in a fork of a snapshot, which has its own copies of shared memory.
@@ -111,8 +115,9 @@ class address_space {
 
     std::map<long, mapping> ranges_;  // by their first address
     long total_bytes_ = 0;
-    long next_address_ = stack_top;
-    long break_ = break_start;
+    memory_layout layout_ = usual_layout;
+    long next_address_ = layout_.stack_top;
+    long break_ = layout_.break_start();
     std::uint64_t identity_;
 };
 

@@ -17,8 +17,6 @@ namespace {
 using namespace std::string_view_literals;
 
 constexpr long area_bytes = 16 << 10;
-/// Below an executable at a fixed address, and below the largest stack, above which mmap begins.
-constexpr std::array<long, 2> area_addresses{0x10'0000, stack_top - (1L << 30) - (1L << 20)};
 constexpr long stub_bytes = 32;
 constexpr long call_bytes = 2;
 constexpr long jump_bytes = 5;
@@ -82,6 +80,11 @@ void write_code_bytes(long address, std::string_view bytes, int protection) {
     real(SYS_mprotect, page, page_bytes, protection);
 }
 
+/// Below an executable at a fixed address, and below the largest stack, above which mmap begins.
+std::array<long, 2> area_addresses(const memory_layout& layout) {
+    return {0x10'0000, layout.stack_top - (1L << 30) - (1L << 20)};
+}
+
 bool overlaps_area(long area, long address, long bytes) {
     return address < area + area_bytes && area - address < bytes;
 }
@@ -124,8 +127,9 @@ void call_stubs::count_trap(const address_space& memory, long instruction, long 
 /// A stub begins with the `mov`, which the jump from padding skips.
 long call_stubs::add_stub(const address_space& memory, long instruction, long number, long entry) {
     constexpr long reach = INT32_MAX - 2 * area_bytes;
-    const std::size_t index = instruction < area_addresses.back() ? 0 : 1;
-    const long area = area_addresses[index];
+    areas_ = area_addresses(memory.layout());
+    const std::size_t index = instruction < areas_.back() ? 0 : 1;
+    const long area = areas_[index];
     long& used = used_bytes_[index];
     if (std::abs(instruction - area) > reach || used == area_bytes) return 0;
     if (used == 0) {
@@ -154,9 +158,8 @@ void call_stubs::add_patch(long address, std::string_view bytes, int protection)
 }
 
 void call_stubs::give_way(long address, long bytes) {
-    for (std::size_t index = 0; index < area_addresses.size(); ++index) {
-        if (used_bytes_[index] != 0 && overlaps_area(area_addresses[index], address, bytes))
-            remove();
+    for (std::size_t index = 0; index < areas_.size(); ++index) {
+        if (used_bytes_[index] != 0 && overlaps_area(areas_[index], address, bytes)) remove();
     }
 }
 
@@ -169,16 +172,14 @@ void call_stubs::remove() {
             present == each.replacement)
             write_code_bytes(each.address, {each.original.data(), each.size}, each.protection);
     }
-    for (std::size_t index = 0; index < area_addresses.size(); ++index) {
-        if (std::exchange(used_bytes_[index], 0) != 0)
-            real(SYS_munmap, area_addresses[index], area_bytes);
+    for (std::size_t index = 0; index < areas_.size(); ++index) {
+        if (std::exchange(used_bytes_[index], 0) != 0) real(SYS_munmap, areas_[index], area_bytes);
     }
 }
 
 bool call_stubs::contains(long address) const {
-    return !patches_.empty() && std::ranges::any_of(area_addresses, [&](long area) {
-        return overlaps_area(area, address, 1);
-    });
+    return !patches_.empty() &&
+           std::ranges::any_of(areas_, [&](long area) { return overlaps_area(area, address, 1); });
 }
 
 }  // namespace partita::guest

@@ -38,6 +38,7 @@ class call_stubs {
     long add_stub(const address_space&, long instruction, long number, long entry);
     void add_patch(long address, std::string_view bytes, int protection);
 
+    std::array<long, 2> areas_{};       // their addresses, once there is a stub
     std::array<long, 2> used_bytes_{};  // of each area; 0: it is not mapped
     std::vector<patch> patches_;
     std::array<std::uint8_t, 256> traps_{};  // by a hash of the instruction's address

@@ -10,6 +10,7 @@
 #include "../host/machine.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "address_space.hpp"
+#include "sanitizers.hpp"
 #include "vdso.hpp"
 
 namespace partita::guest {
@@ -165,7 +166,7 @@ long map_stack(address_space& memory) {
                                                        stack_bytes_min, stack_bytes_max)));
     const auto source = std::make_shared<mapping_source>();
     source->name = "[stack]";
-    return memory.map({.address = stack_top - bytes,
+    return memory.map({.address = memory.layout().stack_top - bytes,
                        .bytes = bytes,
                        .flags = MAP_PRIVATE | MAP_FIXED | MAP_NORESERVE,
                        .source = source});
@@ -179,8 +180,8 @@ long build_stack(address_space& memory, const program_image& image) {
     const program_request& request = image.request;
     memory.arguments = with_nulls(request.arguments);
     memory.environment = with_nulls(request.environment);
-    const long random = (stack_top - std::ssize(memory.arguments) - std::ssize(memory.environment) -
-                         2 * page_bytes) &
+    const long random = (memory.layout().stack_top - std::ssize(memory.arguments) -
+                         std::ssize(memory.environment) - 2 * page_bytes) &
                         -text_alignment;
     fill_random({as<char*>(random), random_bytes});
     char* text = as<char*>(random + random_bytes);
@@ -222,6 +223,11 @@ long build_stack(address_space& memory, const program_image& image) {
 
 long map_program(thread& self, program_image& image) {
     address_space& memory = *self.owner->memory;
+    if (const sanitizer* const runtime = find_sanitizer(
+            *image.program.content->content, image.program.segments, image.request.environment)) {
+        memory.set_layout(sanitizer_layout);
+        add_sanitizer_options(*runtime, image.request.environment);
+    }
     TRY(map_elf(memory, image.program));
     if (image.interpreter.content) TRY(map_elf(memory, image.interpreter));
     TRY(map_stack(memory));
@@ -279,7 +285,8 @@ void load_program(thread& self) {
         image = *prepared;
     }
     owner.executable = image->program.content->path;
-    real(SYS_munmap, 0, kernel_address);
+    // The real vDSO is usually above the areas of both layouts, and the real kernel may seal it.
+    if (real(SYS_munmap, 0, kernel_address) != 0) real(SYS_munmap, 0, sanitizer_layout.mapping_end);
     // As on Linux, a failure after this point of no return kills the process.
     if (map_program(self, *image) < 0) exit_process(SIGSEGV);
 }

@@ -6,6 +6,7 @@
 #include <protocol/machine_records.hpp>
 
 #include "../base/heap.hpp"
+#include "../base/user_memory.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
 #include "address_space.hpp"
@@ -62,12 +63,13 @@ long touched_bytes_in(long start, long end) {
     return count * page_bytes;
 }
 
+/// Leaves out the shadow memory of a sanitizer, which is too large to scan.
 /// Requires: the memory is in this real process.
 long touched_bytes_of(const address_space& memory) {
     long bytes = 0;
     for (const auto& [start, range] : memory.ranges()) {
         const bool is_anonymous = !range.source || !range.source->content;
-        if (is_anonymous && has(range.protection, PROT_WRITE))
+        if (is_anonymous && has(range.protection, PROT_WRITE) && !memory.layout().is_shadow(start))
             bytes += touched_bytes_in(start, range.end);
     }
     return bytes;
@@ -95,6 +97,27 @@ long private_bytes_of_machine() {
 }
 
 }  // namespace
+
+/// What the real kernel has in memory depends on snapshots, huge pages and swapping. The content of
+/// a page does not, so anonymous memory counts as untouched while it has only zeros.
+bool is_resident(const address_space& memory, long page) {
+    const auto& [start, range] = *memory.find(page);
+    const mapping_source* const source = range.source.get();
+    const bool is_file = source != nullptr && source->inode != 0;
+    if (is_file || range.is_populated) return true;
+    std::array<long, page_bytes / sizeof(long)> words{};
+    const auto has_data = [&] { return std::ranges::count(words, 0) != std::ssize(words); };
+    if (source != nullptr && source->content) {
+        real(SYS_pread64, **source->content, words.data(), page_bytes, range.offset + page - start);
+        return has_data();
+    }
+    const bool was_touched = touched_bytes_in(page, page + page_bytes) != 0;
+    if (copy_from_user(words.data(), page, page_bytes) != 0) return false;
+    if (has_data()) return true;
+    // The read must not count against the node's memory.
+    if (!was_touched) real(SYS_madvise, page, page_bytes, MADV_DONTNEED);
+    return false;
+}
 
 void check_memory_use(const thread& self) {
     if (!self.owner->memory || memory_use->is_reported ||

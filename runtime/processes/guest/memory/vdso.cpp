@@ -99,7 +99,9 @@ long build_vdso() {
                      {DT_STRTAB, {offsetof(shared_object, names)}}}};
     vdso.versions.vd_flags = VER_FLG_BASE;
     add_symbols();
-    return as<long>(&vdso);
+    return vdso_address();
 }
+
+long vdso_address() { return as<long>(&vdso); }
 
 }  // namespace partita::guest

@@ -5,6 +5,7 @@
 #include "../files/descriptor_table.hpp"
 #include "../host/machine.hpp"
 #include "../memory/address_space.hpp"
+#include "../memory/vdso.hpp"
 #include "../tasks/scheduler.hpp"
 #include "../tasks/signals.hpp"
 #include "generated.hpp"
@@ -161,12 +162,14 @@ std::string maps_text(const described_task& task) {
                                  (range.is_shared() ? "s " : "p ") +
                                  in_hexadecimal(is_file ? range.offset : 0, address_digits) +
                                  (is_file ? " 08:01 " + to_string(source->inode) : " 00:00 0");
-        const std::string name = source != nullptr      ? source->name
-                                 : start == break_start ? "[heap]"
-                                                        : "";
+        const std::string name = source != nullptr                                    ? source->name
+                                 : start == task.owner.memory->layout().break_start() ? "[heap]"
+                                                                                      : "";
         text += (name.empty() ? line + " " : padded(line, name_column) + name) + "\n";
     }
-    return text;
+    const std::string vdso = in_hexadecimal(vdso_address(), address_digits) + "-" +
+                             in_hexadecimal(vdso_address() + page_bytes, address_digits);
+    return text + padded(vdso + " r-xp 00000000 00:00 0", name_column) + "[vdso]\n";
 }
 
 std::string limits_text(const described_task& task) {

@@ -73,6 +73,8 @@ void describe_processes() {
             records, protocol::process_state{id, each.carrier->real_id, each.job},
             each.name + '\0' + real_path(each.executable) + '\0' + each.memory->auxiliary_vector);
         for (const auto& [start, range] : each.memory->ranges()) {
+            // As on Linux, a core file has no shadow memory.
+            if (each.memory->layout().is_shadow(start)) continue;
             protocol::append_record(
                 records, protocol::memory_range{start, range.end, range.offset, range.protection},
                 range.source && range.source->inode != 0 ? real_path(range.source->name) : "");

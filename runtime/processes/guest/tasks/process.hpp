@@ -222,6 +222,7 @@ struct process {
     bool is_dumpable = true;
     bool has_no_new_privileges = false;
     int oom_score_adjustment = 0;
+    unsigned persona = 0;          ///< of personality()
     std::map<int, long> settings;  ///< by option of prctl: values that are only read back
     bool has_executed = false;     ///< has called execve since its fork
 

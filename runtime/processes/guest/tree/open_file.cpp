@@ -54,13 +54,9 @@ class open_regular_file final : public open_file {
     [[nodiscard]] long check_alignment(const io_buffer& buffer, long offset) const {
         if (!has(flags, O_DIRECT) || buffer.remaining() == 0) return 0;
         const auto address = as<long>(buffer.next().data());
-        const bool is_programs =
-            address < kernel_address || address >= kernel_address + kernel_bytes;
         const long all = offset | as<long>(buffer.remaining()) | address;
-        return is_programs && all % sector_bytes != 0 ? -EINVAL : 0;
+        return address < kernel_address && all % sector_bytes != 0 ? -EINVAL : 0;
     }
-
-    static constexpr long kernel_bytes = 1L << 40;  // the real stack is above
 };
 
 }  // namespace

@@ -142,7 +142,7 @@ stack_frame frame_at(const code_file& file, std::uint64_t address) {
     return {.function = owner == nullptr ? "" : owner->name.substr(0, owner->name.find('~')),
             .file = file.name(),
             .line = tables_of(file).line_at(address),
-            .is_runtime = file.is_runtime_library()};
+            .is_runtime = file.is_runtime_code(address)};
 }
 
 }  // namespace

@@ -46,15 +46,26 @@ std::string_view string_at(Elf* elf, std::size_t table, std::size_t offset) {
     return text == nullptr ? "" : text;
 }
 
+/// Each function that replaces one of the C library has such a name too.
+bool is_sanitizer_symbol(std::string_view symbol) {
+    constexpr std::array<std::string_view, 8> marks{
+        "__sanitizer", "__interception", "__interceptor_", "__asan",
+        "__tsan",      "__msan",         "__lsan",         "__ubsan"};
+    return std::ranges::any_of(
+        marks, [&](std::string_view it) { return symbol.find(it) != std::string_view::npos; });
+}
+
 void add_symbols(const elf_section& table, function_list& functions) {
     for (int index = 0; index < table.entries(); ++index) {
         GElf_Sym symbol{};
         if (gelf_getsym(table.data, index, &symbol) == nullptr ||
             GELF_ST_TYPE(symbol.st_info) != STT_FUNC || symbol.st_shndx == SHN_UNDEF)
             continue;
-        functions.push_back(
-            {symbol.st_value, symbol.st_value + symbol.st_size,
-             function_word(string_at(table.elf, table.header.sh_link, symbol.st_name))});
+        const std::string_view name = string_at(table.elf, table.header.sh_link, symbol.st_name);
+        functions.push_back({.start = symbol.st_value,
+                             .end = symbol.st_value + symbol.st_size,
+                             .name = function_word(name),
+                             .is_of_sanitizer = is_sanitizer_symbol(name)});
     }
 }
 
@@ -184,6 +195,10 @@ void code_file::arrange_functions() {
     });
     function_list disjoint;
     for (function& each : functions_) {
+        // Go calls its race detector on another stack, from which no caller can be found.
+        each.is_of_sanitizer = each.is_of_sanitizer && !is_go_;
+        if (each.is_of_sanitizer && !disjoint.empty() && disjoint.back().start == each.start)
+            disjoint.back().is_of_sanitizer = true;
         const segment* const part = segment_at(each.start);
         if (each.end > each.start && part != nullptr && part->is_code &&
             each.end - part->address <= part->file_bytes &&
@@ -201,11 +216,17 @@ void code_file::arrange_functions() {
 }
 
 bool code_file::is_runtime_library() const {
-    constexpr std::array<std::string_view, 11> prefixes{
-        "ld-linux",  "libc.so", "libc-2.",   "libpthread", "libm.so", "libgcc_s",
-        "libstdc__", "libc__",  "libunwind", "libdl.",     "librt."};
+    constexpr std::array<std::string_view, 15> prefixes{
+        "ld-linux", "libc.so",   "libc-2.",  "libpthread", "libm.so",
+        "libgcc_s", "libstdc__", "libc__",   "libunwind",  "libdl.",
+        "librt.",   "libasan.",  "libtsan.", "liblsan.",   "libclang_rt."};
     return std::ranges::any_of(prefixes,
                                [&](std::string_view it) { return name_.starts_with(it); });
+}
+
+bool code_file::is_runtime_code(std::uint64_t address) const {
+    const function* const owner = function_at(address);
+    return is_runtime_library() || (owner != nullptr && owner->is_of_sanitizer);
 }
 
 const code_file::function* code_file::function_at(std::uint64_t address) const {
@@ -229,7 +250,7 @@ std::uint64_t code_file::group_of(std::uint64_t address) const {
 bool code_file::is_own_code(std::uint64_t address) const {
     const function* const owner = function_at(address);
     const std::string_view name = owner == nullptr ? std::string_view{} : owner->name;
-    if (!is_go_) return !is_of_system_ && !name.starts_with("std::");
+    if (!is_go_) return !is_of_system_ && !is_runtime_code(address) && !name.starts_with("std::");
     // The path of a package outside Go's library begins with a domain.
     const std::size_t slash = name.find('/');
     return name.starts_with("main.") || (slash != name.npos && name.find('.') < slash);

@@ -22,7 +22,8 @@ class code_file {
     struct function {
         std::uint64_t start = 0;
         std::uint64_t end = 0;
-        std::string name;  ///< one word, unique in the file; empty if it has no symbol
+        std::string name;              ///< one word, unique in the file; empty if it has no symbol
+        bool is_of_sanitizer = false;  ///< of a runtime that is linked into the file
     };
 
     /// Returns null unless the real file is an x86-64 ELF file of this size. So a file that a
@@ -38,8 +39,11 @@ class code_file {
     [[nodiscard]] Elf* elf() const { return elf_; }
     /// Whether it is below /usr/lib or /lib.
     [[nodiscard]] bool is_of_system() const { return is_of_system_; }
-    /// Whether it is a part of the C or C++ library.
+    /// Whether it is a part of the C or C++ library, or the runtime of a sanitizer.
     [[nodiscard]] bool is_runtime_library() const;
+
+    /// Whether the file is such a library, or has a sanitizer's function at the address.
+    [[nodiscard]] bool is_runtime_code(std::uint64_t address) const;
 
     /// Sorted, and without overlaps.
     [[nodiscard]] const std::vector<function>& functions() const { return functions_; }

@@ -76,6 +76,16 @@ bool is_lock_function(std::string_view name) {
            std::ranges::any_of(prefixes, [&](std::string_view it) { return name.starts_with(it); });
 }
 
+/// For a function of another library. ThreadSanitizer replaces each atomic instruction with a call.
+/// The other calls that a sanitizer adds are next to an access, which is a place itself.
+std::optional<place_kind> kind_of_library_call(std::string_view name) {
+    if (name.starts_with("__tsan_atomic")) return place_kind::atomic;
+    const bool is_added =
+        name.starts_with("__tsan_") || name.starts_with("__asan_") || name.starts_with("__msan_");
+    if (is_added && name.find("san_mem") == std::string_view::npos) return std::nullopt;
+    return is_lock_function(name) ? place_kind::lock : place_kind::access;
+}
+
 /// The symbol that an indirect call or jump reaches through a slot of the loader.
 std::string_view import_of(const code_file& file, const instruction& branch) {
     const ZydisDecodedOperand* const operand = branch.memory();
@@ -89,6 +99,7 @@ std::optional<place_kind> kind_of_call(const code_file& file, const instruction&
     if (const auto target =
             call.memory() == nullptr ? call.target(call.operands[0]) : std::nullopt) {
         const code_file::function* const callee = file.function_at(*target);
+        if (callee != nullptr && callee->is_of_sanitizer) return kind_of_library_call(callee->name);
         if (callee != nullptr && !callee->name.empty())
             return is_lock_function(callee->name) ? std::optional(place_kind::lock) : std::nullopt;
         instruction stub{*target};
@@ -98,7 +109,7 @@ std::optional<place_kind> kind_of_call(const code_file& file, const instruction&
             import = import_of(file, stub);
     }
     if (import.empty()) return std::nullopt;
-    return is_lock_function(function_word(import)) ? place_kind::lock : place_kind::access;
+    return kind_of_library_call(function_word(import));
 }
 
 // ---- accesses ----
@@ -229,6 +240,7 @@ const std::vector<instruction_site>& sites_in(const code_file& file) {
     if (file.is_runtime_library()) return sites;
     for (const code_file::function& each : file.functions()) {
         count_progress();
+        if (each.is_of_sanitizer) continue;
         std::ranges::move(sites_in(file, each), std::back_inserter(sites));
     }
     return sites;

@@ -110,8 +110,9 @@ error_list read_terminate(report_lines report) {
 
 bool is_sanitizer_library(const source_place& frame) {
     return starts_with_any(frame.function, {"__", "std::", "operator new", "operator delete"}) ||
+           frame.function == "start_thread" ||
            contains_any(frame.file, {"libsanitizer/", "compiler-rt/", "san.so", "libc.so",
-                                     "/usr/include/", "sysdeps/"});
+                                     "/usr/include/", "/include/c++/", "sysdeps/"});
 }
 
 std::optional<std::size_t> begins_sanitizer(std::string_view line, const line_context&) {
@@ -121,6 +122,17 @@ std::optional<std::size_t> begins_sanitizer(std::string_view line, const line_co
 
 line_role continues_sanitizer(std::string_view line, report_lines) {
     return line.starts_with("SUMMARY: ") ? line_role::last : line_role::inside;
+}
+
+/// Parentheses are a part of the name in `operator()` and `(anonymous namespace)::pay`.
+std::string_view without_parameters(std::string_view function) {
+    constexpr std::string_view call_operator = "operator()";
+    if (const auto start = function.find(call_operator); start != function.npos)
+        return function.substr(0, start + call_operator.size());
+    constexpr std::string_view unnamed = "(anonymous namespace)::";
+    while (contains(function, unnamed) && function.find(unnamed) == function.find('('))
+        function = after(function, unnamed);
+    return stripped(before(function, "("));
 }
 
 /// Reads `#0 0x55ca in pay(int) pay.c:3:9` or, of ThreadSanitizer, `#0 pay pay.c:3 (shop+0x12)`.
@@ -137,27 +149,44 @@ source_place sanitizer_frame(std::string_view text) {
     source_place frame =
         begins_with_place(last) ? place_in(last) : source_place{.file = std::string(library)};
     if (frame.line != 0) text.remove_suffix(last.size());
-    frame.function = stripped(before(before(text, " <null>"), "("));
+    frame.function = without_parameters(before(text, " <null>"));
     return frame;
 }
 
-/// The first stack is that of the access. A race has two, in either order.
+/// The first functions of the program. clang links its runtime into the executable, and only the
+/// lack of source lines shows that `free` or `memcpy` belongs to it.
+std::vector<source_place> sanitized_frames(const std::vector<source_place>& stack) {
+    constexpr std::size_t frames_max = 3;
+    std::vector<source_place> frames;
+    for (const source_place& each : stack) {
+        if (each.line != 0 && !is_sanitizer_library(each) && frames.size() < frames_max)
+            frames.push_back(each);
+    }
+    return frames.empty() ? own_frames(stack, is_sanitizer_library) : frames;
+}
+
+/// The first stack is that of the access. A race has two, in either order. The cause of a use after
+/// free is the call that has freed the memory.
 error_list read_sanitizer(report_lines report) {
     std::string_view type = after(report.front(), ": ");
     for (const std::string_view each : {" on ", " (", " 0x", " at "}) type = before(type, each);
     const std::size_t stacks_max = contains(type, "data race") ? 2 : 1;
     std::vector<std::vector<source_place>> stacks;
+    std::size_t freeing = 0;  // the index of that stack
     for (const std::string& line : report) {
         const std::string_view text = stripped(line);
+        if (text.starts_with("freed by thread ")) freeing = stacks.size();
         if (text.starts_with("#0 ")) stacks.emplace_back();
         if (text.starts_with('#') && !stacks.empty())
             stacks.back().push_back(sanitizer_frame(text));
     }
-    stacks.resize(std::clamp<std::size_t>(stacks.size(), 1, stacks_max));
+    if (stacks.empty()) stacks.emplace_back();
     error_list errors;
-    for (const auto& each : stacks)
+    for (std::size_t index = 0; index < std::min(stacks.size(), stacks_max); ++index)
+        errors.push_back({.type = std::string(type), .frames = sanitized_frames(stacks[index])});
+    if (freeing != 0 && freeing < stacks.size())
         errors.push_back(
-            {.type = std::string(type), .frames = own_frames(each, is_sanitizer_library)});
+            {.type = "free", .frames = sanitized_frames(stacks[freeing]), .is_cause = true});
     return errors;
 }
 

@@ -1,0 +1,133 @@
+#include "sanitizers.hpp"
+
+#include <algorithm>
+
+#include "../base/abi.hpp"
+#include "../tasks/gaps.hpp"
+
+namespace partita::guest {
+namespace {
+
+using segment_list = std::span<const Elf64_Phdr>;
+
+constexpr sanitizer known_sanitizers[] = {
+    {{"libasan.so", "libclang_rt.asan"}, "ASAN_OPTIONS", true},
+    // It would report a race only in the exit code, and a server does not exit.
+    {{"libtsan.so", "libclang_rt.tsan"}, "TSAN_OPTIONS", false, "halt_on_error=1"},
+    {{"libclang_rt.msan", "__msan_init"}, "MSAN_OPTIONS", false},
+    {{"liblsan.so", "libclang_rt.lsan"}, "LSAN_OPTIONS", true}};
+
+const sanitizer* sanitizer_by_name(std::string_view text) {
+    for (const sanitizer& each : known_sanitizers) {
+        for (const std::string_view name : each.names) {
+            if (text.find(name) != text.npos) return &each;
+        }
+    }
+    return nullptr;
+}
+
+const sanitizer* sanitizer_by_variable(std::string_view text) {
+    for (const sanitizer& each : known_sanitizers) {
+        if (text.find(each.variable) != text.npos) return &each;
+    }
+    return nullptr;
+}
+
+/// Reads the real file, so that the simulated one has no further access.
+std::string read_real(const real_file& file, std::size_t offset, std::size_t size) {
+    std::string bytes(size, '\0');
+    const long count = real(SYS_pread64, *file, bytes.data(), size, offset);
+    bytes.resize(as<std::size_t>(std::max(count, 0L)));
+    return bytes;
+}
+
+/// Applies `recognize` to overlapping pieces of this part of the file, until it has a result.
+const sanitizer* search_file(const real_file& file, std::size_t offset, std::size_t size,
+                             const sanitizer* (*recognize)(std::string_view)) {
+    constexpr std::size_t piece_bytes = 60 << 10;
+    constexpr std::size_t overlap_bytes = 32;  // more than any name
+    for (std::size_t done = 0; done < size; done += piece_bytes) {
+        const std::string piece =
+            read_real(file, offset + done, std::min(piece_bytes + overlap_bytes, size - done));
+        if (piece.empty()) break;
+        if (const sanitizer* const match = recognize(piece)) return match;
+    }
+    return nullptr;
+}
+
+/// What an executable tells the dynamic loader.
+struct dynamic_section {
+    std::size_t names_offset = 0;  ///< of its libraries and symbols, in the file
+    std::size_t names_bytes = 0;
+    bool has_early_initializer = false;  ///< one that precedes the constructors of all libraries
+};
+
+dynamic_section read_dynamic_section(const real_file& file, segment_list segments) {
+    dynamic_section section;
+    const auto dynamic = std::ranges::find(segments, Elf64_Word{PT_DYNAMIC}, &Elf64_Phdr::p_type);
+    if (dynamic == segments.end()) return section;
+    const std::string bytes =
+        read_real(file, dynamic->p_offset, std::min<std::size_t>(dynamic->p_filesz, page_bytes));
+    for (const Elf64_Dyn& entry :
+         std::span(as<const Elf64_Dyn*>(bytes.data()), bytes.size() / sizeof(Elf64_Dyn))) {
+        if (entry.d_tag == DT_PREINIT_ARRAY) section.has_early_initializer = true;
+        if (entry.d_tag == DT_STRSZ) section.names_bytes = entry.d_un.d_val;
+        if (entry.d_tag != DT_STRTAB) continue;
+        for (const Elf64_Phdr& each : segments) {
+            const std::size_t distance = entry.d_un.d_ptr - each.p_vaddr;
+            if (each.p_type == PT_LOAD && distance < each.p_filesz)
+                section.names_offset = each.p_offset + distance;
+        }
+    }
+    return section;
+}
+
+/// Returns the variable's entry. A new one has an empty value.
+std::string& variable_entry(std::vector<std::string>& environment, std::string_view name) {
+    const std::string prefix = std::string(name) + "=";
+    const auto entry = std::ranges::find_if(
+        environment, [&](const std::string& it) { return it.starts_with(prefix); });
+    return entry != environment.end() ? *entry : environment.emplace_back(prefix);
+}
+
+}  // namespace
+
+const sanitizer* find_sanitizer(const real_file& executable, std::span<const Elf64_Phdr> segments,
+                                const std::vector<std::string>& environment) {
+    for (const std::string& each : environment) {
+        if (!each.starts_with("LD_PRELOAD=")) continue;
+        if (const sanitizer* const match = sanitizer_by_name(each)) return match;
+    }
+    const dynamic_section dynamic = read_dynamic_section(executable, segments);
+    if (const sanitizer* const match =
+            search_file(executable, dynamic.names_offset, dynamic.names_bytes, sanitizer_by_name))
+        return match;
+    // The other runtimes start early if they are linked in. Few programs do, so most are spared
+    // this search.
+    if (!dynamic.has_early_initializer) return nullptr;
+    for (const Elf64_Phdr& each : segments) {
+        if (each.p_type != PT_LOAD || has(each.p_flags, PF_W)) continue;
+        if (const sanitizer* const match =
+                search_file(executable, each.p_offset, each.p_filesz, sanitizer_by_variable))
+            return match;
+    }
+    return nullptr;
+}
+
+/// The last value of an option counts. A child inherits the options, and must not repeat them.
+void add_sanitizer_options(const sanitizer& runtime, std::vector<std::string>& environment) {
+    if (!runtime.default_option.empty()) {
+        std::string& entry = variable_entry(environment, runtime.variable);
+        if (entry.find(runtime.default_option) == entry.npos)
+            entry.insert(runtime.variable.size() + 1, std::string(runtime.default_option) + ":");
+    }
+    if (!runtime.checks_leaks) return;
+    // The check stops all threads with ptrace, and fails the program if that is refused.
+    // AddressSanitizer reads this variable after its own.
+    constexpr std::string_view without_leaks = ":detect_leaks=0";
+    std::string& entry = variable_entry(environment, "LSAN_OPTIONS");
+    if (!entry.ends_with(without_leaks)) entry += without_leaks;
+    report_harmless("leak check", "runs without the leak check of its sanitizer");
+}
+
+}  // namespace partita::guest

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <elf.h>
+
+#include <array>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "../base/real_file.hpp"
+
+// Programs with the runtime of AddressSanitizer, ThreadSanitizer, MemorySanitizer or LeakSanitizer.
+namespace partita::guest {
+
+struct sanitizer {
+    /// For the dynamic loader: its shared runtimes, or a symbol that only its runtime has.
+    std::array<std::string_view, 2> names;
+    std::string_view variable;  ///< from which it reads its options
+    bool checks_leaks = false;
+    std::string_view default_option{};
+};
+
+/// Returns the sanitizer that the executable contains or needs, or that the variables preload.
+/// Returns null if there is none.
+const sanitizer* find_sanitizer(const real_file& executable, std::span<const Elf64_Phdr> segments,
+                                const std::vector<std::string>& environment);
+
+/// Adds the options that it needs in a simulation.
+void add_sanitizer_options(const sanitizer&, std::vector<std::string>& environment);
+
+}  // namespace partita::guest

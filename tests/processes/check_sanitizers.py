@@ -1,0 +1,106 @@
+"""Programs that are built with sanitizers: `check_sanitizers.py PARTITA [TEST...]`."""
+import os
+import shutil
+import subprocess
+import unittest
+
+from cluster_case import ClusterCase, write
+
+HEADERS = [f"#include <{it}.h>" for it in ("pthread", "stdlib", "sys/wait", "unistd")]
+# Has a child and a thread, and leaks memory.
+CORRECT = """void* run(void* unused) { return malloc(1); }
+int main(void) {
+    if (fork() == 0) _exit(0);
+    wait(NULL);
+    pthread_t other;
+    pthread_create(&other, NULL, run, NULL);
+    return pthread_join(other, NULL);
+}"""
+# The reader is done long before the memory is freed, unless it stalls.
+LATE_READER = """int* volatile shared;
+int peek(int* value) { return *value; }
+void* run(void* unused) { int* value = shared; if (value) peek(value); return NULL; }
+void release(void) { int* value = shared; shared = NULL; free(value); }
+int main(void) {
+    shared = calloc(1, sizeof(int));
+    pthread_t other;
+    pthread_create(&other, NULL, run, NULL);
+    usleep(1000);
+    release();
+    return pthread_join(other, NULL);
+}"""
+RACING_SERVER = """int total;
+void* add(void* unused) { ++total; return NULL; }
+int main(void) {
+    pthread_t other;
+    pthread_create(&other, NULL, add, NULL);
+    usleep(1000);
+    total = 5;
+    for (;;) pause();
+}"""
+
+
+class SanitizerCase(ClusterCase):
+    compiler = ""
+
+    def build(self, sanitizer, source, *flags):
+        write("a.c", *HEADERS, "#line 1", source)
+        subprocess.run([self.compiler, "-g", f"-fsanitize={sanitizer}", *flags, "a.c", "-o", "a"],
+                       check=True)
+
+
+class Findings:
+    def test_a_correct_program_holds(self):
+        for sanitizer in ("address", "thread", "leak"):
+            with self.subTest(sanitizer):
+                self.build(sanitizer, CORRECT)
+                self.assertIn("verdict: holds", self.text("explore", "--trials=5", "--", "./a"))
+
+    def test_a_use_after_free_is_found_shrunk_and_replayed(self):
+        self.build("address", LATE_READER)
+        self.partita("run", "--", "./a")
+        finding = ("AddressSanitizer: heap-use-after-free in peek (a.c:2), called by run (a.c:3); "
+                   "caused by free in release (a.c:4), called by main (a.c:10)")
+        text = self.text("explore", "--", "./a", code=1)
+        self.assertIn(finding, text)
+        self.assertRegex(text, r"shrunk to 1 .* stall program")
+        replay = text.partition("replay: partita ")[2].split()[:2]
+        self.assertIn(finding, self.text(*replay, code=1))
+
+    def test_a_race_fails_a_program_that_never_exits(self):
+        self.build("thread", RACING_SERVER)
+        text = self.text("run", self.cluster("node: ./a"), "--with=sleep 1", code=1)
+        self.assertIn("ThreadSanitizer: data race in main (a.c:7)", text)
+        self.assertIn("ThreadSanitizer: data race in add (a.c:2)", text)
+
+
+class Gcc(Findings, SanitizerCase):
+    compiler = "gcc"
+
+    def test_a_runtime_can_be_linked_in(self):
+        self.build("thread", CORRECT, "-static-libtsan", "-no-pie")
+        self.partita("run", "--", "./a")
+
+    def test_a_program_can_be_started_without_random_addresses(self):
+        self.build("thread", CORRECT)
+        self.partita("run", "--", "setarch", "-R", "./a")
+
+    def test_a_core_file_has_no_shadow_memory(self):
+        self.build("address", "int main(void) { __builtin_trap(); }")
+        write("a.schedule", "app program command=./a")
+        self.partita("debug", "a.schedule", "--core=core")
+        self.assertLess(os.path.getsize("core"), 1 << 30)
+
+
+@unittest.skipUnless(shutil.which("clang", path=os.environ["PATH"]), "needs clang")
+class Clang(Findings, SanitizerCase):
+    compiler = "clang"
+
+    def test_memory_without_a_value_is_a_failure(self):
+        self.build("memory", "int main(void) { if (*(int*)malloc(4)) pause(); }")
+        self.assertIn("MemorySanitizer: use-of-uninitialized-value in main (a.c:1)",
+                      self.text("run", "--", "./a", code=1))
+
+
+if __name__ == "__main__":
+    unittest.main()
