@@ -6,7 +6,7 @@ import unittest
 
 from cluster_case import ClusterCase, write
 
-HEADERS = [f"#include <{it}.h>" for it in ("pthread", "stdlib", "sys/wait", "unistd")]
+HEADERS = [f"#include <{it}.h>" for it in ("pthread", "semaphore", "stdlib", "sys/wait", "unistd")]
 # Has a child and a thread, and leaks memory.
 CORRECT = """void* run(void* unused) { return malloc(1); }
 int main(void) {
@@ -37,6 +37,14 @@ int main(void) {
     usleep(1000);
     total = 5;
     for (;;) pause();
+}"""
+FORGOTTEN_WAITER = """sem_t ready;
+void* run(void* unused) { sem_wait(&ready); return NULL; }
+int main(void) {
+    sem_init(&ready, 0, 0);
+    pthread_t other;
+    pthread_create(&other, NULL, run, NULL);
+    return pthread_join(other, NULL);
 }"""
 
 
@@ -72,6 +80,10 @@ class Findings:
         text = self.text("run", self.cluster("node: ./a"), "--with=sleep 1", code=1)
         self.assertIn("ThreadSanitizer: data race in main (a.c:7)", text)
         self.assertIn("ThreadSanitizer: data race in add (a.c:2)", text)
+
+    def test_the_thread_of_a_sanitizer_does_not_hide_a_deadlock(self):
+        self.build("thread", FORGOTTEN_WAITER)
+        self.assertIn("program is deadlocked", self.text("run", "--", "./a", code=1))
 
 
 class Gcc(Findings, SanitizerCase):

@@ -43,6 +43,7 @@ address_space::address_space(const address_space& parent)
       environment(parent.environment),
       auxiliary_vector(parent.auxiliary_vector),
       first_stack_pointer(parent.first_stack_pointer),
+      has_sanitizer_thread(parent.has_sanitizer_thread),
       ranges_(parent.ranges_),
       total_bytes_(parent.total_bytes_),
       layout_(parent.layout_),

@@ -101,6 +101,8 @@ class address_space {
     std::string auxiliary_vector;
     long first_stack_pointer = 0;
 
+    bool has_sanitizer_thread = false;  ///< see is_thread_of_sanitizer()
+
    private:
     [[nodiscard]] bool is_free(long address, long bytes) const;
     /// Whether RLIMIT_DATA forbids that this range becomes private and writable.

@@ -226,6 +226,7 @@ long map_program(thread& self, program_image& image) {
     if (const sanitizer* const runtime = find_sanitizer(
             *image.program.content->content, image.program.segments, image.request.environment)) {
         memory.set_layout(sanitizer_layout);
+        memory.has_sanitizer_thread = runtime->has_own_thread;
         add_sanitizer_options(*runtime, image.request.environment);
     }
     TRY(map_elf(memory, image.program));

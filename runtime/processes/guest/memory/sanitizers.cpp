@@ -4,6 +4,8 @@
 
 #include "../base/abi.hpp"
 #include "../tasks/gaps.hpp"
+#include "../tasks/signals.hpp"
+#include "address_space.hpp"
 
 namespace partita::guest {
 namespace {
@@ -13,7 +15,10 @@ using segment_list = std::span<const Elf64_Phdr>;
 constexpr sanitizer known_sanitizers[] = {
     {{"libasan.so", "libclang_rt.asan"}, "ASAN_OPTIONS", true},
     // It would report a race only in the exit code, and a server does not exit.
-    {{"libtsan.so", "libclang_rt.tsan"}, "TSAN_OPTIONS", false, "halt_on_error=1"},
+    {.names = {"libtsan.so", "libclang_rt.tsan"},
+     .variable = "TSAN_OPTIONS",
+     .default_option = "halt_on_error=1",
+     .has_own_thread = true},
     {{"libclang_rt.msan", "__msan_init"}, "MSAN_OPTIONS", false},
     {{"liblsan.so", "libclang_rt.lsan"}, "LSAN_OPTIONS", true}};
 
@@ -128,6 +133,14 @@ void add_sanitizer_options(const sanitizer& runtime, std::vector<std::string>& e
     std::string& entry = variable_entry(environment, "LSAN_OPTIONS");
     if (!entry.ends_with(without_leaks)) entry += without_leaks;
     report_harmless("leak check", "runs without the leak check of its sanitizer");
+}
+
+/// It sleeps in a loop with all signals blocked, by a call that the C library no longer uses.
+bool is_thread_of_sanitizer(const thread& sleeper) {
+    const process& owner = *sleeper.owner;
+    return owner.memory && owner.memory->has_sanitizer_thread && sleeper.id != owner.id &&
+           sleeper.call.is_active && sleeper.registers[REG_RAX] == SYS_nanosleep &&
+           has(sleeper.mask, signal_bit(SIGTERM));
 }
 
 }  // namespace partita::guest

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "../base/real_file.hpp"
+#include "../tasks/process.hpp"
 
 // Programs with the runtime of AddressSanitizer, ThreadSanitizer, MemorySanitizer or LeakSanitizer.
 namespace partita::guest {
@@ -19,6 +20,7 @@ struct sanitizer {
     std::string_view variable;  ///< from which it reads its options
     bool checks_leaks = false;
     std::string_view default_option{};
+    bool has_own_thread = false;
 };
 
 /// Returns the sanitizer that the executable contains or needs, or that the variables preload.
@@ -28,5 +30,8 @@ const sanitizer* find_sanitizer(const real_file& executable, std::span<const Elf
 
 /// Adds the options that it needs in a simulation.
 void add_sanitizer_options(const sanitizer&, std::vector<std::string>& environment);
+
+/// Whether it is the thread that ThreadSanitizer adds, which ends no wait of the program.
+bool is_thread_of_sanitizer(const thread&);
 
 }  // namespace partita::guest

@@ -11,6 +11,7 @@
 #include "../files/epoll.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
+#include "../memory/sanitizers.hpp"
 #include "../net/interfaces.hpp"
 #include "../net/socket.hpp"
 #include "../sites/position.hpp"
@@ -145,7 +146,9 @@ void report_wait(const thread& sleeper) {
 void report_waits(unsigned job) {
     for (const auto& [id, owner] : all_processes()) {
         if (owner.job != job) continue;
-        for (const thread* const each : owner.threads) report_wait(*each);
+        for (const thread* const each : owner.threads) {
+            if (!is_thread_of_sanitizer(*each)) report_wait(*each);
+        }
     }
 }
 
