@@ -31,6 +31,7 @@ function(partita_add_process_tests name)
 endfunction()
 
 partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
+partita_add_process_tests(replies)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
 # One application of actors, with its bug (0) and with the fix (1).
 foreach(is_fixed 0 1)

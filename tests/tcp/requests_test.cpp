@@ -129,6 +129,41 @@ TEST(requests, postgres_queries_are_named_by_their_first_keyword) {
         ElementsAre("INSERT #1", "reply for INSERT #1", "COMMIT #1", "error for COMMIT #1"));
 }
 
+TEST(requests, http_methods_need_not_be_known) {
+    EXPECT_THAT(
+        labels_in(
+            {{client, "QUERY /a HTTP/1.1\r\nContent-Length: 1\r\n\r\nxGET /b HTTP/1.1\r\n\r\n"},
+             {server, "HTTP/1.1 204 None\r\n\r\nHTTP/1.1 204 None\r\n\r\n"}}),
+        ElementsAre("QUERY /a #1", "GET /b #1", "204 for QUERY /a #1", "204 for GET /b #1"));
+}
+
+TEST(requests, redis_attributes_are_skipped) {
+    const std::string attribute = "|1\r\n$3\r\nttl\r\n*2\r\n:1\r\n$0\r\n\r\n";
+    EXPECT_THAT(
+        labels_in({{client, "*1\r\n$4\r\nMGET\r\n*1\r\n$3\r\nSET\r\n"},
+                   {server, "*2\r\n" + attribute + ":1\r\n:2\r\n" + attribute + "-ERR\r\n"}}),
+        ElementsAre("MGET #1", "SET #1", "reply for MGET #1", "error for SET #1"));
+}
+
+TEST(requests, a_published_message_is_no_reply_in_either_version_of_redis) {
+    for (const std::string type : {"*", ">"}) {
+        const auto push = [&](const std::string& word, const std::string& last) {
+            return type + "3\r\n$" + std::to_string(word.size()) + "\r\n" + word +
+                   "\r\n$1\r\na\r\n" + last + "\r\n";
+        };
+        EXPECT_THAT(
+            labels_in({{client,
+                        "*3\r\n$9\r\nSUBSCRIBE\r\n$1\r\na\r\n$1\r\nb\r\n"
+                        "*1\r\n$11\r\nUNSUBSCRIBE\r\n*1\r\n$4\r\nKEYS\r\n"},
+                       {server, push("subscribe", ":1") + push("subscribe", ":2") +
+                                    push("message", "$1\r\nx") + push("unsubscribe", ":1") +
+                                    push("unsubscribe", ":0") + "*1\r\n$7\r\nmessage\r\n"}}),
+            ElementsAre("SUBSCRIBE #1", "UNSUBSCRIBE #1", "KEYS #1", "reply for SUBSCRIBE #1",
+                        "SUBSCRIBE #1", "MESSAGE #1", "reply for UNSUBSCRIBE #1", "UNSUBSCRIBE #1",
+                        "reply for KEYS #1"));
+    }
+}
+
 TEST(requests, lines_are_named_by_their_first_word_or_their_type) {
     EXPECT_THAT(
         labels_in({{client, "put a 1\n{\"id\": 1, \"type\": \"vote\"}\n"}, {server, "17\n"}}),

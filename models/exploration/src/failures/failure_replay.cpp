@@ -130,13 +130,18 @@ class failure_search {
     /// In another trace, a fault may miss the moment at which it does harm.
     void search_near(replay_outcome& result, work_budget& budget) {
         const bool is_stale = result.fit == replay_fit::stale;
-        if (!result.trace_changed || (!is_stale && result.report.verdict == verdict::violated) ||
-            !reductions_.redraw_faults(result, stored_.violation, trials_, budget))
+        const bool fails_differently = !is_stale && result.report.verdict == verdict::violated;
+        if (!result.trace_changed) return;
+        // The name and number of a request may now belong to another packet, which fails otherwise.
+        if (fails_differently
+                ? !names_request(app_, result.replayed)
+                : !reductions_.redraw_faults(result, stored_.violation, trials_, budget))
             return;
         const traced_trial traced = [this](const schedule& it) { return run_traced(it); };
         stored_failure moved = stored_;
         moved.schedule = by_packets(result.replayed);
         neighbourhood_outcome found = nearby::search_within(budget, app_, moved, traced);
+        if (fails_differently && !found.failing) return;
         result.neighbours += found.neighbours;
         result.undecided += found.undecided;
         result.overlapping = found.overlapping;

@@ -50,12 +50,16 @@ std::string readable(std::string bytes) {
     if (std::ranges::none_of(bytes, is_control) &&
         is_utf8(std::string_view(bytes).substr(0, whole)))
         return partita::joined(words_in(bytes), " ");
-    std::ranges::replace_if(
-        bytes, [&](unsigned char it) { return is_control(it) || it > '~'; }, ' ');
-    std::vector<std::string> runs = words_in(bytes);
-    std::erase_if(runs, [](const std::string& it) {
-        return it.size() < run_bytes_min && (it < "0" || it > "9");
-    });
+    const auto is_binary = [&](unsigned char it) { return is_control(it) || it > '~'; };
+    std::vector<std::string> runs;
+    for (auto begin = bytes.begin(); begin != bytes.end();) {
+        const auto end = std::find_if(begin, bytes.end(), is_binary);
+        // A single letter between binary bytes is noise, but one within a sentence is a word.
+        std::string run = partita::joined(words_in(std::string(begin, end)), " ");
+        if (run.size() >= run_bytes_min || (!run.empty() && partita::is_digit(run.front())))
+            runs.push_back(std::move(run));
+        begin = std::find_if_not(end, bytes.end(), is_binary);
+    }
     return partita::joined(runs, " ");
 }
 
@@ -168,6 +172,10 @@ void connection_reader::end(std::uint32_t stream) {
     request_part& part = part_of(entry.mapped());
     part.ends = true;
     part.text = entry.mapped().content.empty() ? part.name : std::move(entry.mapped().content);
+}
+
+void connection_reader::abandon(std::uint32_t stream) {
+    for (auto& messages : open_.values) messages.erase(stream);
 }
 
 }  // namespace partita::detail::requests

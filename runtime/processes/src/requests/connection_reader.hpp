@@ -44,6 +44,7 @@ class connection_reader final : private message_sink {
     void begin(std::uint32_t stream, std::string_view name, bool is_reply) override;
     void add(std::uint32_t stream, std::string_view content) override;
     void end(std::uint32_t stream) override;
+    void abandon(std::uint32_t stream) override;
 
     std::uint32_t port_;
     bool keeps_texts_;

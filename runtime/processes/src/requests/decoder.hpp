@@ -33,6 +33,8 @@ class message_sink {
     /// Adds to what a reader sees of the open message. Any bytes are allowed.
     virtual void add(std::uint32_t stream, std::string_view content) = 0;
     virtual void end(std::uint32_t stream) = 0;
+    /// Forgets the open messages of both sides, which will never end.
+    virtual void abandon(std::uint32_t stream) = 0;
 
    protected:
     ~message_sink() = default;

@@ -1,12 +1,15 @@
 // HTTP/1.0 and HTTP/1.1: `POST /charges`, `200 for POST /charges`.
 #include <http_parser.h>
 
+#include <algorithm>
 #include <deque>
 
 #include "decoder.hpp"
 
 namespace partita::detail::requests {
 namespace {
+
+constexpr std::string_view method_characters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ-";
 
 class http1_decoder final : public decoder {
    public:
@@ -18,8 +21,13 @@ class http1_decoder final : public decoder {
 
     bool read(side sender, std::string_view bytes, message_sink& sink) override {
         // After the reply to an upgrade, the connection speaks another protocol.
-        return !is_upgraded_ && (parse(sender, bytes, sink) == bytes.size() || is_upgraded_) &&
-               open_.size() <= open_requests_max;
+        if (is_upgraded_) return false;
+        if (sender == side::server)
+            return parse(sender, bytes, sink) == bytes.size() || is_upgraded_;
+        while (!bytes.empty()) {
+            if (!(has_method_ ? read_request(bytes, sink) : read_method(bytes, sink))) return false;
+        }
+        return open_.size() <= open_requests_max;
     }
 
     /// A reply without a length ends with its connection.
@@ -35,6 +43,35 @@ class http1_decoder final : public decoder {
         return *static_cast<http1_decoder*>(parser->data);
     }
 
+    /// The parser refuses methods that it does not know, such as QUERY, so it gets a substitute.
+    /// Only CONNECT has a syntax of its own. Removes what it has read, as does the next function.
+    bool read_method(std::string_view& bytes, message_sink& sink) {
+        constexpr std::size_t method_bytes_max = 32;
+        if (method_.empty())
+            bytes.remove_prefix(std::min(bytes.find_first_not_of("\r\n"), bytes.size()));
+        const std::string_view part = bytes.substr(0, bytes.find_first_not_of(method_characters));
+        method_ += part;
+        bytes.remove_prefix(part.size());
+        if (method_.size() > method_bytes_max) return false;
+        if (bytes.empty()) return true;
+        if (method_.empty() || bytes.front() != ' ') return false;
+        has_method_ = true;
+        const std::string_view substitute = method_ == "CONNECT" ? "CONNECT" : "POST";
+        return parse(side::client, substitute, sink) == substitute.size();
+    }
+
+    /// Reads up to the end of the request, where the parser pauses.
+    bool read_request(std::string_view& bytes, message_sink& sink) {
+        http_parser& parser = parsers_[side::client];
+        const std::size_t used = parse(side::client, bytes, sink);
+        bytes.remove_prefix(used);
+        if (parser.http_errno != HPE_PAUSED) return parser.http_errno == HPE_OK && used != 0;
+        http_parser_pause(&parser, 0);
+        has_method_ = false;
+        method_.clear();
+        return true;
+    }
+
     std::size_t parse(side sender, std::string_view bytes, message_sink& sink) {
         http_parser_settings settings{};
         settings.on_url = [](http_parser* parser, const char* text, std::size_t size) {
@@ -43,8 +80,7 @@ class http1_decoder final : public decoder {
         };
         settings.on_headers_complete = [](http_parser* parser) {
             http1_decoder& self = owner_of(parser);
-            return parser->type == HTTP_REQUEST ? self.begin_request(*parser)
-                                                : self.begin_reply(*parser);
+            return parser->type == HTTP_REQUEST ? self.begin_request() : self.begin_reply(*parser);
         };
         settings.on_body = [](http_parser* parser, const char* text, std::size_t size) {
             owner_of(parser).sink_->add(0, {text, size});
@@ -52,17 +88,17 @@ class http1_decoder final : public decoder {
         };
         settings.on_message_complete = [](http_parser* parser) {
             owner_of(parser).sink_->end(0);
+            if (parser->type == HTTP_REQUEST) http_parser_pause(parser, 1);
             return 0;
         };
         sink_ = &sink;
         return http_parser_execute(&parsers_[sender], &settings, bytes.data(), bytes.size());
     }
 
-    int begin_request(const http_parser& parser) {
-        const std::string method = http_method_str(static_cast<http_method>(parser.method));
-        open_.push_back({method + " " + path_pattern(target_), parser.method == HTTP_HEAD});
+    int begin_request() {
+        open_.push_back({method_ + " " + path_pattern(target_), method_ == "HEAD"});
         sink_->begin(0, open_.back().name, false);
-        sink_->add(0, method + " " + target_ + " ");
+        sink_->add(0, method_ + " " + target_ + " ");
         target_.clear();
         return 0;
     }
@@ -84,6 +120,8 @@ class http1_decoder final : public decoder {
 
     by_side<http_parser> parsers_;
     message_sink* sink_ = nullptr;  // during parse()
+    std::string method_;
+    bool has_method_ = false;  // all of it, and the request has not ended
     std::string target_;
     std::deque<open_request> open_;
     bool is_upgraded_ = false;
@@ -93,7 +131,7 @@ class http1_decoder final : public decoder {
 
 /// `GET /x` is also a command of many protocols of lines, so the version must follow.
 match match_http1(std::string_view start) {
-    const std::size_t method_end = start.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ-");
+    const std::size_t method_end = start.find_first_not_of(method_characters);
     if (method_end == start.npos) return match::undecided;
     if (method_end == 0 || start[method_end] != ' ') return match::no;
     const std::size_t end = start.find('\n');

@@ -113,9 +113,9 @@ class http2_decoder final : public decoder {
     };
     struct stream_state {
         std::string name;
-        bool is_grpc = false;
+        by_side<bool> is_grpc{};  ///< a proxy may answer a call of gRPC in plain HTTP
         by_side<grpc_message> messages{};
-        by_side<bool> has_ended{};
+        bool has_grpc_reply = false;
     };
 
     static void begin_frame(direction& own) {
@@ -153,7 +153,7 @@ class http2_decoder final : public decoder {
         if (frame.type != NGHTTP2_DATA) {
             own.block += content;
         } else if (const auto it = streams_.find(frame.stream); it != streams_.end()) {
-            if (it->second.is_grpc) return read_grpc(sender, *it, content, sink);
+            if (it->second.is_grpc[sender]) return read_grpc(sender, *it, content, sink);
             sink.add(frame.stream, content);
         }
     }
@@ -174,6 +174,7 @@ class http2_decoder final : public decoder {
                 const std::string name = (sender == side::server ? "reply for " : "") + state.name;
                 sink.begin(id, name, sender == side::server);
                 sink.add(id, name + '\0');
+                if (sender == side::server) state.has_grpc_reply = true;
                 message.bytes_left = big_endian(std::string_view(message.header).substr(1));
             }
             if (message.header.size() < grpc_header_bytes || message.bytes_left != 0) continue;
@@ -185,7 +186,7 @@ class http2_decoder final : public decoder {
     bool end_frame(side sender, message_sink& sink) {
         direction& own = directions_[sender];
         const frame_header frame = *std::exchange(own.frame, std::nullopt);
-        if (frame.type == NGHTTP2_RST_STREAM) streams_.erase(frame.stream);
+        if (frame.type == NGHTTP2_RST_STREAM) reset_stream(sender, frame.stream, sink);
         if (frame.type == NGHTTP2_DATA && frame.has(NGHTTP2_FLAG_END_STREAM))
             end_stream(sender, frame.stream, sink);
         if (frame.type == NGHTTP2_HEADERS)
@@ -201,22 +202,33 @@ class http2_decoder final : public decoder {
         return true;
     }
 
+    /// Whether these headers begin a reply that is not one of gRPC.
+    static bool is_plain_reply(header_map& headers) {
+        const std::string& status = headers[":status"];
+        if (status.empty() || status.starts_with('1') || !headers["grpc-status"].empty())
+            return false;
+        const std::string& type = headers["content-type"];
+        return status != "200" || (!type.empty() && !type.starts_with("application/grpc"));
+    }
+
     void read_headers(side sender, std::uint32_t id, header_map& headers, message_sink& sink) {
         if (sender == side::client) {
             const std::string& path = headers[":path"];
             if (path.empty()) return;  // trailers
             const bool is_grpc = headers["content-type"].starts_with("application/grpc");
             const std::string& method = headers[":method"];
-            streams_[id] = {is_grpc ? path.substr(1) : method + " " + path_pattern(path), is_grpc};
+            streams_[id] = {is_grpc ? path.substr(1) : method + " " + path_pattern(path),
+                            {{is_grpc, is_grpc}}};
             if (is_grpc) return;
             sink.begin(id, streams_[id].name, false);
             return sink.add(id, method + " " + path + " ");
         }
         const auto it = streams_.find(id);
         if (it == streams_.end()) return;
-        const bool is_grpc = it->second.is_grpc;
+        bool& is_grpc = it->second.is_grpc[side::server];
+        is_grpc = is_grpc && !is_plain_reply(headers);
         const std::string& status = headers[is_grpc ? "grpc-status" : ":status"];
-        if (status.empty() || (is_grpc && status == "0")) return;
+        if (status.empty() || (status == "0" && it->second.has_grpc_reply)) return;
         const std::string name = (is_grpc ? "status " : "") + status + " for " + it->second.name;
         sink.begin(id, name, true);
         sink.add(id, name + " " + headers["grpc-message"]);
@@ -226,8 +238,18 @@ class http2_decoder final : public decoder {
         const auto it = streams_.find(id);
         if (it == streams_.end()) return;
         sink.end(id);
-        it->second.has_ended[sender] = true;
-        if (it->second.has_ended[side::server]) streams_.erase(it);
+        if (sender == side::client) return;
+        streams_.erase(it);
+        sink.abandon(id);
+    }
+
+    void reset_stream(side sender, std::uint32_t id, message_sink& sink) {
+        const auto stream = streams_.extract(id);
+        if (!stream) return;
+        const bool is_reply = sender == side::server;
+        sink.begin(id, (is_reply ? "reset for " : "cancel ") + stream.mapped().name, is_reply);
+        sink.end(id);
+        sink.abandon(id);
     }
 
     by_side<direction> directions_;

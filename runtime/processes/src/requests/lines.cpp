@@ -58,6 +58,7 @@ class ignoring_sink final : public message_sink {
     void begin(std::uint32_t, std::string_view, bool) override {}
     void add(std::uint32_t, std::string_view) override {}
     void end(std::uint32_t) override {}
+    void abandon(std::uint32_t) override {}
 };
 
 class lines_decoder final : public decoder {
