@@ -149,6 +149,13 @@ if(TARGET partita_program)
                      --jobs 1 --program $<TARGET_FILE:partita_program>
                      --results ${CMAKE_CURRENT_BINARY_DIR}/bugs)
     set_tests_properties(bugs.most_quick_searches_find_their_bug PROPERTIES LABELS bugs TIMEOUT 600)
+    # Fails if a short search blames a correct program.
+    add_test(NAME alarms.quick_searches_raise_no_false_alarm
+             COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/bench/alarms/main.py --quick
+                     --jobs 1 --program $<TARGET_FILE:partita_program>
+                     --suites ${CMAKE_CURRENT_BINARY_DIR}/alarms)
+    set_tests_properties(
+        alarms.quick_searches_raise_no_false_alarm PROPERTIES LABELS bugs TIMEOUT 600)
 endif()
 
 # libFuzzer programs over every parser of outside bytes: the preset `fuzz` builds them, and

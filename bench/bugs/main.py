@@ -5,7 +5,6 @@ import argparse
 import json
 import math
 import os
-import re
 import shlex
 import shutil
 import signal
@@ -14,9 +13,12 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from pathlib import Path
 
-from entries import COPY, Entry, prepare, read_entries
-from searches import Result, Search, result_of, run
-from summary import Row, format_cell, format_totals, totals_of
+sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
+
+from entries import COPY, Entry, prepare, read_entries  # noqa: E402
+from searches import Result, Search, result_of, run  # noqa: E402
+from searching import executable, pattern, positive  # noqa: E402
+from summary import Row, format_cell, format_totals, totals_of  # noqa: E402
 
 ACTOR_SEEDS = 20
 PROGRAM_SEEDS = 3
@@ -25,26 +27,6 @@ QUICK_BUGS = "erases-journal-first|trusts-sender|forgets-credits|kv-strong|lease
 QUICK_SEEDS = 8
 QUICK_TRIALS = 1_500
 QUICK_SHARE_MIN = 0.75
-
-
-def positive(text: str) -> int:
-    if not text.isdecimal() or int(text) == 0:
-        raise argparse.ArgumentTypeError(f"found {text!r}, expected a number above 0")
-    return int(text)
-
-
-def executable(text: str) -> Path:
-    if not Path(text).is_file() or not os.access(text, os.X_OK):
-        raise argparse.ArgumentTypeError(f"found {text!r}, expected a build of partita")
-    return Path(text).resolve()
-
-
-def pattern(text: str) -> str:
-    try:
-        re.compile(text)
-    except re.error as error:
-        raise argparse.ArgumentTypeError(f"{text!r}: {error}") from error
-    return text
 
 
 def parse_arguments() -> argparse.Namespace:

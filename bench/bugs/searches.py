@@ -1,16 +1,15 @@
 """Runs one search of the benchmark, judges its result, and keeps that for a later run."""
 
-import hashlib
 import json
 import subprocess
 import tempfile
 import time
 from dataclasses import asdict, dataclass
-from functools import cache
 from pathlib import Path
 from typing import Any
 
 from entries import FOLDER, Entry
+from searching import digest_of, result_file, save_result
 
 VIOLATED = 1
 OTHER_BUGS_MAX = 4
@@ -35,16 +34,6 @@ class Result:
     schedule: str = ""
     shrink_seconds: float | None = None
     why_seconds: float | None = None
-
-
-@cache
-def digest_of(path: Path) -> str:
-    """Of a file, or of all files in a folder."""
-    digest = hashlib.sha256()
-    for each in sorted(path.rglob("*")) if path.is_dir() else [path]:
-        if each.is_file():
-            digest.update(each.read_bytes())
-    return digest.hexdigest()[:12]
 
 
 def partita(search: Search, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -119,16 +108,12 @@ def result_of(search: Search, store: Path, shrinks: bool) -> Result:
     """Runs the search, unless the store has its result for the same build and programs."""
     entry = search.entry
     shrinks = entry.skips_others or (shrinks and (entry.is_program or bool(entry.needs)))
-    identity = json.dumps([asdict(search.entry), search.limit, shrinks,
-                           search.entry.is_program and digest_of(FOLDER / "programs")])
-    name = f"{search.entry.name}-{search.seed}-{hashlib.sha256(identity.encode()).hexdigest()[:8]}"
-    file = store / digest_of(search.program) / f"{name}.json"
+    identity = [asdict(entry), search.limit, shrinks,
+                entry.is_program and digest_of(FOLDER / "programs")]
+    file = result_file(store, search.program, f"{entry.name}-{search.seed}", identity)
     if file.exists():
         return Result(**json.loads(file.read_text(encoding="utf-8")))
     result = run(search, shrinks)
     if result.outcome != "error":
-        file.parent.mkdir(parents=True, exist_ok=True)
-        draft = file.with_suffix(".part")
-        draft.write_text(json.dumps(asdict(result)), encoding="utf-8")
-        draft.replace(file)
+        save_result(file, asdict(result))
     return result
