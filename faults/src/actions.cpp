@@ -90,6 +90,12 @@ place_words words_for(site_place place) {
     return {"MESSAGE", "'n1 -> n2 commit #1'"};
 }
 
+/// An action that ends a program during a write has its own word, and then the downtime.
+bool takes_downtime(const site_action& action) {
+    return action.form->place == site_place::writing &&
+           row_of(action.kind).impact == node_impact::ends;
+}
+
 std::string usage_of(const site_form& form) {
     std::string text = std::string(form.verb) + " " + std::string(words_for(form.place).usage);
     if (form.argument == fault_word::none) return text;
@@ -108,19 +114,20 @@ bool takes(const site_form& form, const std::vector<std::string>& words) {
     return !form.keyword.empty() && words[0] == form.keyword;
 }
 
-result<void> read_argument(const deviation& line, site_action& action) {
-    const std::string& word = line.arguments[1];
+result<void> read_argument(const deviation& line, fault_word shape, const std::string& word,
+                           site_action& action) {
     fault_arguments& out = action.arguments;
-    if (action.form->argument == fault_word::bit) {
+    if (shape == fault_word::bit) {
         out.bit = parse_number(word);
         if (!out.bit) return reject(line, "expected a number, found '" + word + "'");
-    } else if (action.form->argument == fault_word::time) {
+    } else if (shape == fault_word::time) {
         const auto time = parse_duration(word);
         if (!time) return reject(line, "expected a duration such as 3s, found '" + word + "'");
         if (action.form->at_node() && *time == duration{0})
-            return reject(line,
-                          std::string("expected a time above 0") +
-                              (action.form->required ? "" : ", or no 'for' for a permanent fault"));
+            return reject(line, std::string("expected a time above 0") +
+                                    (action.form->required && !takes_downtime(action)
+                                         ? ""
+                                         : ", or no 'for' for a permanent fault"));
         out.time = *time;
     } else {
         const own_word& own = *action.form->own;
@@ -129,6 +136,16 @@ result<void> read_argument(const deviation& line, site_action& action) {
         out.text = word;
     }
     return {};
+}
+
+/// `pages 2 for 1s`.
+result<site_action> read_with_downtime(const deviation& line, site_action action) {
+    const std::vector<std::string>& words = line.arguments;
+    if (words.size() != 4 || words[2] != "for")
+        return reject(line, "expected nothing after '" + words[1] + "', or 'for' and a duration");
+    return read_argument(line, action.form->argument, words[1], action)
+        .and_then([&] { return read_argument(line, fault_word::time, words[3], action); })
+        .map([&] { return action; });
 }
 
 /// `with { n3 n4 }`.
@@ -206,11 +223,14 @@ result<site_action> parse_action(const deviation& words) {
         action.arguments.words.assign(words.arguments.begin() + 1, words.arguments.end());
         return action;
     }
+    if (has_keyword && takes_downtime(action) && words.arguments.size() > 2)
+        return read_with_downtime(words, std::move(action));
     if (!has_keyword || words.arguments.size() != 2) {
         return reject(
             words, "expected '" + std::string(form.keyword) + "' and one word after the ordinal");
     }
-    if (auto status = read_argument(words, action); !status) return tl::unexpected(status.error());
+    if (auto status = read_argument(words, form.argument, words.arguments[1], action); !status)
+        return tl::unexpected(status.error());
     return action;
 }
 
@@ -226,6 +246,8 @@ std::vector<std::string> words_of(const site_action& action) {
             return {keyword, std::to_string(*action.arguments.bit)};
         case fault_word::own:
             if (action.arguments.text.empty()) return {};
+            if (takes_downtime(action) && action.arguments.time != duration{0})
+                return {keyword, action.arguments.text, "for", to_text(action.arguments.time)};
             return {keyword, action.arguments.text};
         case fault_word::event: {
             std::vector<std::string> words{keyword};
@@ -281,8 +303,11 @@ std::vector<site_action> actions_of(const site_offer& offer) {
 
 std::vector<fault_line> action_lines() {
     std::vector<fault_line> lines;
-    for (const auto& [kind, form] : all_site_forms())
-        lines.push_back({usage_of(*form), std::string(to_text(kind)), std::string(form->about)});
+    for (const auto& [kind, form] : all_site_forms()) {
+        const char* const downtime = takes_downtime({kind, form, {}}) ? " [for DURATION]" : "";
+        lines.push_back(
+            {usage_of(*form) + downtime, std::string(to_text(kind)), std::string(form->about)});
+    }
     return lines;
 }
 

@@ -131,6 +131,30 @@ void add_milder_deviations(const schedule& base, std::size_t index, const label_
         all.emplace_back(base).deviations[index] = std::move(earlier);
 }
 
+/// A kill can tear a write too, if only between pages. Adds schedules in which it cuts the last
+/// write that a power loss tears. In `kills`, kills have replaced the crashes of `base`.
+void add_kills_within_write(const schedule& base, const schedule& kills,
+                            std::vector<schedule>& all) {
+    const std::vector<deviation>& lines = base.deviations;
+    const auto torn = std::find_if(lines.rbegin(), lines.rend(), [](const deviation& it) {
+        return it.action == "keep" && !it.arguments.empty() &&
+               is_site_of(site_place::writing, it.site.parts());
+    });
+    if (torn == lines.rend()) return;
+    auto replaced = std::find_if(lines.rbegin(), lines.rend(), [&](const deviation& it) {
+        return is_crash(it) && it.site.parts().node() == torn->site.parts().node();
+    });
+    if (replaced == lines.rend()) replaced = torn;  // the crash is a step
+    const auto index = static_cast<std::size_t>(lines.rend() - replaced - 1);
+    for (const char* const pages : {"1", "half"}) {
+        deviation& line = all.emplace_back(kills).deviations[index];
+        if (replaced == torn) line.arguments = {"for", "1ms"};
+        line.arguments.insert(line.arguments.begin(), {"pages", pages});
+        line.action = "kill";
+        line.site = torn->site;
+    }
+}
+
 }  // namespace
 
 std::vector<schedule> milder_for_programs(const schedule& base, const label_list& sites) {
@@ -177,8 +201,10 @@ std::vector<schedule> with_kills_for_crashes(const schedule& base, const label_l
         same_sites.deviations[index] = crash_row.milder->at_site(base.deviations[index]);
         earlier.deviations[index] = one_site_earlier(same_sites.deviations[index], sites);
     }
-    if (earlier == same_sites) return {same_sites};
-    return {same_sites, earlier};
+    std::vector<schedule> all{same_sites};
+    if (earlier != same_sites) all.push_back(earlier);
+    add_kills_within_write(base, same_sites, all);
+    return all;
 }
 
 std::vector<schedule> weaker(const schedule& base, const std::vector<std::string>& lost,

@@ -217,6 +217,7 @@ omissions at the packets of clients
 crashes of other sizes than 1ms
 crashes at the packets of clients
 kills of other sizes than 100ms, 5s
+kills after other pages of a write
 stops of other sizes than 1s
 freezes of other sizes than 3s
 splits at other offsets of a packet

@@ -1,4 +1,6 @@
+#include <partita/faults/gaps.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/text/number.hpp>
 
 #include "programs.hpp"
 
@@ -21,7 +23,70 @@ constexpr std::array kill_windows{window_form{
     // A stop is not weaker: it runs the program's handler, which a small edit can change.
     .weaker = nothing_weaker}};
 
-constexpr std::array kill_sites{site_form{
+// Linux copies a write into the page cache one page at a time, and checks for SIGKILL before each:
+// `generic_perform_write` in mm/filemap.c.
+constexpr std::uint64_t cached_page_bytes = 4096;
+constexpr std::string_view half_of_pages = "half";
+
+constexpr own_word pages_word{.shown = "N",
+                              .expected = "a number of pages, or half",
+                              .example = "1",
+                              .fits = [](std::string_view word) {
+                                  return word == half_of_pages || parse_number(word).has_value();
+                              }};
+
+/// The number of pages of the file that a write touches.
+std::uint64_t pages_in(const disk_operation& write) {
+    if (write.bytes == 0) return 0;
+    return (write.offset % cached_page_bytes + write.bytes - 1) / cached_page_bytes + 1;
+}
+
+/// Shortens the write to its first pages, if it has more.
+void cut_write(disk_operation& write, const std::string& word) {
+    const std::uint64_t pages = parse_number(word).value_or((pages_in(write) + 1) / 2);
+    if (pages >= pages_in(write)) return;
+    write.bytes = pages == 0 ? 0 : pages * cached_page_bytes - write.offset % cached_page_bytes;
+}
+
+constexpr site_form kill_within_write{
+    .verb = "kill",
+    .place = site_place::writing,
+    .keyword = "pages",
+    .argument = fault_word::own,
+    .required = true,
+    .own = &pages_word,
+    .about = "the same, when only the first N pages of 4 KiB are written; N may be `half`",
+    .offered =
+        [](const site_offer& offer) {
+            std::vector<fault_arguments> all;
+            for (const fault_arguments& size : offered_by_size<fault_kind::kill>(offer)) {
+                all.emplace_back(size).text = "1";
+                all.emplace_back(size).text = half_of_pages;
+            }
+            return all;
+        },
+    .fits =
+        [](const fault_arguments& arguments, const passing& context) {
+            // Half of two pages is the first page.
+            const std::uint64_t pages_min = arguments.text == half_of_pages ? 3 : 2;
+            return fits_running_program(arguments, context) && context.operation != nullptr &&
+                   pages_in(*context.operation) >= pages_min;
+        },
+    .act =
+        [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
+            if (context.operation != nullptr && runs_program(context.here, injector))
+                cut_write(*context.operation, arguments.text);
+            return end_program_here(program_action::kill, arguments.time, context.here, injector);
+        },
+    .weaker =
+        [](const fault_arguments& arguments, const site_label& site, const site_label&) {
+            if (arguments.time != duration{0})
+                return std::vector{deviation{"kill", site, {"for", to_text(arguments.time)}}};
+            return std::vector{deviation{"kill", site, {}},
+                               deviation{"kill", site, {"pages", arguments.text, "for", "5s"}}};
+        }};
+
+constexpr site_form kill_at_event{
     .verb = "kill",
     .place = site_place::node_end,
     .keyword = "for",
@@ -39,7 +104,25 @@ constexpr std::array kill_sites{site_form{
         [](const fault_arguments& arguments, const site_label& site, const site_label&) {
             if (arguments.time != duration{0}) return std::vector<deviation>{};
             return std::vector{deviation{"kill", site, {"for", "5s"}}};
-        }}};
+        }};
+
+constexpr std::array kill_sites{kill_at_event, kill_within_write};
+
+std::vector<search_gap> kill_gaps(const fault_plan&) {
+    return {{gap_subject::argument, "kills after other pages of a write", "kill"}};
+}
+
+/// A moment does not have the size of its write. A small write completes in any case.
+placed_fault place_kill(const placement_draw& draw) {
+    constexpr std::array cuts{"1", "half", "half"};
+    placed_fault fault = place_at_node(draw);
+    auto* const line = std::get_if<deviation>(&fault.line);
+    if (line == nullptr || !is_site_of(site_place::writing, line->site.parts()) ||
+        draw.random.chance(1, 3))
+        return fault;
+    line->arguments.insert(line->arguments.begin(), {"pages", draw.pick(cuts)});
+    return fault;
+}
 
 /// A supervisor's restart, which peers hardly notice, and one that outlasts their usual timeouts.
 constexpr std::array<duration, 2> kill_sizes{std::chrono::milliseconds(100),
@@ -69,7 +152,7 @@ constexpr fault_placement kill_placement{
     .nodes_min = 1,
     .hits_several_nodes = true,
     .interrupts_recovery = true,
-    .place = place_at_node,
+    .place = place_kill,
 };
 
 }  // namespace
@@ -83,7 +166,7 @@ constinit const fault_row kill_row{
     .sizes = kill_sizes,
     .windows = kill_windows,
     .sites = kill_sites,
-    .gaps = no_gaps,
+    .gaps = kill_gaps,
     .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         return fault_step{"kill", {draw.node.name()}};
     },

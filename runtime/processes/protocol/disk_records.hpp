@@ -116,6 +116,16 @@ struct finish_sync {
     std::uint64_t sync = 0;
 };
 
+/// See volume_request::write_out.
+struct write_out {
+    static constexpr record_kind kind = disk_record(30);
+    std::uint64_t inode = 0;
+    std::uint64_t offset = 0;
+    std::uint64_t bytes = 0;
+    std::uint32_t starts = 0;
+    std::uint32_t waits = 0;
+};
+
 // ---- requests that are sites. `time` is the new time of the changed file or directory. ----
 
 /// Creates an inode of any type. Data: the name, which is empty for O_TMPFILE; for a symbolic link
@@ -150,12 +160,14 @@ struct rename_entry {
     std::uint64_t exchanges = 0;  ///< RENAME_EXCHANGE
 };
 
-/// Data: the bytes.
+/// Data: the bytes. Reply: how many at the end are not written, because SIGKILL has come.
 struct write_file {
     static constexpr record_kind kind = disk_record(16);
     std::uint64_t inode = 0;
     std::uint64_t offset = 0;
     std::int64_t time = 0;
+    /// The job whose SIGKILL can cut it short. 0 for direct I/O and for stores through a mapping.
+    std::uint64_t job = 0;
 };
 
 struct resize_file {

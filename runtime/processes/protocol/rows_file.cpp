@@ -92,7 +92,7 @@ constexpr table_row file_rows[] = {
     PARTITA_CALL(fdatasync),
     PARTITA_CALL(sync),
     PARTITA_CALL(syncfs),
-    PARTITA_CALL(sync_file_range).ignored("it makes nothing durable on Linux either"),
+    PARTITA_CALL(sync_file_range).partial("waiting for stores through a shared mapping"),
     PARTITA_CALL(fadvise64).ignored("advice only affects speed"),
     PARTITA_CALL(readahead).ignored("it only affects speed"),
     PARTITA_CALL(flock),

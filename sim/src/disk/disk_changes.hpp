@@ -62,10 +62,11 @@ struct attribute_change {
     std::variant<file_attributes, std::string> value;  ///< a string holds extended attributes
 };
 
-/// Under ext4, orders the earlier writes of a file before all later metadata.
+/// Under ext4, orders the writes of a file up to `last` before all later metadata.
 struct write_barrier {
     change_header header;
     inode_number file = 0;
+    change_number last = 0;
 };
 
 struct inode_state {

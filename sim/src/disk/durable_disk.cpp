@@ -139,7 +139,24 @@ void durable_disk::record(attribute_change change) {
 void durable_disk::record_close(const change_header& header, inode_number file) {
     stored_inode& stored = inodes_.at(file);
     if (std::exchange(stored.was_emptied, false) && !stored.queue.empty())
-        append(write_barrier{header, file});
+        append(write_barrier{header, file, header.number});
+}
+
+void durable_disk::start_writeback(inode_number file, byte_range range) {
+    change_number& started = inodes_.at(file).started_by;
+    started = std::max(started, last_write_in(file, range, all_changes));
+}
+
+/// The data is in the device's cache, and its blocks and the new size are in the running
+/// transaction. A commit flushes that cache.
+void durable_disk::await_writeback(const change_header& header, inode_number file,
+                                   byte_range range) {
+    if (rules_ != volume_rules::ext4) return;
+    const write_barrier barrier{header, file,
+                                last_write_in(file, range, inodes_.at(file).started_by)};
+    if (barrier.last == 0) return;
+    unflushed_.emplace(header.number, barrier);
+    append(barrier);
 }
 
 // ---- the journal -------------------------------------------------------------------------------
@@ -159,6 +176,7 @@ void durable_disk::append(journal_entry entry) {
 void durable_disk::retire(change_number number, bool is_durable) {
     const journal_entry entry = std::move(journal_.at(number));
     journal_.erase(number);
+    unflushed_.erase(number);
     if (is_durable) std::visit([this](const auto& it) { this->apply(it); }, entry);
     if (const auto* const change = std::get_if<name_change>(&entry)) {
         by_entry_.erase({change->from.directory, change->from.name, number});
@@ -277,6 +295,7 @@ void durable_disk::sync(inode_number inode, bool is_data_only, change_number las
         };
         if (journal_.contains(awaited) || std::ranges::any_of(file.queue, needs_journal))
             commit(last);
+        flush_device(last);
     }
     write_back(inode, last);
 }
@@ -310,6 +329,7 @@ std::map<inode_number, inode_state> durable_disk::crash(std::span<const inode_nu
 
     std::map<inode_number, stored_inode> old = std::exchange(inodes_, {});
     journal_.clear();
+    unflushed_.clear();
     std::map<inode_number, inode_state> survivors;
     std::vector<inode_number> reached(roots.begin(), roots.end());
     for (std::size_t index = 0; index < reached.size(); ++index) {
@@ -371,6 +391,31 @@ void durable_disk::commit(change_number last) {
         if (number > last && !std::holds_alternative<attribute_change>(entry)) return;
         retire(number, true);
     }
+}
+
+/// A sync flushes the device's cache even without a commit (`ext4_sync_file`). That is enough for
+/// the overwrites in that cache, of any file.
+void durable_disk::flush_device(change_number last) {
+    for (; !unflushed_.empty() && unflushed_.begin()->first <= last;
+         unflushed_.erase(unflushed_.begin())) {
+        const write_barrier& barrier = unflushed_.begin()->second;
+        drain(barrier.file, [&](const content_change& write) {
+            if (write.header.number > barrier.last || !is_in_place(write)) return false;
+            store(write);
+            return true;
+        });
+    }
+}
+
+/// The latest unsynced write up to `last` that has a block in the range, or 0.
+change_number durable_disk::last_write_in(inode_number file, byte_range range,
+                                          change_number last) const {
+    const std::list<content_change>& queue = inodes_.at(file).queue;
+    const auto write = std::find_if(queue.rbegin(), queue.rend(), [&](const content_change& it) {
+        const byte_range blocks = units_of(it.range);
+        return it.header.number <= last && blocks.begin < range.end && range.begin < blocks.end;
+    });
+    return write == queue.rend() ? 0 : write->header.number;
 }
 
 /// Whether a write can reach the disk without the journal: it needs no new block and no new size.

@@ -47,6 +47,9 @@ class durable_disk {
     void record(attribute_change);
     /// The last writer has closed the file.
     void record_close(const change_header&, inode_number file);
+    /// See volume_request::write_out. A queue stays in order, so both include its earlier writes.
+    void start_writeback(inode_number file, byte_range);
+    void await_writeback(const change_header&, inode_number file, byte_range);
 
     /// Makes the changes durable that Linux would have written on its own by `now`.
     void age(time_point now);
@@ -70,6 +73,7 @@ class durable_disk {
         change_number journalled_by = 0;  ///< its latest change that entered the journal
         change_number resized_by = 0;     ///< the same, for its size and holes
         change_number linked_by = 0;      ///< the same, for its creation and links
+        change_number started_by = 0;     ///< its latest write that is on the way to the device
         bool was_emptied = false;         ///< truncated to nothing since its last close
     };
     using journal_entry =
@@ -88,7 +92,7 @@ class durable_disk {
     void apply(const name_change&);
     void apply(const content_change&);
     void apply(const attribute_change& change) { state_of(change.inode).apply(change); }
-    void apply(const write_barrier& barrier) { write_back(barrier.file, barrier.header.number); }
+    void apply(const write_barrier& barrier) { write_back(barrier.file, barrier.last); }
 
     // The queues of files.
     template <typename Consumer>
@@ -106,6 +110,9 @@ class durable_disk {
 
     // ext4.
     void commit(change_number last);
+    void flush_device(change_number last);
+    [[nodiscard]] change_number last_write_in(inode_number file, byte_range,
+                                              change_number last) const;
     [[nodiscard]] bool is_in_place(const content_change& write) const;
     [[nodiscard]] bool keeps_everything(const kept_changes&) const;
     void keep_ext4(const std::vector<inode_number>& files, const kept_changes&);
@@ -122,6 +129,8 @@ class durable_disk {
     std::map<change_number, journal_entry> journal_;
     /// The files with a queue, by its oldest change.
     std::map<change_number, inode_number> dirty_;
+    /// ext4: the barriers of await_writeback() that no flush of the device has followed.
+    std::map<change_number, write_barrier> unflushed_;
     /// POSIX: the journal by directory and name, and its moves of directories to another parent.
     std::set<std::tuple<inode_number, std::string, change_number>> by_entry_;
     change_set moves_;

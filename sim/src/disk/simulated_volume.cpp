@@ -279,6 +279,9 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::write&
     const passed_site site = pass_site(disk_verb::write, label_of_file(request.file, request.label),
                                        {request.offset, request.offset + bytes.size()});
     if (!site.takes_effect()) return site.result();
+    if (request.is_interruptible) bytes = bytes.substr(0, site.operation.bytes);
+    const std::uint64_t cut_bytes = request.bytes.size() - bytes.size();
+    if (cut_bytes != 0 && bytes.empty()) return cut_bytes;
     std::string rotten;
     if (site.operation.flipped && !bytes.empty()) {
         const std::uint64_t bit = *site.operation.flipped % (bytes.size() * 8);
@@ -298,7 +301,7 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::write&
                                    .range = range,
                                    .size = file.content.size(),
                                    .extents = file.content.extents(durable_.units_of(range))});
-    return 0;
+    return cut_bytes;
 }
 
 simulated_volume::outcome simulated_volume::perform(const volume_request::resize& request) {
@@ -433,6 +436,14 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::set_ex
 
 simulated_volume::outcome simulated_volume::perform(const volume_request::close& request) {
     durable_.record_close(next_change(), request.file);
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::write_out& request) {
+    age();
+    const byte_range range{request.offset, request.offset + request.bytes};
+    if (request.starts) durable_.start_writeback(request.file, range);
+    if (request.waits) durable_.await_writeback(next_change(), request.file, range);
     return 0;
 }
 

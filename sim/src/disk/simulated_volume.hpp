@@ -81,6 +81,7 @@ class simulated_volume final : public volume_port {
     outcome perform(const volume_request::sync&);
     outcome perform(const volume_request::sync_all&);
     outcome perform(const volume_request::finish_sync&);
+    outcome perform(const volume_request::write_out&);
     outcome perform(const volume_request::adopt&);
     outcome perform(const volume_request::fill&);
     outcome perform(const volume_request::set_attributes&);

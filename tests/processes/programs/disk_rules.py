@@ -10,6 +10,8 @@ from typing import Callable
 
 LIBC = ctypes.CDLL(None)
 PUNCH_HOLE_AND_KEEP_SIZE = 3
+WAIT_BEFORE, WRITE, WAIT_AFTER = 1, 2, 4  # the flags of sync_file_range
+BLOCK = 4096
 # Each case, and what `show` prints after a power loss.
 CASES: dict[str, tuple[Callable[[], None], str]] = {}
 
@@ -30,6 +32,18 @@ def old_file(size: int = 3) -> None:
     file = write("f", b"o" * size)
     LIBC.syncfs(file)
     os.close(file)
+
+
+def write_directly(path: str, letter: bytes) -> int:
+    block = mmap.mmap(-1, BLOCK)  # is aligned
+    block.write(letter * BLOCK)
+    file = os.open(path, os.O_CREAT | os.O_RDWR | os.O_DIRECT, 0o644)
+    os.write(file, block)
+    return file
+
+
+def sync_range(file: int, offset: int, size: int, flags: int) -> None:
+    assert LIBC.sync_file_range(file, ctypes.c_long(offset), ctypes.c_long(size), flags) == 0
 
 
 def commit() -> None:
@@ -146,6 +160,46 @@ def links_are_committed() -> None:
     old_file()
     os.link("f", "g")
     os.symlink("f", "l")
+    commit()
+
+
+@leaves("e=n4096 f=n4096")
+def a_commit_includes_direct_writes() -> None:
+    old_file(BLOCK)
+    write_directly("e", b"n")
+    write_directly("f", b"n")
+    commit()
+
+
+@leaves("f=")
+def a_direct_append_needs_the_commit() -> None:
+    old_file(0)
+    write_directly("f", b"n")
+
+
+@leaves("f=n4096 g=o1")
+def any_sync_flushes_a_direct_overwrite() -> None:
+    other = write("g", b"o")
+    old_file(BLOCK)
+    write_directly("f", b"n")
+    os.fdatasync(other)
+
+
+@leaves("e=n2 f=n3 g=n1")
+def a_commit_includes_awaited_ranges() -> None:
+    old_file()
+    sync_range(write("e", b"nn"), 0, 0, WRITE | WAIT_AFTER)
+    sync_range(write("f", b"nnn"), 0, 0, WAIT_BEFORE | WRITE | WAIT_AFTER)
+    later = write("g", b"n")
+    sync_range(later, 0, 0, WRITE)
+    sync_range(later, 0, 0, WAIT_BEFORE)
+    commit()
+
+
+@leaves("e= f=")
+def a_wait_covers_only_its_range_and_starts_nothing() -> None:
+    sync_range(write("e", b"n"), 0, 0, WAIT_BEFORE | WAIT_AFTER)
+    sync_range(write("f", b"n"), 1 << 24, BLOCK, WRITE | WAIT_AFTER)
     commit()
 
 

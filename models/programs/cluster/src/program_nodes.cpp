@@ -1,5 +1,6 @@
 #include <partita/applications/program_nodes.hpp>
 
+#include <partita/processes/cut_write.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
@@ -91,6 +92,10 @@ application with_programs(application app) {
             })
             .tells<crash_backtrace>([](const crash_backtrace& it) {
                 return "crashes: " + it.program + " receives " + it.signal + stack_text(it.stack);
+            })
+            .tells<cut_write>([](const cut_write& it) {
+                return "is killed after " + grouped(it.written_bytes) + " of the " +
+                       grouped(it.bytes) + " bytes of a write";
             })
             .tells<program_deadlock>([](const program_deadlock&) { return "is deadlocked"; })
             .tells<child_crash>([](const child_crash& it) {

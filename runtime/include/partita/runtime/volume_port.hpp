@@ -73,12 +73,14 @@ struct rename {
     std::int64_t time = 0;
     bool exchanges = false;
 };
+/// Returns how many bytes at its end a kill has cut off.
 struct write {
     inode_number file = 0;
     std::uint64_t offset = 0;
     std::string_view bytes{};
     std::int64_t time = 0;
     std::string_view label{};
+    bool is_interruptible = false;  ///< a kill at its site can cut it short
 };
 struct resize {
     inode_number file = 0;
@@ -143,8 +145,19 @@ struct finish_sync {
     std::uint64_t number = 0;
 };
 
-using any = std::variant<create, link, remove, rename, write, resize, punch, sync, sync_all, adopt,
-                         fill, set_attributes, set_extended, close, release, finish_sync>;
+/// Passes the writes that touch a range to the device, as direct I/O and sync_file_range do. Under
+/// ext4, those that the device has received are durable after its next flush.
+struct write_out {
+    inode_number file = 0;
+    std::uint64_t offset = 0;
+    std::uint64_t bytes = 0;
+    bool starts = false;  ///< begins to pass them
+    bool waits = false;   ///< returns when the device has those that have begun
+};
+
+using any =
+    std::variant<create, link, remove, rename, write, resize, punch, sync, sync_all, adopt, fill,
+                 set_attributes, set_extended, close, release, finish_sync, write_out>;
 
 }  // namespace volume_request
 
@@ -179,7 +192,7 @@ class volume_port {
     [[nodiscard]] virtual volume_listing list() const = 0;
     /// Passes the content of a file in ascending order, without its holes.
     virtual void read(inode_number file, const content_reader&) const = 0;
-    /// Returns the inode for `create` and `adopt`, otherwise 0.
+    /// Returns the inode for `create` and `adopt`, and 0 unless the request names a result.
     virtual disk_result<inode_number> submit(const volume_request::any&) = 0;
     /// Returns the time that faults have added to the requests since the last call. It is up to the
     /// caller to wait for it.

@@ -70,12 +70,21 @@ long sync_file_system(int descriptor) {
     return TRY(entry_of(descriptor))->node->system.is_durable() ? sync_disk() : 0;
 }
 
-long check_range_sync(int descriptor, long offset, long bytes, unsigned flags) {
+long sync_range(int descriptor, long offset, long bytes, unsigned flags) {
     constexpr unsigned all_flags =
         SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
     const inode_pointer node = TRY(entry_of(descriptor))->node;
     if (has(flags, ~all_flags) || offset < 0 || bytes < 0 || bytes > never - offset) return -EINVAL;
-    return node->is_regular() || node->is_directory() ? 0 : -ESPIPE;
+    if (!node->is_regular()) return node->is_directory() ? 0 : -ESPIPE;
+    // Writing them back here would add sites, and so change the meaning of stored schedules.
+    if (node->tracker != nullptr && has(flags, SYNC_FILE_RANGE_WAIT_AFTER))
+        missing("waiting for stores through a shared mapping", 0);
+    if (bytes == 0) bytes = never - offset;
+    if (has(flags, SYNC_FILE_RANGE_WAIT_BEFORE)) write_out(*node, offset, bytes, {.waits = true});
+    write_out(*node, offset, bytes,
+              {.starts = has(flags, SYNC_FILE_RANGE_WRITE),
+               .waits = has(flags, SYNC_FILE_RANGE_WAIT_AFTER)});
+    return 0;
 }
 
 long check_file_advice(int descriptor, long /*offset*/, long bytes, int advice) {
@@ -139,7 +148,7 @@ void add_open_file_calls() {
         sync_disk();  // sync() has no way to report an error
         return 0L;
     });
-    on(SYS_sync_file_range, check_range_sync);
+    on(SYS_sync_file_range, sync_range);
     on(SYS_fadvise64, check_file_advice);
     on(SYS_readahead, check_read_ahead);
     on(SYS_flock, lock_descriptor);

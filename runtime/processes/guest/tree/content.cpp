@@ -59,12 +59,19 @@ long prepare_change(inode& node) {
     return 0;
 }
 
-long write_piece(inode& node, std::string_view bytes, long offset) {
-    const long end = offset + std::ssize(bytes);
+/// Returns the number of bytes written, which is less than all only after SIGKILL.
+long write_piece(inode& node, std::string_view bytes, long offset, bool is_direct) {
     const long time = wall_time();
-    TRY(write_back(node, offset, end));
-    TRY(node.system.store(protocol::write_file{node.number, as<std::uint64_t>(offset), time},
-                          bytes));
+    TRY(write_back(node, offset, offset + std::ssize(bytes)));
+    const protocol::write_file record{.inode = node.number,
+                                      .offset = as<std::uint64_t>(offset),
+                                      .time = time,
+                                      .job = is_direct ? 0 : this_process().job};
+    const long cut_bytes = TRY(node.system.store(record, bytes));
+    bytes.remove_suffix(as<std::size_t>(cut_bytes));
+    if (bytes.empty()) return 0;
+    const long end = offset + std::ssize(bytes);
+    if (is_direct) write_out(node, offset, std::ssize(bytes), {.starts = true, .waits = true});
     if (node.content || !node.is_on_disk()) {
         open_content(node);
         node.content->write(bytes, offset);
@@ -73,7 +80,7 @@ long write_piece(inode& node, std::string_view bytes, long offset) {
     node.pages.add(offset, end);
     mark_modified(node, time);
     mark_clean(node, offset, end);
-    return 0;
+    return std::ssize(bytes);
 }
 
 long set_size(inode& node, long size, bool allocates) {
@@ -167,7 +174,7 @@ long read_content(inode& node, io_buffer& buffer, long offset) {
     return total;
 }
 
-long write_content(inode& node, io_buffer& buffer, long offset) {
+long write_content(inode& node, io_buffer& buffer, long offset, bool is_direct) {
     if (buffer.remaining() == 0) return 0;
     if (offset > never - as<long>(buffer.remaining())) return -EINVAL;
     TRY(check_size(offset + 1));
@@ -187,12 +194,17 @@ long write_content(inode& node, io_buffer& buffer, long offset) {
             piece = buffer.take(
                 as<std::size_t>(page_bytes - (as<long>(buffer.next().data()) & (page_bytes - 1))));
         }
-        const long error = piece.ok() ? write_piece(node, *piece, offset + total) : piece.error();
-        if (error != 0) {
+        const long count =
+            piece.ok() ? write_piece(node, *piece, offset + total, is_direct) : piece.error();
+        if (count < 0) {
             buffer.seek(position);
-            return total > 0 ? total : error;
+            return total > 0 ? total : count;
         }
-        total += std::ssize(*piece);
+        total += count;
+        if (count < std::ssize(*piece)) {
+            buffer.seek(position + as<std::size_t>(count));
+            break;
+        }
     }
     return total;
 }

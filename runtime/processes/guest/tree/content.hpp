@@ -25,7 +25,8 @@ void remove_user(inode&);
 
 // These check seals and RLIMIT_FSIZE, and set the file's times. Offsets are not negative.
 long read_content(inode&, io_buffer&, long offset);
-long write_content(inode&, io_buffer&, long offset);
+/// SIGKILL can cut it short, unless it is direct I/O.
+long write_content(inode&, io_buffer&, long offset, bool is_direct = false);
 long resize_content(inode&, long size);
 /// `mode` is that of fallocate. Requires: the range is not empty and its end does not overflow.
 long allocate_content(inode&, int mode, long offset, long bytes);

@@ -178,6 +178,15 @@ long sync_inode(inode& node, bool data_only) {
     return 0;
 }
 
+void write_out(const inode& node, long offset, long bytes, write_out_steps steps) {
+    if (!node.is_on_disk()) return;
+    send(protocol::write_out{.inode = node.number,
+                             .offset = as<std::uint64_t>(offset),
+                             .bytes = as<std::uint64_t>(bytes),
+                             .starts = steps.starts,
+                             .waits = steps.waits});
+}
+
 long sync_disk() {
     const long error = write_back_all();
     TRY(ask(protocol::sync_disk{}));

@@ -12,6 +12,12 @@ void store_extended(const inode&);
 
 /// fsync and fdatasync.
 long sync_inode(inode&, bool data_only);
+/// See volume_request::write_out.
+struct write_out_steps {
+    bool starts = false;
+    bool waits = false;
+};
+void write_out(const inode&, long offset, long bytes, write_out_steps);
 /// sync and syncfs.
 long sync_disk();
 

@@ -35,7 +35,7 @@ class open_regular_file final : public open_file {
         if (has(flags, O_APPEND)) offset = node().size;
         TRY(check_alignment(buffer, offset));
         trace_path(*entry);
-        const long count = TRY(write_content(node(), buffer, offset));
+        const long count = TRY(write_content(node(), buffer, offset, has(flags, O_DIRECT)));
         if (count == 0) return 0;
         report_event(*entry, IN_MODIFY);
         // O_SYNC includes the bit of O_DSYNC.

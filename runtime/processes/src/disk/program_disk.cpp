@@ -75,6 +75,14 @@ std::optional<volume_request::any> disk_notification_of(const protocol::record& 
         return volume_request::set_extended{record.as<protocol::set_extended>().inode, record.data};
     if (record.is<protocol::finish_sync>())
         return volume_request::finish_sync{record.as<protocol::finish_sync>().sync};
+    if (record.is<protocol::write_out>()) {
+        const auto body = record.as<protocol::write_out>();
+        return volume_request::write_out{.file = body.inode,
+                                         .offset = body.offset,
+                                         .bytes = body.bytes,
+                                         .starts = body.starts != 0,
+                                         .waits = body.waits != 0};
+    }
     if (record.is<protocol::close_file>())
         return volume_request::close{record.as<protocol::close_file>().inode};
     if (record.is<protocol::release_inode>())
@@ -120,11 +128,14 @@ std::optional<volume_request::any> name_request_of(const protocol::record& recor
 }
 
 /// Translates a record that has a reply.
-volume_request::any disk_request_of(const protocol::record& record) {
+volume_request::any disk_request_of(const protocol::record& record, job_id killable_job) {
     if (record.is<protocol::write_file>()) {
         const auto body = record.as<protocol::write_file>();
-        return volume_request::write{
-            .file = body.inode, .offset = body.offset, .bytes = record.data, .time = body.time};
+        return volume_request::write{.file = body.inode,
+                                     .offset = body.offset,
+                                     .bytes = record.data,
+                                     .time = body.time,
+                                     .is_interruptible = body.job != 0 && body.job == killable_job};
     }
     if (record.is<protocol::resize_file>()) {
         const auto body = record.as<protocol::resize_file>();
@@ -174,13 +185,17 @@ void program_disk::restore(const record_sink& sink) {
     records.flush();
 }
 
-void program_disk::apply(const protocol::record& record, const record_sink& sink) {
-    if (record.is<protocol::load_file>()) return load(record.as<protocol::load_file>().inode, sink);
+std::optional<cut_write> program_disk::apply(const protocol::record& record, job_id killable_job,
+                                             const record_sink& sink) {
+    if (record.is<protocol::load_file>()) {
+        load(record.as<protocol::load_file>().inode, sink);
+        return std::nullopt;
+    }
     if (const auto notification = disk_notification_of(record)) {
         submit(*notification);
-        return;
+        return std::nullopt;
     }
-    std::int64_t result = is_killed_() ? -EINTR : submit(disk_request_of(record));
+    std::int64_t result = is_killed_() ? -EINTR : submit(disk_request_of(record, killable_job));
     protocol::disk_time wait{volume_.take_delay().count()};
     if ((record.is<protocol::sync_inode>() || record.is<protocol::sync_disk>()) && result > 0) {
         wait.nanoseconds += sync_time_.count();
@@ -191,6 +206,8 @@ void program_disk::apply(const protocol::record& record, const record_sink& sink
     if (wait.nanoseconds != 0) protocol::append_record(reply, wait);
     protocol::append_record(reply, protocol::reply{result});
     sink(reply);
+    if (!record.is<protocol::write_file>() || result <= 0) return std::nullopt;
+    return cut_write{record.data.size() - static_cast<std::uint64_t>(result), record.data.size()};
 }
 
 void program_disk::sync_all() { submit(volume_request::sync_all{.is_site = false}); }

@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include <partita/processes/cut_write.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/volume_port.hpp>
 
@@ -29,7 +31,9 @@ class program_disk {
     /// Emits the restore_* records of a boot.
     void restore(const record_sink&);
     /// Handles any record of subject::disk. Emits file_content and the reply, if it has one.
-    void apply(const protocol::record&, const record_sink&);
+    /// `killable_job` is the one that the fault `kill` ends. Returns the write, if that has cut it.
+    std::optional<cut_write> apply(const protocol::record&, job_id killable_job,
+                                   const record_sink&);
     /// Makes all changes durable. This is not a site.
     void sync_all();
 

@@ -405,10 +405,11 @@ class process_actor::session final : public machine_port, public inspected_machi
     void apply_to_disk(context& self, const protocol::record& request) {
         network_->send_held(self);
         // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
-        disk_->apply(request, [this](std::string_view records) {
+        const auto cut = disk_->apply(request, program_job_, [this](std::string_view records) {
             send_requests();
             process_->send_encoded(records);
         });
+        if (cut) self.note(*cut);
     }
 
     void apply_to_machine(context& self, const protocol::record& next) {
