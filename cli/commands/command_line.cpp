@@ -1,8 +1,6 @@
 #include <cli/commands/command_line.hpp>
 #include <partita/workers/twin.hpp>
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <numeric>
@@ -20,6 +18,7 @@
 #include <partita/text/quote.hpp>
 #include "commands.hpp"
 #include "help_groups.hpp"
+#include "program_words.hpp"
 
 namespace partita::cli {
 namespace {
@@ -77,13 +76,15 @@ void declare_all(CLI::App& root, session& invocation, const optional_parts& part
     root.require_subcommand(1);
     invocation.declared = &root;
     declaration parser(root);
+    for (const auto add : {add_new, add_list, add_faults}) add(parser, invocation);
+    add_run(parser, invocation, parts.run_wrapper);
     for (const auto add :
-         {add_new,      add_list,   add_faults,  add_run,       add_explore, add_exhaust,
-          add_replay,   add_why,    add_logs,    add_shrink,    add_corpus,  add_regress,
-          add_campaign, add_bisect, add_trace,   add_check,     add_node,    add_ask,
-          add_members,  add_switch, add_cluster, add_completion}) {
+         {add_explore, add_exhaust, add_replay, add_why, add_logs, add_shrink, add_corpus,
+          add_regress, add_campaign, add_bisect, add_trace, add_check, add_node, add_ask,
+          add_members, add_switch, add_cluster, add_completion}) {
         add(parser, invocation);
     }
+    declare_variables(invocation, root);
     for (const auto add : parts.commands) add(parser, invocation);
     const bool is_stock =
         find_application(invocation, "lampson-2pc") && find_application(invocation, "kv");
@@ -179,28 +180,6 @@ std::string help_text(const CLI::App& root) {
                     : wrapped(line, line.starts_with(' ') ? description_column : 0);
     }
     return text;
-}
-
-/// Turns `explore -- ./my_test` into the words that select the application `program`. A single word
-/// after `--` may also be a target whose name looks like an option.
-std::vector<std::string> with_program_target(const session& invocation,
-                                             std::vector<std::string> words) {
-    constexpr std::array commands{"run", "explore", "exhaust", "trace"};
-    const auto mark = std::ranges::find(words, "--");
-    if (mark == words.end() || std::ranges::count(commands, words.front()) == 0 ||
-        !find_application(invocation, "program"))
-        return words;
-    const std::vector<std::string> command(mark + 1, words.end());
-    if (command.empty()) return words;
-    const char* const first = command.front().c_str();
-    const bool is_data_file = ::access(first, F_OK) == 0 && ::access(first, X_OK) != 0;
-    if (command.size() == 1 &&
-        (command.front().starts_with('-') || find_application(invocation, first) ||
-         (is_data_file && !command.front().starts_with("./"))))
-        return words;
-    words.erase(mark, words.end());
-    words.insert(words.end(), {"program", "--set", "command=" + shell_line(command)});
-    return words;
 }
 
 }  // namespace

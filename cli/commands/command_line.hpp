@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include <cli/commands/run_wrapper.hpp>
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
 
@@ -11,6 +12,7 @@ namespace partita::cli {
 struct optional_parts {
     std::vector<void (*)(declaration&, session&)> commands;
     discovery_parser discovery = nullptr;
+    run_wrapper_maker run_wrapper = nullptr;
 };
 
 /// Runs the words after the name of the program, such as `explore raft`. Throws failure.

@@ -1,10 +1,12 @@
 #include <partita/trials/scenario.hpp>
 
 #include <cli/options/files.hpp>
+#include <cli/options/processor_need.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/site_check.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
@@ -12,6 +14,7 @@
 #include <partita/workers/worker.hpp>
 #include "commands.hpp"
 #include "debugging.hpp"
+#include "run_wrapper.hpp"
 
 namespace partita::cli {
 namespace {
@@ -24,19 +27,21 @@ struct run_arguments {
     bool twice = false;
     std::optional<std::string> html;
     bool json = false;
+    std::shared_ptr<run_wrapper> wrapper;  ///< may be null
 };
 
 struct run_report : outcome_fields {
     std::optional<bool> as_expected;
     std::optional<cli::nondeterminism> nondeterminism;
     std::optional<std::string> not_controlled;
+    std::optional<std::string> hint;
     std::uint64_t events = result.counters.events;
     duration virtual_time_ns = result.counters.virtual_time;
     std::optional<keyed<keyed<std::uint64_t>>> operations = operations_in(result.trace);
 };
 PARTITA_PARTIAL_MESSAGE(run_report, application, verdict, violation, trace_hash, history,
                         operations, events, virtual_time_ns, not_met, schedule, as_expected,
-                        nondeterminism, not_controlled, trace)
+                        nondeterminism, not_controlled, hint, trace)
 
 /// The outcome of a trial without its trace.
 struct untraced_outcome {
@@ -88,11 +93,41 @@ outcome trial_of(const subject& target, const run_arguments& args) {
     const bool prints_notes = !target.app.told.empty();  // notes need the trace
     if (!target.story && !args.debug.trace && !args.debug.all && !prints_notes)
         untraced = run_without_trace(target, isolation);
-    outcome result =
-        untraced ? std::move(*untraced) : run_isolated(target.app, target.base, isolation);
-    process_runner trials(target.app, {}, isolation);
-    value_or_throw(check_message_types(target.app, target.base, result, trials));
-    return result;
+    return untraced ? std::move(*untraced) : run_isolated(target.app, target.base, isolation);
+}
+
+run_wrapper::wrapped_outcome wrapped_trial_of(const subject& target, const run_arguments& args) {
+    const auto trial = [&] { return trial_of(target, args); };
+    auto done = args.wrapper ? args.wrapper->run(target, trial, args.json)
+                             : run_wrapper::wrapped_outcome{trial()};
+    if (done.is_halted || args.debug.runs_here()) return done;
+    process_runner trials(target.app, {}, isolation_of(args.workers));
+    value_or_throw(check_message_types(target.app, target.base, done.result, trials));
+    return done;
+}
+
+/// Names a default on which the failure depends.
+std::optional<std::string> hint_for(const subject& target, const outcome& result,
+                                    const run_arguments& args) {
+    if (!args.wrapper || target.has_expectations() || args.debug.runs_here()) return std::nullopt;
+    return processor_need(target.app, target.base, result, [&](const schedule& variant) {
+        const auto trial = [&] {
+            return run_isolated(target.app, variant, isolation_of(args.workers));
+        };
+        return args.wrapper->run_quietly(target, trial).result;
+    });
+}
+
+/// The trial is incomplete, so nothing can be compared with it.
+int report_halted(const subject& target, const outcome& result, const run_arguments& args) {
+    if (args.json) {
+        print_json(run_report{
+            {target.base, result, args.debug.trace}, {}, {}, uncontrolled_in(target.app), {}});
+    } else {
+        const std::string table = table_if_wanted(target.app, target.base, result, args.debug);
+        print_with_table(format_trial(target.app, result, target.base, table));
+    }
+    return result.verdict == verdict::violated ? exit_code::violated : exit_code::inconclusive;
 }
 
 struct rewrite_report {
@@ -130,7 +165,8 @@ why_subject why_subject_of(const session& invocation, const subject& target,
 int run_command(const session& invocation, const run_arguments& args) {
     const subject target = subject_of(invocation, args.trial);
     const bool compares = target.has_expectations();
-    const outcome result = trial_of(target, args);
+    const auto [result, is_halted] = wrapped_trial_of(target, args);
+    if (is_halted) return report_halted(target, result, args);
     refuse_bad_input(result);
     assertion_counts assertions;
     count_assertions(assertions, result);
@@ -150,17 +186,20 @@ int run_command(const session& invocation, const run_arguments& args) {
     std::string page;
     if (as_expected == false)
         page = publish_failure(target.story->source, why_subject_of(invocation, target, args));
+    const std::optional<std::string> hint = hint_for(target, result, args);
     if (args.json) {
         print_json(run_report{{target.base, result, args.debug.trace},
                               as_expected,
                               leak,
-                              uncontrolled_in(target.app)});
+                              uncontrolled_in(target.app),
+                              hint});
         return code;
     }
     print(target.note);
     const std::string table = table_if_wanted(target.app, target.base, result, args.debug);
     print_with_table(compares ? table + format_scenario(*target.story, result)
                               : format_trial(target.app, result, target.base, table));
+    if (hint) print(wrapped(*hint));
     print(page);
     if (leak) print(in_words(*leak));
     if (!compares && code != exit_code::holds)
@@ -170,13 +209,14 @@ int run_command(const session& invocation, const run_arguments& args) {
 
 }  // namespace
 
-void add_run(declaration& parser, session& invocation) {
+void add_run(declaration& parser, session& invocation, run_wrapper_maker make_wrapper) {
     declaration command = parser.sub("run", "Run one trial, or check a scenario's expected output",
                                      "lampson-2pc --with 'omit n1 -> n2 commit #1' --trace");
     auto& args = command.runs<run_arguments>(invocation, run_command);
     args.trial.files = true;
     declare(command, args.trial);
     declare(command, args.workers, false);
+    if (make_wrapper != nullptr) args.wrapper = make_wrapper(command);
     command.toggle("--rewrite", "Replace a scenario's expected output with the actual output",
                    args.rewrite);
     declare(command, args.debug);

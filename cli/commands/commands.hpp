@@ -14,7 +14,6 @@ void log_programs(const session&, stored_schedule&);
 
 void add_list(declaration&, session&);
 void add_faults(declaration&, session&);
-void add_run(declaration&, session&);
 void add_explore(declaration&, session&);
 void add_exhaust(declaration&, session&);
 void add_replay(declaration&, session&);

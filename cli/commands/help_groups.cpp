@@ -27,9 +27,10 @@ constexpr std::array command_groups{
     help_group{"Commands for studies", "zoo tables overlay"}};
 
 constexpr std::array option_groups{
-    help_group{"System",
-               "--app --bin --nodes --node-count --set --variant --latency --latency-dist "
-               "--world-seed --topology --first-id --property --consistency-models --availability"},
+    help_group{
+        "System",
+        "--app --bin --nodes --node-count --set --variant --latency --latency-dist "
+        "--world-seed --env --topology --first-id --property --consistency-models --availability"},
     help_group{"Workload",
                "--schedule --with --commands --time-limit --rate --concurrency --no-load"},
     help_group{"Faults",
@@ -41,7 +42,8 @@ constexpr std::array option_groups{
                "--commuting"},
     help_group{"Execution", "--jobs --watchdog --part --resume --here --until --twice"},
     help_group{"Results",
-               "--corpus --no-save --save-most --rewrite --trace --all --no-color --progress "
+               "--corpus --no-save --save-most --rewrite --live --files --trace --all --no-color "
+               "--progress "
                "--log-stderr --log-net-send --log-net-recv --html --json --metrics --health"},
     help_group{"Peers", "--name --listen --advertise --overlay --join --discover --first"},
     help_group{"Security", "--cluster --secret-file --tls-cert --tls-key --tls-ca"},

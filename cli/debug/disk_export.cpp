@@ -7,6 +7,7 @@
 
 #include <cli/report/failure.hpp>
 #include <partita/processes/inspection.hpp>
+#include <partita/runtime/progress.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::cli {
@@ -18,6 +19,7 @@ void export_content(const volume_port& disk, const volume_listing::inode& file,
                     const files::path& target) {
     std::ofstream out(target, std::ios::binary);
     disk.read(file.number, [&](std::uint64_t offset, std::string_view bytes) {
+        count_progress();
         out.seekp(static_cast<std::streamoff>(offset)) << bytes;
     });
     out.close();
@@ -29,6 +31,13 @@ void export_content(const volume_port& disk, const volume_listing::inode& file,
 
 }  // namespace
 
+void check_export_directory(const files::path& directory) {
+    std::error_code ignored;
+    if (files::exists(directory, ignored) &&
+        (!files::is_directory(directory, ignored) || !files::is_empty(directory, ignored)))
+        throw failure(directory.string() + ": already exists; expected a new or empty directory");
+}
+
 std::size_t export_disk(const volume_port& disk, const files::path& directory) try {
     const volume_listing listing = disk.list();
     std::map<inode_number, const volume_listing::inode*> inodes;
@@ -39,6 +48,7 @@ std::size_t export_disk(const volume_port& disk, const files::path& directory) t
     std::size_t count = 0;
     files::create_directories(directory);
     for (const auto& [place, number] : listing.entries) {
+        count_progress();
         const volume_listing::inode& file = *inodes.at(number);
         const std::string path = paths.at(place.directory) + "/" + place.name;
         if (file.description.is_directory) paths[number] = path;

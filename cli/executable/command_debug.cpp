@@ -56,11 +56,7 @@ void check_debug_arguments(const debug_arguments& args) {
         throw failure("--process: expected it only for gdb or --core");
     if (args.shell && args.core)
         throw failure("--shell changes the node: expected no --core with it");
-    std::error_code ignored;
-    if (args.files && std::filesystem::exists(*args.files, ignored) &&
-        (!std::filesystem::is_directory(*args.files, ignored) ||
-         !std::filesystem::is_empty(*args.files, ignored)))
-        throw failure(*args.files + ": already exists; expected a new or empty directory");
+    if (args.files) check_export_directory(*args.files);
 }
 
 /// By default the event that shows the violation, and its node.

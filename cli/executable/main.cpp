@@ -21,5 +21,6 @@ int main(int argc, char** argv) {
     parts.commands.push_back(partita::cli::add_maelstrom);
     parts.commands.push_back(partita::cli::add_doctor);
     parts.commands.push_back(partita::cli::add_debug);
+    parts.run_wrapper = partita::cli::make_program_wrapper;
     return partita::cli::run_command_line(argc, argv, std::move(applications), parts);
 }

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <memory>
+
+#include <cli/commands/run_wrapper.hpp>
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
 
@@ -9,5 +12,8 @@ namespace partita::cli {
 void add_debug(declaration&, session&);
 void add_doctor(declaration&, session&);
 void add_maelstrom(declaration&, session&);
+
+/// Adds the options for programs to `run`.
+[[nodiscard]] std::shared_ptr<run_wrapper> make_program_wrapper(declaration&);
 
 }  // namespace partita::cli

@@ -6,10 +6,12 @@
 
 #include <cli/options/application_files.hpp>
 #include <cli/options/lost_checks.hpp>
+#include <cli/options/processor_need.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
@@ -84,7 +86,9 @@ counterexample for_corpus(const application& app, const counterexample& finding,
 std::string format_model_need(const application& app, const schedule& input,
                               const trial_report& report, const isolation_options& isolation) {
     if (report.verdict != verdict::violated || !report.violation) return "";
-    std::string text;
+    const auto need = processor_need(
+        app, input, report, [&](const schedule& it) { return run_isolated(app, it, isolation); });
+    std::string text = need ? wrapped(*need) : "";
     for (const auto& [name, value] : app.former_defaults) {
         schedule milder = input;
         const auto entry = milder.application.parameters.extract(name);

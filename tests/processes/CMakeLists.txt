@@ -46,6 +46,8 @@ foreach(name assertions certificates cluster debugger disks failures faults inpu
              regressions sanitizers searches services sockets tested threads tree)
     partita_add_process_tests(${name})
 endforeach()
+partita_add_process_tests(cut_writes)
+partita_add_process_tests(wrapper)
 
 # The short form of a class that tests/slow.txt lists as long.
 function(partita_add_short_form name class case)

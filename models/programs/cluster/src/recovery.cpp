@@ -244,6 +244,8 @@ class recovery {
         }
         if (waits.has_timeout && std::ranges::any_of(operations_of(client, 1), has_succeeded))
             hint = "; if its workload is that long, raise `recovers`";
+        if (waits.has_timeout && hint.empty() && cluster_.nodes_with(host_role::server).empty())
+            hint = "; if it needs that long, raise the bound with --set recovers=DURATION";
         if (running.size() > 1) {
             text += " (still running: " +
                     joined_names(running, [this](node_id it) { return name_of(it); }) + ")";

@@ -51,13 +51,14 @@ std::optional<finding> check_exits(const cluster_layout& cluster, const evidence
 }
 
 std::optional<finding> check_children(const name_map& hosts, const evidence& facts) {
-    return first_finding<child_crash>(
-        facts.trace, [&](const auto& event, const child_crash& child) {
-            return finding{"child crashed",
-                           child.program + " (process " + std::to_string(child.process) + ") on " +
-                               host_name(hosts, event.node) + " was killed by " + child.signal +
-                               description_of(facts.trace, event, "")};
-        });
+    return first_finding<child_crash>(facts.trace, [&](const auto& event,
+                                                       const child_crash& child) {
+        return finding{"child crashed",
+                       child.program + " (process " + std::to_string(child.process) + ") on " +
+                           host_name(hosts, event.node) + " was killed by " + child.signal +
+                           description_of(facts.trace, event, "") +
+                           "; if that is intended, as in a death test, pass --set children=off"};
+    });
 }
 
 std::optional<finding> check_deadlocks(const name_map& hosts, const evidence& facts) {

@@ -2,6 +2,8 @@
 
 #include <protocol/machine_records.hpp>
 
+#include <protocol/watch_records.hpp>
+
 #include "../base/heap.hpp"
 #include "../files/descriptor_table.hpp"
 #include "../files/pipe.hpp"
@@ -39,7 +41,10 @@ class job_stream final : public description {
         burst_bytes_ += bytes.size();
         if (burst_bytes_ > burst_bytes_max)
             reach_limit("output limit: a program printed 64 MiB without waiting");
-        if (!bytes.empty()) send(header_, bytes);
+        if (!bytes.empty()) {
+            copy_output(header_.stream, bytes);
+            send(header_, bytes);
+        }
         if (header_.stream == 1) count_own_progress();
         // The pipe is never full, so even a write that may not block is complete.
         return std::ssize(bytes) + (buffer.remaining() == 0 ? 0 : std::max(write(buffer), 0L));
@@ -164,6 +169,10 @@ void receive_machine_record(const protocol::record& next) {
         become_snapshot();
     } else if (next.is<protocol::list_waits>()) {
         report_waits(next.as<protocol::list_waits>().job);
+    } else if (next.is<protocol::start_watching>()) {
+        start_watching();
+    } else if (next.is<protocol::halt_machine>()) {
+        halt_with_waits();
     } else if (next.is<protocol::set_seed>()) {
         seed_random(next.as<protocol::set_seed>().random);
         machine().listing_seed = next.as<protocol::set_seed>().listing;

@@ -211,8 +211,15 @@ void begin_call(thread& self) {
     visit_call(self, self.registers[REG_RAX], false);
 }
 
+/// A tick has come while the guest kernel was running, as most do in a loop of slow calls.
+constinit volatile bool has_missed_tick = false;
+
 [[noreturn]] void continue_program() {
     run_threads();
+    if (has_missed_tick) {
+        has_missed_tick = false;
+        if (is_halt_requested()) halt_with_waits();
+    }
     thread& next = this_thread();
     plant_breakpoints(next);
     auto registers = next.registers;
@@ -277,12 +284,18 @@ bool needs_scheduler(thread& self, const siginfo_t& details, ucontext_t& context
 void on_signal(int signal, siginfo_t* details, ucontext_t* context) {
     // The guest kernel's addresses include the vDSO, and the entry and return of this handler.
     if (signal == SIGPROF &&
-        (is_in_kernel || context->uc_mcontext.gregs[REG_RIP] >= kernel_address))
+        (is_in_kernel || context->uc_mcontext.gregs[REG_RIP] >= kernel_address)) {
+        has_missed_tick = true;
         return;
+    }
     if (is_in_kernel) return recover_from_fault(*context);
     is_in_kernel = true;
     thread* const self = current_thread();
     if (self == nullptr) set_first_vector_registers(vector_area_of(*context));
+    if (signal == SIGPROF && self != nullptr && is_halt_requested()) {
+        save_registers(*self, *context);
+        halt_with_waits();
+    }
     const bool is_debugged = machine().is_debugged && self != nullptr;
     if (is_debugged && take_debugger_signal(*self, *details, *context)) {
         // The program has not noticed it.

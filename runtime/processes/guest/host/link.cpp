@@ -11,6 +11,7 @@
 
 #include <protocol/machine_records.hpp>
 #include <protocol/thread_records.hpp>
+#include <protocol/watch_records.hpp>
 
 #include "../base/heap.hpp"
 
@@ -21,6 +22,7 @@ constexpr std::size_t read_bytes_max = 60 << 10;  // unless a record is larger
 
 struct link_state {
     std::string outgoing;
+    std::string output_copies;  ///< records that overtake `outgoing`
     /// Grows when a record needs it, because a fork of a snapshot may have to copy the whole heap.
     std::string incoming = std::string(read_bytes_max, '\0');
     std::size_t begin = 0;  ///< of the bytes in `incoming` that have not been handled
@@ -28,6 +30,7 @@ struct link_state {
     long socket = protocol::control_descriptor;
     bool is_starting = false;  ///< see end_start()
     bool is_receiving = false;
+    bool is_watched = false;
 };
 constinit shared_state<link_state> simulator;
 /// Null until the boot has created the state. reach_limit() must work without it.
@@ -64,7 +67,13 @@ void write_record(const Body& body, std::string_view data = {}) {
     write_all(data);
 }
 
+void write_output_copies() {
+    write_all(simulator->output_copies);
+    simulator->output_copies.clear();
+}
+
 void write_buffered() {
+    write_output_copies();
     write_all(simulator->outgoing);
     simulator->outgoing.clear();
 }
@@ -106,6 +115,7 @@ long receive_records() {
 /// Does not allocate.
 void write_remaining() {
     if (booted_link == nullptr) return;
+    write_all(booted_link->output_copies);
     if (booted_link->is_starting) write_record(protocol::start_ended{});
     write_all(booted_link->outgoing);
 }
@@ -146,6 +156,27 @@ long exchange_records_unnoticed() {
 
 void report_computing() { write_record(protocol::still_computing{}); }
 
+void start_watching() { simulator->is_watched = true; }
+
+void copy_output(std::uint32_t stream, std::string_view bytes) {
+    constexpr std::size_t copied_bytes_max = 64 << 10;
+    if (!simulator->is_watched) return;
+    protocol::append_record(simulator->output_copies, protocol::output_copy{stream}, bytes);
+    if (simulator->output_copies.size() >= copied_bytes_max) write_output_copies();
+}
+
+bool is_halt_requested() {
+    if (!simulator->is_watched) return false;
+    write_output_copies();
+    write_record(protocol::may_halt{});
+    return receive_record().is<protocol::halt_machine>();
+}
+
+void discard_outgoing() {
+    simulator->outgoing.clear();
+    simulator->is_starting = false;
+}
+
 void start_ticks(long interval) {
     ticks.it_interval = ticks.it_value = {interval / second, interval % second / microsecond};
     real(SYS_setitimer, ITIMER_PROF, &ticks);
@@ -158,6 +189,7 @@ void receive_configuration() {
 
 void end_start() {
     if (!std::exchange(simulator->is_starting, false)) return;
+    write_output_copies();
     write_record(protocol::start_ended{});
     receive_records();
 }

@@ -70,4 +70,14 @@ protocol::record receive_record();
 /// The real descriptor of the socket to the simulator.
 long& simulator_socket();
 
+// ---- a watched machine; see protocol/watch_records.hpp ----
+
+void start_watching();
+/// Call for all that a job prints.
+void copy_output(std::uint32_t stream, std::string_view bytes);
+/// Call at each tick. Asks the simulator, if the machine is watched.
+[[nodiscard]] bool is_halt_requested();
+/// Forgets the buffered records, and that the start has not ended. The machine must then halt.
+void discard_outgoing();
+
 }  // namespace partita::guest

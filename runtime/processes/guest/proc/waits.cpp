@@ -6,6 +6,7 @@
 #include <set>
 
 #include <protocol/thread_records.hpp>
+#include <protocol/watch_records.hpp>
 
 #include "../files/descriptor_table.hpp"
 #include "../files/epoll.hpp"
@@ -150,6 +151,16 @@ void report_waits(unsigned job) {
             if (!is_thread_of_sanitizer(*each)) report_wait(*each);
         }
     }
+}
+
+void halt_with_waits() {
+    discard_outgoing();
+    send(protocol::machine_halting{});
+    for (const auto& [id, owner] : all_processes()) {
+        for (const thread* const each : owner.threads) report_wait(*each);
+    }
+    send(protocol::machine_halted{});
+    halt();
 }
 
 void check_mutex_cycle(const thread& self) {

@@ -7,6 +7,8 @@ namespace partita::guest {
 
 /// Sends a `thread_wait` record for each thread of the job. Changes nothing.
 void report_waits(unsigned job);
+/// Answers `halt_machine`.
+[[noreturn]] void halt_with_waits();
 
 /// Call when the current thread has blocked in futex. Reports a `mutex_cycle` if it has closed one.
 void check_mutex_cycle(const thread&);

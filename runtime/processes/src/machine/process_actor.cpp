@@ -13,6 +13,7 @@
 #include <partita/runtime/ports.hpp>
 #include <partita/text/assert.hpp>
 
+#include "../../protocol/watch_records.hpp"
 #include "code/program_threads.hpp"
 #include "disk/program_disk.hpp"
 #include "inspection.hpp"
@@ -22,6 +23,8 @@
 #include "output/program_reports.hpp"
 #include "output/source_lines.hpp"
 #include "sharing/conversation.hpp"
+#include "uptime_clock.hpp"
+#include "watched_machine.hpp"
 
 namespace partita {
 namespace detail {
@@ -37,30 +40,6 @@ struct grace_timeout {
 PARTITA_MESSAGE(program_timeout)
 PARTITA_MESSAGE(machine_request)
 PARTITA_MESSAGE(grace_timeout, job)
-
-/// The machine's monotonic clock. It counts from the boot, and drifts with a clock fault.
-class uptime_clock {
-   public:
-    uptime_clock(clock_port& real, duration uptime)
-        : real_(real), since_(real.now()), base_(uptime) {}
-
-    [[nodiscard]] std::int64_t read() const {
-        constexpr std::int64_t unit = machine_port::right_rate;
-        const std::int64_t elapsed = (real_.now() - since_).count();
-        return base_.count() + elapsed / unit * rate_ + elapsed % unit * rate_ / unit;
-    }
-    void set_rate(std::int64_t rate) {
-        base_ = duration(read());
-        since_ = real_.now();
-        rate_ = rate;
-    }
-
-   private:
-    clock_port& real_;
-    time_point since_;
-    duration base_;
-    std::int64_t rate_ = machine_port::right_rate;
-};
 
 }  // namespace detail
 
@@ -105,6 +84,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (!program_.search_path)
             program_.search_path = detail::directories_for({program_.command}, files_);
         const trial_resources* const resources = node_->resources();
+        if (program_watcher != nullptr && (resources == nullptr || resources->cache == nullptr))
+            watched_.emplace(detail::watched_parts{self, *node_, program_, *volume, *threads_,
+                                                   *clock_, process_});
         if (resources == nullptr || resources->inspector == nullptr ||
             resources->inspector->inspected_node() != self.node())
             return;
@@ -305,6 +287,7 @@ class process_actor::session final : public machine_port, public inspected_machi
                                 program_, files_, self.node(),
                                 {.is_first = is_first, .is_debugged = inspector_ != nullptr}) +
                             first_stops_;
+        if (watched_) protocol::append_record(setup, protocol::start_watching{});
         if (is_first) {
             threads_->take_records(setup);  // this trial's sites may lie inside the start
             protocol::append_record(setup, start_seed_);
@@ -324,7 +307,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         constexpr std::uint64_t record_work = 16;
         // A program that opens a file of the real machine usually loads code.
         constexpr std::uint64_t file_work = 256;
-        const protocol::record next = process_->receive();
+        const protocol::record next = watched_ ? watched_->receive() : process_->receive();
         if (trial_resources* const resources = node_->resources()) {
             resources->work += next.is<protocol::input_used>() ? file_work : record_work;
             if (next.is<protocol::idle>()) resources->work += next.as<protocol::idle>().calls;
@@ -417,9 +400,8 @@ class process_actor::session final : public machine_port, public inspected_machi
             const auto [job, stream] = next.as<protocol::job_output>();
             if (is_kill_pending_ && job == program_job_) return;
             printing_ = &jobs_.at(job);
-            printing_->add(
-                stream == 2 ? output_stream::standard_error : output_stream::standard_output,
-                next.data, node_->real_clock().now(), line_sink_of(self, job));
+            printing_->add(detail::stream_numbered(stream), next.data, node_->real_clock().now(),
+                           line_sink_of(self, job));
         } else if (next.is<protocol::job_ended>()) {
             finish_job(self, next.as<protocol::job_ended>());
         } else if (next.is<protocol::call_ended>()) {
@@ -547,6 +529,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     bool is_kill_pending_ = false;  // `requests_` has the signal
     bool restarts_ = false;         // as soon as the program has ended
 
+    std::optional<detail::watched_machine> watched_;
     machine_inspector* inspector_ = nullptr;
     std::string first_stops_;  // a record for a guest kernel that has yet to start
     bool is_stopped_ = false;  // within machine_inspector::on_stop()

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <string>
@@ -14,6 +15,11 @@ namespace partita::detail {
 
 /// `SIGSEGV`, or `signal 40`.
 [[nodiscard]] std::string signal_name(int signal);
+
+/// The stream of descriptor 1 or 2.
+[[nodiscard]] inline output_stream stream_numbered(std::uint32_t descriptor) {
+    return descriptor == 2 ? output_stream::standard_error : output_stream::standard_output;
+}
 
 /// Cuts what a job prints into lines, and keeps what the report of its end needs.
 class job_output {

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include <partita/trials/application.hpp>
+
+namespace partita::cli {
+
+/// A machine has one processor by default, and many tests assume more. If a single program does not
+/// hold without any fault, runs it with several. Returns a sentence if it then holds.
+[[nodiscard]] std::optional<std::string> processor_need(
+    const application&, const schedule&, const trial_report&,
+    const std::function<outcome(const schedule&)>& run_trial);
+
+}  // namespace partita::cli
