@@ -9,6 +9,7 @@
 #include <cli/options/files.hpp>
 #include <cli/options/input_files.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/searches/sensitivity.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -29,6 +30,7 @@ struct line_arguments {
     std::string seeds = "1";
     std::uint64_t trials = 10'000;
     std::uint64_t commands = 0;
+    std::optional<duration> delay_max;
     std::uint64_t parts = 1;
     std::string from;
 };
@@ -55,9 +57,11 @@ random_search read_explore(const session& invocation, const line_arguments& args
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
+    check_delay_max(target.app, args.delay_max);
     const auto [first, last] = parse_seeds(args.seeds);
     std::vector<fault_kind> named = named_kinds(args.plan, target);
-    return {std::move(target), plan, first, last, args.trials, args.commands, std::move(named)};
+    return {std::move(target), plan,          first, last, args.trials, args.commands,
+            std::move(named),  args.delay_max};
 }
 
 exhaustive_search read_exhaust(const session& invocation, const line_arguments& args) {
@@ -91,6 +95,7 @@ void declare_all(declaration& parser, line_arguments& args) {
     random.word({"--seeds,--seed", "FIRST..LAST", ""}, args.seeds);
     random.number({"--trials", "N", ""}, any, args.trials);
     random.number({"--commands", "N", ""}, {1, 10'000}, args.commands);
+    declare_delay_max(random, args.delay_max);
     declaration exhaustive = parser.sub("exhaust", "");
     declare(exhaustive, args.trial);
     declare(exhaustive, args.plan);

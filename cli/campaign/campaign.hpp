@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -32,6 +33,7 @@ struct random_search {
     std::uint64_t trials = 10'000;  ///< per seed
     std::uint64_t commands = 0;
     std::vector<fault_kind> named{};  ///< see named_kinds()
+    std::optional<duration> delay_max{};
 };
 
 /// `exhaust`: one unit per part; see search_part.

@@ -67,7 +67,7 @@ std::vector<search_sums> sums_of(const campaign_results& all) {
             sums.trials += each.trials;
             sums.failing += each.failing;
             sums.inconclusive += each.inconclusive;
-            if (each.end == unit_end::complete) sums.bound = each.note;
+            if (each.end == unit_end::complete && !each.note.empty()) sums.bound = each.note;
             if (each.end != unit_end::complete) sums.open.push_back({each});
         }
         first += search.units;

@@ -11,6 +11,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/delays.hpp>
 #include <partita/workers/interruptions.hpp>
 
 #include <cli/options/input_files.hpp>
@@ -84,7 +85,8 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
                                                   .options = options,
                                                   .progress = progress_no_form,
                                                   .compares = position.index == 0,
-                                                  .assertions = &origin.assertions},
+                                                  .assertions = &origin.assertions,
+                                                  .delay_max = search.delay_max},
                                                  isolation);
     unit_outcome result;
     result.unit.command =
@@ -93,6 +95,11 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
     result.unit.inconclusive = summary.outcome.inconclusive;
     result.unit.digest = summary.outcome.digest;
     result.unit.failing = summary.outcome.found ? 1 : 0;
+    if (!summary.sensitive_to_time.empty()) {
+        const duration delay = delay_of(summary.sensitive_to_time.front().least.smallest);
+        result.unit.note =
+            "sensitive to time: seed " + std::to_string(seed) + " " + format_least_delay(delay);
+    }
     if (const auto& shrunk = summary.smallest; !shrunk) {
         // A campaign has no budget of time.
         if (const auto reason = lack_of_faults(search.plan, search.named, summary.outcome, false))

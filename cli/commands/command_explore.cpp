@@ -12,8 +12,11 @@
 #include <cli/searches/extension.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/known_causes.hpp>
+#include <cli/searches/sensitivity.hpp>
 #include <cli/why/page.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/delays.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -30,6 +33,7 @@ struct explore_arguments {
     explore_options options;
     std::optional<std::uint64_t> trials;
     std::optional<std::chrono::nanoseconds> budget;
+    std::optional<duration> delay_max;
     bool keeps_going = false;
     bool skips_known = false;
     bool no_shrink = false;
@@ -72,7 +76,8 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
                           .skipped_causes = args.skips_known ? known_causes(target, args.corpus)
                                                              : std::vector<known_cause>{},
                           .on_shrunk = on_shrunk,
-                          .assertions = &store.assertions()},
+                          .assertions = &store.assertions(),
+                          .delay_max = args.delay_max},
                          isolation);
     if (!setup.suspect || result.outcome.found || result.leak || interruptions::came() != 0)
         return result;
@@ -137,15 +142,41 @@ struct inconclusive_report {
 };
 PARTITA_PARTIAL_MESSAGE(inconclusive_report, reason, schedule, command)
 
+struct sensitive_report {
+    const sensitive_failure& failure;
+    const session& invocation;
+    const subject& target;
+    nullable<partita::violation> violation{failure.least.report.violation};
+    const partita::schedule& schedule = failure.least.smallest;
+    std::uint64_t delay_min_us = microseconds_in(delay_of(schedule));
+    std::uint64_t failures = failure.failures;
+    std::string replay =
+        run_document(invocation, with_host_names(target.app.host_names, schedule), target.property);
+};
+PARTITA_PARTIAL_MESSAGE(sensitive_report, violation, delay_min_us, failures, schedule, replay)
+
+std::vector<sensitive_report> sensitive_reports(const exploration& result,
+                                                const session& invocation, const subject& target) {
+    std::vector<sensitive_report> reports;
+    reports.reserve(result.sensitive_to_time.size());
+    for (const sensitive_failure& each : result.sensitive_to_time)
+        reports.push_back({each, invocation, target});
+    return reports;
+}
+
 struct finding_report {
     const shrink_outcome& shrunk;
     const partita::schedule& generated;
+    std::optional<duration> delay_min;
+    std::optional<std::uint64_t> delay_min_us =
+        only_if(delay_min.has_value(), microseconds_in(delay_min.value_or(duration{0})));
     nullable<partita::violation> violation{shrunk.report.violation};
     std::string trace_hash = to_hex(shrunk.report.trace_hash);
     const partita::schedule& schedule = shrunk.smallest;
     std::uint64_t shrink_trials = shrunk.trials;
 };
-PARTITA_PARTIAL_MESSAGE(finding_report, violation, trace_hash, schedule, generated, shrink_trials)
+PARTITA_PARTIAL_MESSAGE(finding_report, violation, trace_hash, schedule, generated, shrink_trials,
+                        delay_min_us)
 
 struct group_report {
     const bug_group& group;
@@ -190,7 +221,8 @@ struct explore_report {
     std::optional<violation> reason = reason_of(target, bounds.plan, result, args);
     partita::verdict verdict = verdict_of(target.app, result, args, reason.has_value());
     flattened<finding_report> finding{
-        result.smallest ? std::optional(finding_report{*result.smallest, *result.outcome.found})
+        result.smallest ? std::optional(finding_report{*result.smallest, *result.outcome.found,
+                                                       result.delay_min})
                         : std::nullopt};
     flattened<power_loss_report> power_loss = result.power_loss;
     coverage_report tested = coverage_of(target, bounds.plan, result.outcome);
@@ -201,12 +233,17 @@ struct explore_report {
     double seconds = result.seconds;
     double trials_per_second = static_cast<double>(trials) / std::max(seconds, 1e-6);
     std::optional<std::string> not_controlled = uncontrolled_in(target.app);
+    std::optional<std::vector<sensitive_report>> sensitive_to_time =
+        only_if(is_judged_by_delay(target.app), sensitive_reports(result, invocation, target));
+    std::optional<std::uint64_t> delay_max_us = only_if(
+        sensitive_to_time.has_value(), microseconds_in(args.delay_max.value_or(delay_max_usual)));
 };
 PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
                         first_inconclusive, interrupted, failing, verdict, finding, power_loss,
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
-                        out_of_time, shrink_seconds, assertions, reason)
+                        out_of_time, shrink_seconds, assertions, reason, sensitive_to_time,
+                        delay_max_us)
 
 std::string workload_of(const subject& target, const explore_outcome& outcome,
                         std::size_t commands_max) {
@@ -226,6 +263,10 @@ std::string format_varied_parameters(const application_reference& reference) {
     if (!seed && !latency) return "";
     return std::string("some trials vary the ") + (latency ? "latency" : "") +
            (latency && seed ? " and " : "") + (seed ? "world seed" : "");
+}
+
+std::string format_delay(const std::optional<duration>& delay_min) {
+    return delay_min > duration{0} ? format_least_delay(*delay_min) + "\n" : "";
 }
 
 /// Formats the verdict, then the counterexample or the first inconclusive trial.
@@ -249,7 +290,7 @@ std::string format_result(const explore_report& report) {
                     counted(finding->shrink_trials, "trial");
         }
         text += ":\n" + indented(report.target.app, finding->schedule) +
-                format_power_loss(report.power_loss);
+                format_delay(finding->delay_min) + format_power_loss(report.power_loss);
         if (report.args.no_shrink) return text;  // the rest takes further trials
         const application& app = report.target.app;
         const isolation_options isolation = isolation_of(report.args.workers);
@@ -274,9 +315,25 @@ std::string format_bugs(const explore_report& report) {
                 counted(bug.failures, "trial") + (index == 0 ? ": see above\n" : ":\n");
         if (index == 0) continue;
         text += format_verdict(shrunk.report.verdict, shrunk.report.violation) +
-                indented(report.target.app, shrunk.smallest) + format_power_loss(bug.power_loss);
+                indented(report.target.app, shrunk.smallest) + format_delay(bug.group.delay_min) +
+                format_power_loss(bug.power_loss);
         if (const auto& id = bug.id.value_or_null)
             text += replay_line(report.invocation, *id, report.args.corpus);
+    }
+    return text;
+}
+
+/// These failures are no findings, so the corpus does not have them.
+std::string format_sensitive(const explore_report& report) {
+    if (!report.sensitive_to_time) return "";
+    const std::string threshold = delay_text(report.args.delay_max.value_or(delay_max_usual));
+    std::string text;
+    for (const sensitive_report& each : *report.sensitive_to_time) {
+        text += "\n" +
+                wrapped("sensitive to time: " + format_least_delay(delay_of(each.schedule)) +
+                        ", which is above " + threshold + " (--delay-max)") +
+                wrapped("because: " + legible(each.violation.value_or_null.value().explanation)) +
+                "replay: " + each.replay;
     }
     return text;
 }
@@ -294,7 +351,9 @@ std::string format_search(const explore_report& report) {
             ? "until the budget of " + to_text(*report.args.budget) + " was used up (--budget)"
             : "";
     const fault_plan searched = searched_part_of(report.bounds.plan, report.result.outcome);
-    std::vector<std::string> fault_lines = random_bound_lines(searched, report.bounds.lengths);
+    std::vector<std::string> fault_lines = random_bound_lines(
+        searched, report.bounds.lengths,
+        only_if(is_judged_by_delay(report.target.app), delay_reached_in(report.trials)));
     if (const std::size_t count = fault_count(report.target.base); count != 0)
         fault_lines.push_back("in addition, " + counted(count, "line") +
                               " of faults in every schedule, which these bounds do not count");
@@ -314,7 +373,7 @@ std::string format_search(const explore_report& report) {
 
 std::string format_report(const explore_report& report) {
     const extension_report extension = report.extension.group.value_or(extension_report{});
-    std::string text = format_result(report) + format_bugs(report);
+    std::string text = format_result(report) + format_bugs(report) + format_sensitive(report);
     for (const std::string& each : extension.notes) text += wrapped("note: " + each);
     return text + "\n" + format_search(report) +
            (extension.statistics ? extension.statistics->text : "");
@@ -338,7 +397,7 @@ std::vector<group_report> group_reports(const exploration& result, const finding
     for (std::size_t index = 0; index < result.groups.size(); ++index) {
         const bug_group& each = result.groups[index];
         reports.push_back({each,
-                           {finding_report{each.shrunk, each.generated}},
+                           {finding_report{each.shrunk, each.generated, each.delay_min}},
                            {store.name_of(store.all().at(index))}});
     }
     return reports;
@@ -348,6 +407,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
+    check_delay_max(target.app, args.delay_max);
     if (!args.budget && !args.trials)
         args.budget = detail::system_of(target.app).budgets.search_time;
     if (args.options.commands_max != 0 && (args.trial.file || !args.trial.lines.empty()))
@@ -423,6 +483,7 @@ void add_explore(declaration& parser, session& invocation) {
         {"--budget", "DURATION",
          "Stop after this real time, such as 60s (default for programs, without --trials: 3m)"},
         {1ms, 24h * 365}, args.budget);
+    declare_delay_max(command, args.delay_max);
     command.toggle("--keep-going", "Continue after a failure, and group the failures by cause",
                    args.keeps_going);
     command.toggle("--skip-known",

@@ -37,9 +37,9 @@ constexpr std::array option_groups{
                "--kinds --omissions --crashes --tolerance --only --membership --nemesis "
                "--nemesis-interval --deviations --all-faults"},
     help_group{"Search",
-               "--seed --trials --test-count --budget --keep-going --skip-known --no-shrink "
-               "--all-occur --exhaust --space --stop-at-first --reduce --original --symmetry "
-               "--commuting"},
+               "--seed --trials --test-count --budget --delay-max --keep-going --skip-known "
+               "--no-shrink --all-occur --exhaust --space --stop-at-first --reduce --original "
+               "--symmetry --commuting"},
     help_group{"Execution", "--jobs --watchdog --part --resume --here --until --twice"},
     help_group{"Results",
                "--corpus --no-save --save-most --rewrite --live --files --trace --all --no-color "

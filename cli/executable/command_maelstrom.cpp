@@ -108,9 +108,9 @@ void declare_own_options(declaration& parser, const session& invocation,
 void declare_search_options(declaration& parser, const session& invocation,
                             maelstrom_arguments& args) {
     // These have another name here, or do not apply to programs.
-    std::vector<std::string> skipped{"--help",     "--nodes",     "--latency",
-                                     "--budget",   "--variant",   "--membership",
-                                     "--original", "--commuting", "--env"};
+    std::vector<std::string> skipped{"--help",    "--nodes",      "--latency",  "--budget",
+                                     "--variant", "--membership", "--original", "--commuting",
+                                     "--env",     "--delay-max"};
     const std::vector<command_tree> commands = tree_of(*invocation.declared).subs;
     const auto& exhaust_flags = std::ranges::find(commands, "exhaust", &command_tree::name)->flags;
     for (const command_tree& search : commands) {

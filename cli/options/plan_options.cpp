@@ -9,6 +9,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/delays.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/kind_list.hpp>
 #include <partita/trials/programs.hpp>
@@ -128,8 +129,7 @@ fault_plan with_usual_bounds(fault_plan plan) {
 std::string drawn_range(const fault_plan& plan, fault_kind kind, fault_lengths lengths) {
     if (lengths == fault_lengths::sizes || !plan.sizes.at(static_cast<std::size_t>(kind)).empty())
         return "";
-    if (kind == fault_kind::stall)
-        return to_text(drawn_stall_min) + " to " + to_text(drawn_stall_max);
+    if (kind == fault_kind::stall) return to_text(delay_unit) + " to " + to_text(drawn_stall_max);
     const bool is_placed = row_of(kind).in_programs.placement != nullptr;
     return lengths == fault_lengths::all_drawn && is_placed && !plan.sizes_of(kind).empty()
                ? drawn_lengths_text
@@ -137,10 +137,12 @@ std::string drawn_range(const fault_plan& plan, fault_kind kind, fault_lengths l
 }
 
 /// The line of stalls in a random search.
-std::string drawn_stall_line(const fault_plan& plan) {
+std::string drawn_stall_line(const fault_plan& plan, std::optional<duration> delay_reached) {
     constexpr fault_kind stall = fault_kind::stall;
-    const std::string range = drawn_range(plan, stall, fault_lengths::stalls_drawn);
-    if (range.empty()) return in_words(plan, stall);
+    if (drawn_range(plan, stall, fault_lengths::stalls_drawn).empty()) return in_words(plan, stall);
+    const duration total = delay_reached.value_or(drawn_delay_max);
+    const std::string range = "up to " + to_text(std::min(total, drawn_stall_max)) + " each, and " +
+                              to_text(total) + " in a trial";
     const std::uint32_t most = plan.most_of(stall);
     return std::string(row_of(stall).plural) +
            (most == fault_plan::unbounded ? " unbounded" : " <= " + std::to_string(most)) + " (" +
@@ -324,7 +326,8 @@ std::vector<std::string> bound_lines(const fault_plan& plan, const std::string& 
     return lines;
 }
 
-std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_lengths lengths) {
+std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_lengths lengths,
+                                            std::optional<duration> delay_reached) {
     constexpr std::uint32_t placed_faults_max = 5;
     const bool draws_all = lengths == fault_lengths::all_drawn;
     std::vector<std::string_view> unbounded;
@@ -333,7 +336,7 @@ std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_length
         const bool is_slow_only = kind == fault_kind::disk && plan.has_only_slow_disks;
         const std::string_view name = is_slow_only ? "slow disks" : row_of(kind).plural;
         if (kind == fault_kind::stall) {
-            lines.push_back(drawn_stall_line(plan));
+            lines.push_back(drawn_stall_line(plan, delay_reached));
         } else if (!draws_all || !plan.sizes.at(static_cast<std::size_t>(kind)).empty()) {
             lines.push_back(in_words(plan, kind));
         } else if (plan.most_of(kind) == fault_plan::unbounded) {

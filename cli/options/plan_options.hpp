@@ -102,8 +102,9 @@ PARTITA_PARTIAL_MESSAGE(bounds_report, kinds, nodes, commands, tolerance, member
 /// One line per fault kind, then one for the bound on faulty nodes, which ends in `qualifier`.
 [[nodiscard]] std::vector<std::string> bound_lines(const fault_plan&,
                                                    const std::string& qualifier = "");
-/// The same for a random search.
-[[nodiscard]] std::vector<std::string> random_bound_lines(const fault_plan&, fault_lengths);
+/// The same for a random search. `delay_reached` is set if it has raised the delay step by step.
+[[nodiscard]] std::vector<std::string> random_bound_lines(const fault_plan&, fault_lengths,
+                                                          std::optional<duration> delay_reached);
 /// The kinds that a plan allows.
 [[nodiscard]] std::vector<fault_kind> kinds_of(const fault_plan&);
 

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include <cli/options/reproduction.hpp>
 #include <cli/searches/assertion_counter.hpp>
+#include <partita/trials/delays.hpp>
 #include <partita/trials/shrinking.hpp>
 #include <partita/workers/interruptions.hpp>
 
@@ -14,42 +16,63 @@ namespace {
 
 using real_clock = std::chrono::steady_clock;
 
+std::set<std::uint64_t> errors_in(const trial_report& report) {
+    std::set<std::uint64_t> digests;
+    if (!report.violation || !report.violation->failure) return digests;
+    for (const reported_error& each : report.violation->failure->errors)
+        digests.insert(digest_of_error(each));
+    return digests;
+}
+
+/// Whether a trial has some of the errors of another, but not all, and no further one.
+bool has_part_of_errors(const trial_report& part, const trial_report& whole) {
+    const std::set<std::uint64_t> some = errors_in(part);
+    const std::set<std::uint64_t> all = errors_in(whole);
+    return part.verdict == verdict::violated && !some.empty() && some.size() < all.size() &&
+           std::ranges::includes(all, some);
+}
+
 class isolated_search {
    public:
     isolated_search(const exploration_request& request, const isolation_options& isolation)
         : request_(request),
           isolation_(isolation),
           trials_(request.app, {}, isolation),
-          counted_(trials_, request.assertions) {}
+          counted_(trials_, request.assertions),
+          screen_(request.app, request.reference, request.delay_max, request.options.base) {}
 
     exploration run() {
         explore_options options = request_.options;
         if (request_.budget) options.is_over = [this] { return is_out_of_time(); };
-        const bool groups = request_.keeps_going || !request_.skipped_causes.empty();
-        if (groups) {
-            options.is_known = [this](const schedule& failing, const trial_report& report) {
-                return count_if_known(failing, report);
-            };
-            options.keeps_going = [this](const schedule& failing, const trial_report& report) {
-                trials_.set_deadline(real_clock::time_point::max());
-                const bool continues = add_group(failing, report);
-                set_deadline();
-                return continues;
-            };
-        }
+        options.is_known = [this](const schedule& failing, const trial_report& report) {
+            return (groups() && count_if_known(failing, report)) ||
+                   (screen_.is_doubtful(failing, report) &&
+                    screen_.count_if_listed(failing, report));
+        };
+        options.found = [this](const schedule& failing, const trial_report& report) {
+            is_examined_ = false;
+            if (!screen_.is_doubtful(failing, report)) announce(failing, report);
+        };
+        options.keeps_going = [this](const schedule& failing, const trial_report& report) {
+            trials_.set_deadline(real_clock::time_point::max());
+            const bool continues = examine(failing, report);
+            set_deadline();
+            return continues;
+        };
         set_deadline();
         progress_bar bar(request_.progress);
         result_.outcome = explore(request_.app, request_.reference, request_.plan, options,
                                   counted_, [&](const progress& status) { bar.show(status); });
         trials_.set_deadline(real_clock::time_point::max());
-        const bool is_cut_off = note_deadline();
+        note_deadline();
         // The deadline can come between a failure and the end of its batch.
         explore_outcome& outcome = result_.outcome;
-        if (groups && is_cut_off && outcome.found) {
-            (void)add_group(*outcome.found, *outcome.report);
-            if (!result_.leak) outcome.found.reset();
-            if (!result_.leak) outcome.report.reset();
+        if (outcome.found && !is_examined_ && examine(*outcome.found, *outcome.report)) {
+            outcome.found.reset();
+            outcome.report.reset();
         }
+        outcome.interrupted = outcome.interrupted || has_unmeasured_failure_;
+        result_.sensitive_to_time = screen_.listed();
         result_.seconds = bar.seconds() - result_.shrink_seconds;
         if (!result_.outcome.interrupted && !result_.outcome.found &&
             result_.outcome.inconclusive < result_.outcome.trials)
@@ -69,6 +92,32 @@ class isolated_search {
     }
 
    private:
+    [[nodiscard]] bool groups() const {
+        return request_.keeps_going || !request_.skipped_causes.empty();
+    }
+
+    void announce(const schedule& failing, const trial_report& report) const {
+        if (request_.options.found) request_.options.found(failing, report);
+    }
+
+    /// Returns whether the search continues after the failure. The measure of a delay counts as a
+    /// part of the search, so that a budget also bounds a test with many timeouts.
+    bool examine(const schedule& failing, const trial_report& report) {
+        is_examined_ = true;
+        screened_.reset();
+        if (screen_.is_doubtful(failing, report)) {
+            try {
+                screened_ = screen_.screen(failing, report, counted_, [this] { set_deadline(); });
+            } catch (const interrupted&) {
+                has_unmeasured_failure_ = true;
+            }
+            trials_.set_deadline(real_clock::time_point::max());
+            if (!screened_) return true;
+            announce(screened_->smallest, screened_->report);
+        }
+        return groups() && add_group(failing, report);
+    }
+
     /// Lets short trials end by themselves after the budget, and abandons long ones.
     void set_deadline() {
         constexpr int budgets_per_overrun = 10;
@@ -81,17 +130,16 @@ class isolated_search {
         trials_.set_deadline(start_ + shrinking + *request_.budget + overrun);
     }
 
-    /// The runner reports its deadline as an interruption. Returns whether it has come.
-    bool note_deadline() {
+    /// The runner reports its deadline as an interruption.
+    void note_deadline() {
         explore_outcome& outcome = result_.outcome;
         if (!outcome.interrupted || !request_.budget || request_.overrun ||
             interruptions::came() != 0)
-            return false;
+            return;
         outcome.interrupted = false;
         result_.is_out_of_time = true;
         outcome.left_out.emplace_back(
             "the rest of the trials that were running when the budget ended");
-        return true;
     }
 
     /// Whether the budget has ended after so few trials that repeating two of them would exceed it
@@ -113,18 +161,21 @@ class isolated_search {
     void adopt(const bug_group& first) {
         result_.smallest = first.shrunk;
         result_.power_loss = first.power_loss;
+        result_.delay_min = first.delay_min;
     }
 
     bug_group shrunk(const schedule& failing, const trial_report& report) {
         const real_clock::time_point start = real_clock::now();
-        bug_group group{failing, {failing, report, 0, false}};
+        bug_group group{failing, screened_.value_or(shrink_outcome{failing, report, 0, false})};
         try {
             if (request_.shrinks) {
                 shrink_group(group);
             } else {
                 // Confirms the failure, with the report that a shrink would have.
-                group.shrunk.report = trials_.run_one({&failing, {}, wanted::sites});
+                group.shrunk.report = trials_.run_one({&group.shrunk.smallest, {}, wanted::sites});
             }
+            if (groups()) separate_bugs(group.shrunk);
+            measure_delay(group);
         } catch (const interrupted&) {
             // It stays as it was generated.
         }
@@ -132,14 +183,60 @@ class isolated_search {
         return group;
     }
 
+    /// Two races in one suite can fail two tests in one trial, which is no third bug. If a stall is
+    /// needed for only some of the errors, removes it. Prefers a failure that is still unknown.
+    void separate_bugs(shrink_outcome& failure) {
+        constexpr std::size_t stalls_max = 16;
+        while (errors_in(failure.report).size() > 1 && stall_count(failure.smallest) > 1 &&
+               failure.smallest.deviations.size() <= stalls_max) {
+            std::optional<shrink_outcome> part;
+            for (const deviation& each : failure.smallest.deviations) {
+                schedule candidate = failure.smallest;
+                std::erase(candidate.deviations, each);
+                trial_report report = counted_.run_one({&candidate, {}, wanted::sites});
+                ++failure.trials;
+                if (!has_part_of_errors(report, failure.report)) continue;
+                const failure_cause cause = cause_of(request_.app, {candidate, *report.violation});
+                const bool is_known = std::ranges::any_of(result_.groups, [&](const bug_group& it) {
+                    return is_explained_by(cause, it.cause);
+                });
+                if (!part || !is_known) part = {std::move(candidate), std::move(report), 0, false};
+            }
+            if (!part) return;
+            part->trials = failure.trials;
+            failure = std::move(*part);
+        }
+    }
+
+    duration least_delay_of(const shrink_outcome& failure) {
+        const shrink_outcome least = with_least_delay(failure.smallest, failure.report, counted_);
+        if (!least.minimal) throw interrupted{};
+        return delay_of(least.smallest);
+    }
+
+    /// The schedule keeps its longer stalls, whose margin survives small edits of the program.
+    void measure_delay(bug_group& group) {
+        if (!is_judged_by_delay(request_.app) || group.shrunk.report.verdict != verdict::violated)
+            return;
+        group.delay_min = least_delay_of(group.shrunk);
+    }
+
     void shrink_group(bug_group& group) {
         const application& app = request_.app;
         const shrunk_failure smallest =
-            shrink_failure(app, group.generated, counted_,
+            shrink_failure(app, group.shrunk.smallest, counted_,
                            {.plan = request_.plan,
                             .fixed_parameters = parameters_in(request_.reference),
                             .traced = traced_in_worker(app, isolation_)});
-        group.shrunk = smallest.result;
+        const shrink_outcome before = std::exchange(group.shrunk, smallest.result);
+        group.shrunk.trials += before.trials;
+        // Fewer stalls can need more delay, if they cause the same failure through a timeout.
+        if (screen_.is_doubtful(group.shrunk.smallest, group.shrunk.report) &&
+            !screen_.allows(least_delay_of(group.shrunk))) {
+            shrink_outcome least = with_least_delay(before.smallest, before.report, counted_);
+            least.trials += group.shrunk.trials;
+            group.shrunk = std::move(least);
+        }
         group.power_loss =
             power_loss_of(app, smallest.by_packets, group.shrunk.report.verdict, trials_);
     }
@@ -196,6 +293,10 @@ class isolated_search {
     const isolation_options& isolation_;
     process_runner trials_;
     assertion_counter counted_;
+    delay_screen screen_;
+    std::optional<shrink_outcome> screened_;  // the last failure, if its delay had to be measured
+    bool is_examined_ = false;                // the last failure
+    bool has_unmeasured_failure_ = false;
     real_clock::time_point start_ = real_clock::now();
     exploration result_;
     std::optional<trial_report> first_report_;  // of the first group, as it was generated

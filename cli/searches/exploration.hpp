@@ -12,6 +12,7 @@
 #include <cli/report/progress_bar.hpp>
 #include <cli/searches/known_causes.hpp>
 #include <cli/searches/power_loss.hpp>
+#include <cli/searches/sensitivity.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {
@@ -23,6 +24,7 @@ struct bug_group {
     flattened<power_loss_report> power_loss{};
     failure_cause cause{};
     std::uint64_t failures = 1;
+    std::optional<duration> delay_min{};  ///< that it needs; only for a single program
 };
 
 /// The outcome of a random search and the smallest schedule found.
@@ -37,6 +39,8 @@ struct exploration {
     std::vector<bug_group> groups{};
     std::uint64_t known_failures = 0;  ///< had one of the `known` causes
     bool is_out_of_time = false;
+    std::optional<duration> delay_min{};  ///< of `smallest`
+    std::vector<sensitive_failure> sensitive_to_time{};
 };
 
 struct exploration_request {
@@ -59,6 +63,8 @@ struct exploration_request {
     std::function<void(const shrink_outcome*)> on_shrunk{};
     /// If set, counts the assertions of each trial as it ends, also while shrinking.
     assertion_counts* assertions = nullptr;
+    /// A failure of a single program that needs more is only listed. Nothing: delay_max_usual.
+    std::optional<duration> delay_max{};
 };
 
 /// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if

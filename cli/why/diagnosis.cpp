@@ -339,6 +339,9 @@ diagnosis diagnose(why_subject input) {
         why.threads = thread_lanes_of(subject.app, subject.schedule, subject.isolation);
     if (why.is_deterministic && (!subject.recorded || compare_with_simulation(why)))
         run_neighbours(why, checks_later);
+    if (why.is_deterministic && !subject.recorded && !hangs)
+        why.changed_orders =
+            changed_order_paragraphs(subject.app, subject.schedule, subject.isolation);
     if (!why.is_deterministic) {
         why.subject.notices.emplace_back(
             "Two runs of this schedule differ, so no line was removed. Replay it for details.");
@@ -355,6 +358,7 @@ std::vector<std::string> paragraphs_of(const diagnosis& why) {
     for (const neighbour_run& each : why.neighbours) {
         if (each.fault) paragraphs.push_back(each.text);
     }
+    std::ranges::copy(why.changed_orders, std::back_inserter(paragraphs));
     if (std::string steps = needed_steps_summary(why); fails && !steps.empty())
         paragraphs.push_back(std::move(steps));
     if (why.story) std::ranges::copy(why.story->paragraphs, std::back_inserter(paragraphs));

@@ -60,7 +60,8 @@ struct diagnosis {
     std::optional<storage_log> storage{};     ///< nullopt: unknown
     bool is_deterministic = true;             ///< if not, there are no neighbours
     std::vector<thread_lanes> threads{};
-    std::optional<program_story> story{};  ///< for programs; its events are the chain
+    std::optional<program_story> story{};       ///< for programs; its events are the chain
+    std::vector<std::string> changed_orders{};  ///< see changed_order_paragraphs()
 };
 
 /// Runs the trial and at most 32 neighbours in workers, fewer for a large trial. Adds a notice to

@@ -7,8 +7,11 @@
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/timeline.hpp>
+#include <partita/faults/thread_site.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/delays.hpp>
 #include <partita/trials/stalls.hpp>
 
 namespace partita::cli {
@@ -87,7 +90,41 @@ std::vector<std::string> cell_lines(const std::string& text, std::size_t width) 
     return lines;
 }
 
+/// `thread 2 stalls for 1ms in sell (shop.c:12)`. Nothing if the trial has no such stall.
+std::optional<std::string> stall_in_words(const application& app, const trace& events,
+                                          const deviation& stall) {
+    const thread_site site = thread_site_of(stall.site.parts()).value();
+    const duration length = parse_duration(stall.arguments.back()).value();
+    for (const traced_event& each : events.events()) {
+        const auto step = app.thread_step_in(events, each);
+        if (step && each.node.name() == site.node && step->thread == site.thread &&
+            step->stall == length)
+            return "thread " + std::to_string(step->thread) + " " + legible(step->text);
+    }
+    return std::nullopt;
+}
+
 }  // namespace
+
+std::vector<std::string> changed_order_paragraphs(const application& app, const schedule& failing,
+                                                  const isolation_options& isolation) {
+    if (!app.thread_step_in || stall_count(failing) == 0) return {};
+    process_runner trials(app, {}, isolation);
+    std::vector<std::string> paragraphs;
+    for (const changed_order& each : changed_orders(app, failing, trials)) {
+        const outcome result = run_isolated(app, each.restored, isolation);
+        const auto late = stall_in_words(app, result.trace, each.late);
+        const auto overtaking = stall_in_words(app, result.trace, each.overtaking);
+        if (!late || !overtaking) continue;
+        paragraphs.push_back(
+            "The order of two operations has changed. One comes too late: the trial fails if " +
+            *late +
+            ", the last place where that stall works. The other overtakes it: the failure "
+            "disappears if " +
+            *overtaking + ".");
+    }
+    return paragraphs;
+}
 
 std::vector<thread_lanes> thread_lanes_of(const application& app, const schedule& input,
                                           const isolation_options& isolation) {

@@ -29,6 +29,11 @@ PARTITA_MESSAGE(thread_lanes, node, turns)
 [[nodiscard]] std::vector<thread_lanes> thread_lanes_of(const application&, const schedule&,
                                                         const isolation_options&);
 
+/// Returns a paragraph for each of the first stalls of a failing schedule, which names the two
+/// operations whose order it has changed. Runs some tens of trials.
+[[nodiscard]] std::vector<std::string> changed_order_paragraphs(const application&, const schedule&,
+                                                                const isolation_options&);
+
 /// A table with a column for each thread, in lines of at most this width.
 [[nodiscard]] std::string format_lanes(const thread_lanes&, std::size_t columns);
 

@@ -47,6 +47,7 @@ foreach(name assertions certificates cluster debugger disks failures faults inpu
     partita_add_process_tests(${name})
 endforeach()
 partita_add_process_tests(cut_writes)
+partita_add_process_tests(delays)
 partita_add_process_tests(wrapper)
 
 # The short form of a class that tests/slow.txt lists as long.

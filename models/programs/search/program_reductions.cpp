@@ -11,6 +11,7 @@
 #include <partita/faults/weaken.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/causes.hpp>
+#include <partita/trials/delays.hpp>
 
 #include "failures/anchoring.hpp"
 #include "failures/candidates.hpp"
@@ -82,8 +83,11 @@ class program_reductions final : public reductions {
     shrink_outcome finish_shrink(const application& app, shrink_outcome result, runner& trials,
                                  const shrink_options& options,
                                  const parameter_names& fixed) const override {
-        return centred_in_windows(app, with_fewer_stalls(std::move(result), trials, options, fixed),
-                                  trials);
+        result = with_fewer_stalls(std::move(result), trials, options, fixed);
+        // The middle of its window would make a race look like a missed deadline.
+        if (is_judged_by_delay(app) && stall_count(result.smallest) == fault_count(result.smallest))
+            return result;
+        return centred_in_windows(app, std::move(result), trials);
     }
 
     nearby_scope scope_near(const application& app, const schedule& stored) const override {

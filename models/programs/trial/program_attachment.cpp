@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <partita/text/assert.hpp>
+#include <partita/trials/place_listing.hpp>
 
 #include "fault_suspension.hpp"
 #include "fault_times.hpp"
@@ -85,6 +86,10 @@ class program_attachment final : public trial_attachment {
         threads_.emplace(parts_.schedule.stalls,
                          survey_for(parts_.schedule, parts_.decisions, parts_.query),
                          parts_.nemesis, gate.is_open);
+        const settings& parameters = parts_.schedule.settings;
+        if (parameters.has(app_.detail_parameter) &&
+            parameters.is(app_.detail_parameter, all_places_value))
+            threads_->list_all();
         if (contents_ >= wanted::tally) {
             parts_.resources.output =
                 &timeline_.emplace(parts_.chooser, parts_.world, traffic_ ? &*traffic_ : nullptr);

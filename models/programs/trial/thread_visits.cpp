@@ -29,7 +29,7 @@ std::optional<thread_watch> thread_visits::watch(node_id id) {
 /// trial can use: for its offers, for its stalls, or for a repair of these.
 bool thread_visits::is_site(const std::string& node, const thread_visit& report,
                             std::uint32_t thread) const {
-    if (depth_ == survey_depth::offers && thread == 0) return true;
+    if (lists_all_ || (depth_ == survey_depth::offers && thread == 0)) return true;
     return std::ranges::any_of(stalls_, [&](const thread_site& it) {
         const bool is_near = depth_ == survey_depth::neighbours &&
                              function_of_place(it.place) == function_of_place(report.place);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <string>
@@ -20,6 +21,11 @@ class thread_visits final : public thread_site_port {
     thread_visits(const std::vector<thread_site>& stalls, survey_depth, nemesis&,
                   const bool& is_open);
 
+    /// Makes a site of every visit, with its thread and without. Call before the first.
+    void list_all() {
+        depth_ = std::max(depth_, survey_depth::all);
+        lists_all_ = true;
+    }
     /// Whether the node's machine has anything to report.
     [[nodiscard]] bool watches(node_id) const;
     [[nodiscard]] std::optional<thread_watch> watch(node_id) override;
@@ -48,6 +54,7 @@ class thread_visits final : public thread_site_port {
 
     const std::vector<thread_site>& stalls_;
     survey_depth depth_;
+    bool lists_all_ = false;
     nemesis& injector_;
     const bool& is_open_;
     std::map<node_id, place_table> nodes_;

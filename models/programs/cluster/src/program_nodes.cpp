@@ -7,6 +7,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/place_listing.hpp>
 #include <partita/trials/printed_history.hpp>
 #include <partita/trials/stalls.hpp>
 
@@ -67,7 +68,10 @@ result<void> check_program_settings(const settings& parameters) {
 application with_programs(application app) {
     app.parameters.insert(
         app.parameters.end(),
-        {{"calls", "off", "record every system call in the trace", {"off", "on"}},
+        {{"calls",
+          "off",
+          "record every system call in the trace; places: list where threads can stall",
+          {"off", "on", all_places_value}},
          {"disk", "ext4", "what survives a power loss; posix is stricter", {"ext4", "posix"}},
          {"limits", "off", "print harmless differences from Linux", {"off", "on"}},
          {"sync-time", "1ms", "how long a thread waits for each sync of the disk"},

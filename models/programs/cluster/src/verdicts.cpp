@@ -39,7 +39,7 @@ std::optional<finding> first_finding(const trace& log, const auto& judge) {
 
 std::optional<finding> check_exits(const cluster_layout& cluster, const evidence& facts) {
     const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
-    return first_finding<program_exit>(
+    std::optional<finding> exit = first_finding<program_exit>(
         facts.trace, [&](const auto& event, const program_exit& end) -> std::optional<finding> {
             if (!end.is_failure) return std::nullopt;
             const bool is_server = std::ranges::count(servers, event.node) != 0;
@@ -48,6 +48,12 @@ std::optional<finding> check_exits(const cluster_layout& cluster, const evidence
                                            : "client failed",
                            description_of(facts.trace, event, end.description)};
         });
+    // A shell or a runner of tests turns the crash of its child into an exit code.
+    if (exit && exit->failure && !facts.settings.is("children", "off")) {
+        for (const auto& each : facts.trace.notes<child_crash>())
+            exit->failure->child_signals.push_back(each.value.signal);
+    }
+    return exit;
 }
 
 std::optional<finding> check_children(const name_map& hosts, const evidence& facts) {

@@ -29,6 +29,9 @@ stall_generator::stall_generator(const application& application, const schedule&
     varies_processors_ = is_automatic(processors_parameter);
     varies_start_ = is_automatic(start_parameter);
     for (const node_id each : nodes_of(config)) servers_.insert(each.name());
+    if (is_judged_by_delay(application) &&
+        plan.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty())
+        ladder_.emplace();
 }
 
 /// Later surveys have stalls and other seeds, so they reach the code for contention and for other
@@ -55,6 +58,7 @@ std::optional<schedule> stall_generator::next_survey() {
 
 void stall_generator::learn(const schedule& input, const trial_report& report) {
     ++trials_;
+    if (ladder_) ladder_->learn(input, report);
     node_tables& tables = tables_.at(varies_processors_ && has_several_processors(input) ? 1 : 0);
     for (const place_visits& each : report.tally.places) {
         if (plan_.covers(node_id(each.node))) tables[each.node].add(each);
@@ -161,12 +165,25 @@ void stall_generator::add_interleaving(const place_table& table, trial_purpose p
     for (const site_label& each : sites) add_stall(draft, each, draw_length(scale));
 }
 
-/// Otherwise a process often ends before its other threads have run.
+/// Otherwise a process often ends before its other threads have run. A survey has this place only
+/// if one of them could run. Computing takes no time, so they need only the time of their stalls.
 void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
     const auto exit = table.places().find("exit_group");
     if (exit == table.places().end() || !random_.chance(1, 3)) return;
-    add_stall(draft, draw_visits(exit->second, 1, random_).front(),
-              draw_length(std::chrono::seconds(1)));
+    const duration length = ladder_ ? std::min(delay_of(draft) + drawn_stall_min, drawn_stall_max)
+                                    : draw_length(std::chrono::seconds(1));
+    add_stall(draft, draw_visits(exit->second, 1, random_).front(), length);
+}
+
+/// Shortens the deviations from `first` on, which are stalls. One factor keeps their proportions,
+/// and with these the order of the threads.
+void stall_generator::bound_delay(schedule& draft, std::size_t first) {
+    if (!plan_.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty()) return;
+    const auto begin = draft.deviations.begin() + static_cast<std::ptrdiff_t>(first);
+    schedule added;
+    added.deviations.assign(begin, draft.deviations.end());
+    added = with_delay_within(std::move(added), ladder_ ? ladder_->draw(random_) : drawn_delay_max);
+    std::ranges::move(added.deviations, begin);
 }
 
 void stall_generator::add_stalls(schedule& draft, bool keeps_world) {
@@ -195,6 +212,7 @@ void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
         const auto index = others + random_.below(draft.deviations.size() - others);
         draft.deviations.erase(draft.deviations.begin() + static_cast<std::ptrdiff_t>(index));
     }
+    bound_delay(draft, others);
     draft = canonical(std::move(draft));
 }
 

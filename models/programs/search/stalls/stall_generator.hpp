@@ -7,6 +7,7 @@
 #include <partita/faults/plan.hpp>
 #include <partita/trials/stalls.hpp>
 
+#include "delay_ladder.hpp"
 #include "interleaving.hpp"
 #include "place_table.hpp"
 
@@ -43,6 +44,7 @@ class stall_generator {
     void add_interleaving(const place_table&, trial_purpose, schedule&);
     void add_at_accesses(const place_table&, schedule&);
     void add_at_exit(const place_table&, schedule&);
+    void bound_delay(schedule&, std::size_t first);
     [[nodiscard]] duration draw_length(duration scale);
 
     const schedule& base_;
@@ -50,7 +52,8 @@ class stall_generator {
     std::set<std::string> servers_;
     bool varies_processors_ = false;
     bool varies_start_ = false;
-    std::array<node_tables, 2> tables_;  // as the base has it, and with several processors
+    std::array<node_tables, 2> tables_;   // as the base has it, and with several processors
+    std::optional<delay_ladder> ladder_;  // only for a single program, and lengths that are drawn
     std::uint64_t trials_ = 0;
     std::uint64_t surveys_ = 0;
     std::set<std::pair<std::string, std::string>> used_;  // nodes and places

@@ -67,6 +67,14 @@ bool has_rival(const thread& self) {
     });
 }
 
+/// A thread that a stall holds is ready too: on Linux it would only lack a processor.
+bool has_ready_sibling(const thread& self) {
+    return std::ranges::any_of(self.owner->threads, [&](const thread* other) {
+        return other != &self && (!other->call.is_retry || other->held_until > now() ||
+                                  other->state == thread::phase::runnable);
+    });
+}
+
 }  // namespace
 
 bool awaits_child(const thread& other) {
@@ -103,7 +111,10 @@ long visit(thread& self, protocol::point_visit report, std::uint32_t place, bool
     if (!is_watched && !is_surveyed) return 0;
     const bool is_chosen = is_watched && count_visit(visits->places[place], self.number);
     report.thread = self.number;
-    report.is_concurrent = has_rival(self);
+    // A process that is held at its exit without such a thread only makes others wait for it.
+    const bool is_exit =
+        report.code == 0 && report.point == protocol::call_point(SYS_exit_group, false);
+    report.is_concurrent = is_exit ? has_ready_sibling(self) : has_rival(self);
     report.asks = is_chosen || (visits->settings.mode.asks != 0 && report.is_concurrent != 0);
     if (is_surveyed && ++visits->surveyed[report.code != 0 ? 1 : 0] == protocol::survey_visits_max)
         report.is_last = 1;

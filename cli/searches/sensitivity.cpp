@@ -1,0 +1,109 @@
+#include <cli/searches/sensitivity.hpp>
+
+#include <algorithm>
+#include <bit>
+#include <chrono>
+#include <utility>
+
+#include <cli/report/failure.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/trials/delays.hpp>
+
+namespace partita::cli {
+
+void declare_delay_max(declaration& command, std::optional<duration>& delay_max) {
+    command.duration({"--delay-max", "DURATION",
+                      "For a single program: a failure that needs a longer delay is only listed, "
+                      "as sensitive to time (default: " +
+                          to_text(delay_max_usual) + ")"},
+                     {duration{0}, std::chrono::hours(24)}, delay_max);
+}
+
+void check_delay_max(const application& app, const std::optional<duration>& delay_max) {
+    if (delay_max && !is_judged_by_delay(app))
+        throw failure("--delay-max: applies only to a single program, such as `-- ./test`");
+}
+
+std::uint64_t microseconds_in(duration delay) {
+    return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(delay).count());
+}
+
+std::string delay_text(duration delay) {
+    constexpr std::uint64_t per_millisecond = 1'000;
+    const std::uint64_t count = microseconds_in(delay);
+    std::string fraction = std::to_string(per_millisecond + count % per_millisecond).substr(1);
+    fraction.erase(fraction.find_last_not_of('0') + 1);
+    return std::to_string(count / per_millisecond) + (fraction.empty() ? "" : ".") + fraction +
+           " ms";
+}
+
+std::string format_least_delay(duration delay) {
+    if (delay == duration{0}) return "fails without a delay";
+    return "fails with a delay of " + delay_text(delay) + " or more";
+}
+
+delay_screen::delay_screen(const application& app, const application_reference& reference,
+                           std::optional<duration> delay_max, const std::optional<schedule>& base)
+    : applies_(is_judged_by_delay(app)),
+      keeps_world_seed_(reference.parameters.contains("seed")),
+      delay_max_(delay_max.value_or(delay_max_usual)),
+      base_delay_(applies_ && base ? delay_of(*base) : duration{0}) {}
+
+bool delay_screen::is_doubtful(const schedule& failing, const trial_report& report) const {
+    return applies_ && report.verdict == verdict::violated && report.violation &&
+           !fails_at_any_delay(*report.violation) && delay_of(failing) > base_delay_ &&
+           !allows(delay_of(without_unmet_stalls(failing, report)));
+}
+
+sensitive_failure* delay_screen::entry_for(const trial_report& report) {
+    const auto entry = std::ranges::find_if(listed_, [&](const sensitive_failure& it) {
+        return same_failure(it.least.report.violation.value(), report.violation.value());
+    });
+    return entry == listed_.end() ? nullptr : &*entry;
+}
+
+// A race and a timeout can end in the same message, so some repetitions are measured too. A measure
+// takes tens of trials, so they become rarer.
+bool delay_screen::count_if_listed(const schedule& failing, const trial_report& report) {
+    sensitive_failure* const entry = entry_for(report);
+    if (entry == nullptr || std::has_single_bit(entry->failures + 1) ||
+        delay_of(without_unmet_stalls(failing, report)) < delay_of(entry->least.smallest))
+        return false;
+    ++entry->failures;
+    return true;
+}
+
+std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
+                                                   const trial_report& report, runner& trials,
+                                                   const std::function<void()>& limit_time) {
+    constexpr std::size_t long_searches_max = 4;
+    shrink_outcome least = with_least_delay(failing, report, trials);
+    if (!least.minimal && !allows(delay_of(least.smallest))) throw interrupted{};
+    // The search examines a failure that does not repeat.
+    if (!least.report.violation) return shrink_outcome{failing, report, least.trials, false};
+    if (!allows(delay_of(least.smallest)) && long_searches_ < long_searches_max &&
+        is_chance_failure(least, trials)) {
+        ++long_searches_;
+        limit_time();
+        least = with_cheaper_stalls(std::move(least), delay_max_, trials, keeps_world_seed_);
+    }
+    const duration delay = delay_of(least.smallest);
+    if (allows(delay)) return least;
+    sensitive_failure* const entry = entry_for(least.report);
+    if (entry == nullptr) {
+        listed_.push_back({std::move(least)});
+        return std::nullopt;
+    }
+    ++entry->failures;
+    if (delay < delay_of(entry->least.smallest)) entry->least = std::move(least);
+    return std::nullopt;
+}
+
+std::vector<sensitive_failure> delay_screen::listed() const {
+    std::vector<sensitive_failure> sorted = listed_;
+    std::ranges::stable_sort(
+        sorted, {}, [](const sensitive_failure& it) { return delay_of(it.least.smallest); });
+    return sorted;
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <cli/options/declaration.hpp>
+#include <partita/schedules/shrink.hpp>
+#include <partita/trials/application.hpp>
+
+/// Tells the races of a single program from failures that only a long delay causes; see
+/// partita/trials/delays.hpp.
+namespace partita::cli {
+
+/// Declares `--delay-max`.
+void declare_delay_max(declaration&, std::optional<duration>& delay_max);
+/// Throws failure if the option was given, but does not apply to the application.
+void check_delay_max(const application&, const std::optional<duration>& delay_max);
+
+/// `1.1 ms`.
+[[nodiscard]] std::string delay_text(duration);
+/// `fails with a delay of 1.1 ms or more`.
+[[nodiscard]] std::string format_least_delay(duration);
+/// Rounds up.
+[[nodiscard]] std::uint64_t microseconds_in(duration);
+
+/// A failure that needs more than the threshold.
+struct sensitive_failure {
+    shrink_outcome least;  ///< its schedule with the least delay
+    std::uint64_t failures = 1;
+};
+
+/// Collects the failures of one search that are sensitive to time.
+class delay_screen {
+   public:
+    /// `base` has the stalls that every trial has, which are not the search's. `reference` has the
+    /// parameters that the user has set.
+    delay_screen(const application&, const application_reference& reference,
+                 std::optional<duration> delay_max, const std::optional<schedule>& base);
+
+    /// Whether the failure's delay must be measured before it counts as a finding.
+    [[nodiscard]] bool is_doubtful(const schedule& failing, const trial_report&) const;
+    /// Counts a doubtful failure under a listed one, unless it is worth measuring.
+    [[nodiscard]] bool count_if_listed(const schedule& failing, const trial_report&);
+    /// Measures a doubtful failure. Returns it with less delay if it is a finding, and otherwise
+    /// lists it. Throws interrupted if the runner stops before that is known. Calls
+    /// `limit_time` before a long search for other stalls, which may then be interrupted.
+    [[nodiscard]] std::optional<shrink_outcome> screen(const schedule& failing, const trial_report&,
+                                                       runner&,
+                                                       const std::function<void()>& limit_time);
+
+    [[nodiscard]] bool allows(duration delay) const { return delay <= delay_max_; }
+    /// The least delay first.
+    [[nodiscard]] std::vector<sensitive_failure> listed() const;
+
+   private:
+    [[nodiscard]] sensitive_failure* entry_for(const trial_report&);
+
+    bool applies_;
+    bool keeps_world_seed_;
+    duration delay_max_;
+    duration base_delay_;
+    std::vector<sensitive_failure> listed_;
+    std::size_t long_searches_ = 0;
+};
+
+}  // namespace partita::cli

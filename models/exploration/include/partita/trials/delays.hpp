@@ -1,0 +1,77 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <partita/schedules/shrink.hpp>
+#include <partita/trials/application.hpp>
+
+/// The *delay* of a trial is the sum of its stalls. Any test with a timeout fails under a long
+/// enough delay, so the least delay that a failure needs tells a race from a missed deadline.
+namespace partita {
+
+/// The default of `--delay-max`. A race must outlast at most a time slice of its runtime: 5 ms in
+/// CPython, and up to 20 ms in Go. The timeouts of tests seldom begin below 50 ms.
+inline constexpr duration delay_max_usual = std::chrono::milliseconds(25);
+
+/// Delays are measured in this unit. Computing takes no time, so it suffices for most races.
+inline constexpr duration delay_unit = std::chrono::microseconds(1);
+
+/// No trial of a random search has more, unless its plan names the lengths of stalls.
+inline constexpr duration drawn_delay_max = std::chrono::seconds(20);
+
+/// Whether searches raise the delay step by step, and judge failures by it. That holds for a single
+/// program. The timeouts of a cluster are under test.
+[[nodiscard]] bool is_judged_by_delay(const application&);
+
+/// The most that such a search draws within this many trials.
+[[nodiscard]] duration delay_reached_in(std::uint64_t trials);
+
+/// The sum of all stalls, whether or not a trial meets them.
+[[nodiscard]] duration delay_of(const schedule&);
+
+/// Shortens all stalls by one factor, if their sum exceeds `total`. Each keeps a delay_unit.
+[[nodiscard]] schedule with_delay_within(schedule, duration total);
+
+/// Removes the stalls that the trial with this report has not met.
+[[nodiscard]] schedule without_unmet_stalls(schedule, const trial_report&);
+
+/// Whether no timeout can excuse the failure: a bad access to memory, a finding of a sanitizer, or
+/// a deadlock.
+[[nodiscard]] bool fails_at_any_delay(const violation&);
+
+/// Removes and shortens stalls while the schedule fails in the same way. The lengths have two
+/// significant digits. It runs a bounded number of trials, and moves no stall, so another schedule
+/// may need less. `report` is that of `failing`. If the runner is interrupted, returns the least so
+/// far, which is not marked minimal.
+[[nodiscard]] shrink_outcome with_least_delay(const schedule& failing, const trial_report& report,
+                                              runner&);
+
+/// Whether the schedule has several stalls, and the failure disappears if they are longer. Then no
+/// timeout causes it. Most of those stalls only set the scene, and others may need far less delay.
+[[nodiscard]] bool is_chance_failure(const shrink_outcome&, runner&);
+
+/// Searches near the stalls, also in other worlds unless `keeps_world_seed`, for the same failure
+/// with less delay. Ends at `goal`, after some hundreds of trials without progress, or when the
+/// runner is interrupted.
+[[nodiscard]] shrink_outcome with_cheaper_stalls(shrink_outcome, duration goal, runner&,
+                                                 bool keeps_world_seed);
+
+/// Two operations whose order a stall changes, each as a stall just before it.
+struct changed_order {
+    /// The stall, moved as late in its thread as the failure allows.
+    deviation late;
+    /// The last operation of another thread that must come before `late`. This longer stall
+    /// restores the order, and thus prevents the failure.
+    deviation overtaking;
+    schedule restored;  ///< has both stalls
+};
+
+/// Finds these by experiment, for the first few stalls. Leaves out a stall that no single operation
+/// has to overtake, such as one that only outlasts a timeout.
+[[nodiscard]] std::vector<changed_order> changed_orders(const application&, const schedule& failing,
+                                                        runner&);
+
+}  // namespace partita

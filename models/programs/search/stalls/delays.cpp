@@ -1,0 +1,254 @@
+// Measures the delay that a failure needs.
+
+#include <partita/trials/delays.hpp>
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include <partita/text/duration.hpp>
+#include <partita/trials/stalls.hpp>
+
+#include "stall_lengths.hpp"
+
+namespace partita {
+namespace detail {
+namespace {
+
+/// The lengths with two significant digits up to `limit`, in ascending order.
+std::vector<duration> round_lengths_below(duration limit) {
+    constexpr std::int64_t base = 10;
+    std::vector<duration> lengths;
+    duration step = delay_unit;
+    for (duration length = delay_unit; length < limit; length += step) {
+        lengths.push_back(length);
+        if (length == step * base * base) step *= base;
+    }
+    return lengths;
+}
+
+class delay_reducer {
+   public:
+    delay_reducer(shrink_outcome& least, runner& trials)
+        : least_(least), expected_(least.report.violation.value()), trials_(trials) {}
+
+    /// Stalls that order two threads depend on each other's lengths, so they are shortened together
+    /// before each is shortened alone.
+    void reduce() {
+        constexpr std::size_t few = 4;
+        if (stall_count(least_.smallest) == 0) return;
+        remove_stalls();
+        shorten(delay_of(least_.smallest),
+                [](const schedule& it, duration total) { return with_delay_within(it, total); });
+        if (stall_count(least_.smallest) > 1) merge_stalls();
+        const std::vector<deviation> stalls = stalls_of(least_.smallest);
+        if (stalls.size() < 2 || stalls.size() > few) return;
+        for (const deviation& each : stalls) {
+            shorten(stall_length(each), [&](const schedule& it, duration length) {
+                return with_stall_length(it, each.site, length);
+            });
+        }
+    }
+
+   private:
+    /// Keeps the candidate if it fails in the same way, with no more delay.
+    bool adopt(const schedule& candidate) {
+        if (delay_of(candidate) > delay_of(least_.smallest)) return false;
+        trial_report report = trials_.run_one({&candidate, {}, wanted::verdict});
+        ++least_.trials;
+        least_.work += report.work;
+        if (!report.violation || !same_failure(*report.violation, expected_)) return false;
+        least_.smallest = without_unmet_stalls(with_named_events(candidate, report), report);
+        least_.report = std::move(report);
+        return true;
+    }
+
+    /// Removes all, then halves, quarters and so on. If the stalls only add up to a timeout, few
+    /// can go, so the attempts are bounded.
+    void remove_stalls() {
+        constexpr std::size_t misses_max = 24;
+        std::size_t misses = 0;
+        for (std::size_t size = stall_count(least_.smallest); size != 0; size /= 2) {
+            for (std::size_t first = 0; first < stall_count(least_.smallest);) {
+                schedule candidate = least_.smallest;
+                std::size_t index = 0;
+                std::erase_if(candidate.deviations, [&](const deviation& it) {
+                    if (!is_stall_line(it)) return false;
+                    const std::size_t position = index++;
+                    return position >= first && position < first + size;
+                });
+                if (adopt(candidate)) continue;
+                if (++misses == misses_max) return;
+                first += size;
+            }
+        }
+    }
+
+    /// Gives the whole delay to one stall, which serves as well if it only outlasts a timeout.
+    void merge_stalls() {
+        const std::vector<deviation> stalls = stalls_of(least_.smallest);
+        const duration total = delay_of(least_.smallest);
+        schedule candidate = least_.smallest;
+        const site_label longest = std::ranges::max_element(stalls, {}, stall_length)->site;
+        std::erase_if(candidate.deviations,
+                      [&](const deviation& it) { return is_stall_line(it) && it.site != longest; });
+        if (!adopt(with_stall_length(std::move(candidate), longest, total))) return;
+        shorten(total, [](const schedule& it, duration sum) { return with_delay_within(it, sum); });
+    }
+
+    /// Bisects the round lengths below `limit`. The shortest comes first, because it often serves.
+    void shorten(duration limit, const auto& with_length) {
+        const schedule origin = least_.smallest;
+        const std::vector<duration> lengths = round_lengths_below(limit);
+        if (lengths.empty() || adopt(with_length(origin, lengths.front()))) return;
+        std::size_t passing = 0;
+        std::size_t failing = lengths.size();
+        while (failing - passing > 1) {
+            const std::size_t middle = passing + (failing - passing) / 2;
+            if (adopt(with_length(origin, lengths[middle]))) {
+                failing = middle;
+            } else {
+                passing = middle;
+            }
+        }
+    }
+
+    shrink_outcome& least_;
+    violation expected_;
+    runner& trials_;
+};
+
+/// Go handles SIGSEGV, data races and deadlocks itself, and then exits with a code.
+bool is_defect_in_go(const reported_error& error) {
+    if (error.format == "go race") return true;
+    constexpr std::array<std::string_view, 4> messages{
+        "invalid memory address", "unexpected fault address", "all goroutines are asleep",
+        "concurrent map"};
+    return error.format == "go" && std::ranges::any_of(messages, [&](std::string_view it) {
+               return error.message.find(it) != std::string::npos;
+           });
+}
+
+}  // namespace
+}  // namespace detail
+
+bool is_judged_by_delay(const application& app) {
+    return app.runs_programs && app.nodes_most == 1 && app.file_parameter.empty();
+}
+
+duration delay_of(const schedule& input) {
+    duration total{0};
+    for (const deviation& each : input.deviations) {
+        // A user can write stalls whose sum has no representation.
+        if (detail::is_stall_line(each))
+            total += std::min(detail::stall_length(each), duration::max() - total);
+    }
+    return total;
+}
+
+schedule with_delay_within(schedule input, duration total) {
+    const duration before = delay_of(input);
+    if (before <= total) return input;
+    // Each stall gets its unit first, so that rounding never exceeds the total.
+    const auto count = static_cast<std::int64_t>(stall_count(input));
+    const std::int64_t spare_units = std::max<std::int64_t>(total / delay_unit - count, 0);
+    for (deviation& each : input.deviations) {
+        if (!detail::is_stall_line(each)) continue;
+        const double share = static_cast<double>(detail::stall_length(each).count()) /
+                             static_cast<double>(before.count());
+        const auto units = static_cast<std::int64_t>(share * static_cast<double>(spare_units));
+        each.arguments.back() = to_text(delay_unit * (1 + units));
+    }
+    return input;
+}
+
+schedule without_unmet_stalls(schedule input, const trial_report& report) {
+    // A trial that has ended its process does not report its sites.
+    if (report.met.size() < input.deviations.size() || report.lost) return input;
+    std::size_t index = 0;
+    std::erase_if(input.deviations, [&](const deviation& it) {
+        return !report.met[index++] && detail::is_stall_line(it);
+    });
+    return input;
+}
+
+bool fails_at_any_delay(const violation& problem) {
+    if (problem.kind == "deadlock" || problem.kind == "hang") return true;
+    if (!problem.failure) return false;
+    const program_failure& failure = *problem.failure;
+    const auto is_bad_access = [](const std::string& signal) {
+        return signal == "SIGSEGV" || signal == "SIGBUS";
+    };
+    return is_bad_access(failure.signal) ||
+           std::ranges::any_of(failure.child_signals, is_bad_access) ||
+           std::ranges::any_of(failure.errors, [](const reported_error& it) {
+               return it.format == "sanitizer" || it.type.find("Sanitizer") != std::string::npos ||
+                      detail::is_defect_in_go(it);
+           });
+}
+
+shrink_outcome with_least_delay(const schedule& failing, const trial_report& report,
+                                runner& trials) {
+    shrink_outcome least{.smallest = without_unmet_stalls(failing, report), .report = report};
+    try {
+        detail::delay_reducer(least, trials).reduce();
+        // With its sites, as the report of a shrink.
+        least.report = trials.run_one({&least.smallest, {}, wanted::sites});
+        ++least.trials;
+    } catch (const interrupted&) {
+        least.minimal = false;
+    }
+    return least;
+}
+
+bool is_chance_failure(const shrink_outcome& failure, runner& trials) {
+    if (stall_count(failure.smallest) < 2) return false;
+    schedule longer = failure.smallest;
+    for (deviation& each : longer.deviations) {
+        if (detail::is_stall_line(each))
+            each.arguments.back() =
+                to_text(2 * std::min(detail::stall_length(each), drawn_delay_max));
+    }
+    const trial_report report = trials.run_one({&longer, {}, wanted::verdict});
+    return report.verdict != verdict::violated;
+}
+
+shrink_outcome with_cheaper_stalls(shrink_outcome least, duration goal, runner& trials,
+                                   bool keeps_world_seed) {
+    constexpr std::size_t trials_per_round = 192;
+    constexpr std::size_t rounds_max = 24;
+    constexpr std::size_t misses_max = 4;
+    const violation expected = least.report.violation.value();
+    std::size_t misses = 0;
+    try {
+        for (std::size_t round = 0;
+             round < rounds_max && misses < misses_max && delay_of(least.smallest) > goal;
+             ++round) {
+            // Some failures need two places.
+            const nearby_stalls other =
+                search_nearby_stalls(least.smallest, expected, trials,
+                                     {.places_max = misses == 2 ? 2U : 1U,
+                                      .trials_max = trials_per_round,
+                                      .seed = least.trials,
+                                      .keeps_world_seed = keeps_world_seed});
+            least.trials += other.trials + 1;
+            if (!other.failing || !other.report.violation) {
+                ++misses;
+                continue;
+            }
+            shrink_outcome reduced = with_least_delay(*other.failing, other.report, trials);
+            if (!reduced.minimal) break;
+            least.trials = reduced.trials += least.trials;
+            if (!reduced.report.violation || delay_of(reduced.smallest) >= delay_of(least.smallest))
+                continue;
+            least = std::move(reduced);
+            misses = 0;
+        }
+    } catch (const interrupted&) {
+        least.minimal = false;
+    }
+    return least;
+}
+
+}  // namespace partita

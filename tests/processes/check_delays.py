@@ -1,0 +1,148 @@
+"""check_delays.py PARTITA [TEST...]: the least delay of a failure, and the threshold."""
+import re
+import subprocess
+import unittest
+
+from cluster_case import ClusterCase, write
+
+PRELUDE = """#include <pthread.h>
+#include <stdio.h>
+#include <sys/wait.h>
+#include <unistd.h>
+volatile int is_ready, seats = 1;
+void* prepare(void* unused) {
+    is_ready = 1;
+    return unused;
+}
+int is_late(int microseconds) {
+    pthread_t thread;
+    pthread_create(&thread, 0, prepare, 0);
+    usleep(microseconds);
+    const int result = !is_ready;
+    pthread_join(thread, 0);
+    return result;
+}
+void* book(void* unused) {
+    if (seats > 0)
+        seats = seats - 1;
+    return unused;
+}
+int is_overbooked(void) {
+    pthread_t threads[2];
+    for (int i = 0; i < 2; ++i) pthread_create(threads + i, 0, book, 0);
+    for (int i = 0; i < 2; ++i) pthread_join(threads[i], 0);
+    return seats != 0;
+}
+"""
+
+
+class DelayCase(ClusterCase):
+    def build(self, body):
+        write("test.c", PRELUDE + "int main(void) { %s }" % body)
+        subprocess.run(["gcc", "-g", "-pthread", "test.c", "-o", "test"], check=True)
+
+    def search(self, *options, code, trials=200):
+        return self.report("explore", "program", "--set=command=./test", "--seed=1",
+                           f"--trials={trials}", "--jobs=1", *options, code=code)
+
+
+class Delays(DelayCase):
+    def test_a_race_without_a_sleep_needs_almost_no_delay(self):
+        self.build("return is_overbooked();")
+        report = self.search(code=1)
+        self.assertLess(report["delay_min_us"], 10)
+        self.assertEqual(report["sensitive_to_time"], [])
+
+    def test_a_race_with_a_sleep_needs_that_sleep(self):
+        self.build("return is_late(3000);")
+        for options in [], ["--no-shrink"]:
+            self.assertIn(self.search(*options, code=1)["delay_min_us"], range(3000, 3300))
+        text = self.partita("explore", "--seed=1", "--jobs=1", "--", "./test", code=1)
+        self.assertRegex(text, r"for 5ms\nfails with a delay of 3(\.\d)? ms or more")
+
+    def test_a_missed_timeout_is_listed_and_its_replay_fails(self):
+        self.build("return is_late(200000);")
+        report = self.search(code=0)
+        self.assertEqual((report["trials"], report["counterexamples"]), (200, []))
+        [entry] = report["sensitive_to_time"]
+        self.assertIn(entry["delay_min_us"], range(200000, 220000))
+        write("late.schedule", *entry["replay"].splitlines()[1:-1])
+        self.report("run", "late.schedule", code=1)
+
+    def test_the_option_moves_the_threshold(self):
+        self.build("return is_late(200000);")
+        self.search("--delay-max=1s", code=1)
+        self.assertIn("reproduces", self.text("regress", code=1))
+        self.build("return is_late(3000);")
+        self.assertEqual(len(self.search("--delay-max=1ms", code=0)["sensitive_to_time"]), 1)
+
+    def test_a_timeout_does_not_hide_a_race_with_the_same_message(self):
+        self.build("return is_late(200000) | is_overbooked();")
+        self.assertLess(self.search(code=1)["delay_min_us"], 10)
+
+    def test_a_search_that_keeps_going_has_bugs_and_sensitive_failures(self):
+        self.build("return is_late(200000) ? 3 : is_overbooked();")
+        report = self.search("--keep-going", trials=400, code=1)
+        self.assertEqual([it["delay_min_us"] < 10 for it in report["bugs"]], [True])
+        self.assertEqual(len(report["sensitive_to_time"]), 1)
+
+    def test_two_tests_that_fail_in_one_trial_are_no_third_bug(self):
+        self.build("""const int one = is_overbooked(), other = is_late(1000);
+                      if (one) puts("--- FAIL: TestSeats (0.00s)");
+                      if (other) puts("--- FAIL: TestStart (0.00s)");
+                      return one || other;""")
+        bugs = self.search("--keep-going", code=1)["bugs"]
+        names = [re.findall(r"Test\w+", it["violation"]["explanation"]) for it in bugs]
+        self.assertEqual(sorted(names), [["TestSeats"], ["TestStart"]])
+
+    def test_a_crash_and_a_deadlock_fail_at_any_delay(self):
+        for statement in ("*(volatile int*)0 = 1",
+                          "if (fork() == 0) *(volatile int*)0 = 1; wait(0); return 1",
+                          "pthread_mutex_t lock = {0}; for (;;) pthread_mutex_lock(&lock)"):
+            with self.subTest(statement=statement):
+                self.build("if (is_late(200000)) { %s; }" % statement)
+                self.assertGreaterEqual(self.search(code=1)["delay_min_us"], 200000)
+
+    def test_a_given_stall_fails_at_any_delay(self):
+        self.build("return is_late(200000);")
+        self.search("--with=stall program thread 2 at start #1 for 1s", code=1)
+
+    def test_a_cluster_keeps_its_long_stalls(self):
+        self.build("if (is_late(200000)) return 1; sleep(1000);")
+        file = self.cluster("node db: ./test", "client: sleep 5", "faults: stall")
+        report = self.report("explore", file, "--seed=1", "--trials=300", "--jobs=1", code=1)
+        self.assertNotIn("sensitive_to_time", report)
+        self.assertIn("single program", self.text("explore", file, "--delay-max=1s", code=2))
+
+    def test_a_campaign_has_the_threshold(self):
+        self.build("return is_late(200000);")
+        write("usual.campaign", "explore program --set command=./test --trials 200")
+        self.assertIn("sensitive to time",
+                      self.text("campaign", "run", "usual.campaign", "--jobs=1"))
+        write("strict.campaign", "explore program --set command=./test --trials 200 "
+                                 "--delay-max 1s")
+        self.text("campaign", "run", "strict.campaign", "--jobs=1", code=1)
+
+    def test_a_process_with_one_thread_is_not_held_at_its_exit(self):
+        self.build("if (fork() == 0) _exit(0); sleep(3); return waitpid(-1, 0, WNOHANG) <= 0;")
+        report = self.search(code=0)
+        self.assertNotIn("exit_group", str(report["sensitive_to_time"]))
+
+    def test_the_printed_bound_is_the_step_that_the_search_has_reached(self):
+        self.build("is_late(1);")
+        for trials, bound in (5, "1ms each, and 1ms"), (60, "7500ms each, and 20s"):
+            self.assertIn(f"up to {bound} in a trial",
+                          self.text("explore", f"--trials={trials}", "--jobs=1", "--", "./test"))
+
+    def test_why_names_both_operations(self):
+        self.build("return is_late(3000);")
+        write("late.schedule", 'app program command="./test"',
+              "stall program thread 2 at start #1 for 5ms")
+        paragraph = re.search("The order of two.*?disappears.*?test.c:\\d+",
+                              self.text("why", "late.schedule", code=1))[0]
+        operations = re.findall(r"thread (\d) stalls for \w+ in (\w+) \(test.c:(\d+)", paragraph)
+        self.assertEqual(operations, [("2", "prepare", "7"), ("1", "is_late", "14")])
+
+
+if __name__ == "__main__":
+    unittest.main()
