@@ -5,6 +5,7 @@
 #include <partita/faults/cluster_boundary.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/context.hpp>
+#include <partita/runtime/space_probe.hpp>
 #include <partita/text/duration.hpp>
 
 #include "event_label.hpp"
@@ -389,6 +390,7 @@ void fault_sites::at_disk(node_id here, disk_operation& operation) {
         return;
     }
     active_.apply_to(here, operation);
+    if (is_space_probe(operation)) return;
     if (operation.unsynced ? asked_sites_.unsynced : asked_sites_.disks)
         choose_at_disk(here, operation);
     if (environment_.has_programs) extend_faults(operation.delay);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <partita/runtime/space_probe.hpp>
 #include <partita/sim/world.hpp>
 #include <partita/text/list.hpp>
 
@@ -119,6 +120,10 @@ void world::schedule_catch_up(const host& machine) {
 
 /// Records the operation, calls the disk watcher, and records any resulting faults.
 void world::at_disk(node_id here, disk_operation& operation) {
+    if (is_space_probe(operation)) {
+        if (options_.disk) options_.disk(here, operation);
+        return;
+    }
     const std::string label = label_of(operation);
     const auto record_operation = [&] {
         return record({event_kind::disk, now_, here, {}, nullptr, {}, label});

@@ -20,6 +20,7 @@ struct inode_attributes {
     std::int64_t access_time = 0;  ///< nanoseconds since 1970
     std::int64_t modify_time = 0;
     std::int64_t change_time = 0;
+    std::int64_t birth_time = 0;
 };
 
 // ---- to the guest kernel at a boot: all inodes except the root, then all entries ----
@@ -83,6 +84,11 @@ struct adopt {
 struct load_file {
     static constexpr record_kind kind = disk_record(7);
     std::uint64_t inode = 0;
+};
+
+/// The reply is -ENOSPC while a lasting fault keeps the disk full.
+struct check_space {
+    static constexpr record_kind kind = disk_record(30);
 };
 
 // ---- notifications, without a reply ----

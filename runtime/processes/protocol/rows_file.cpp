@@ -118,6 +118,7 @@ constexpr table_row file_rows[] = {
 
     PARTITA_IOCTL(FIGETBSZ),
     PARTITA_IOCTL(FS_IOC_GETFLAGS),
+    PARTITA_IOCTL(FS_IOC_GETVERSION),
     PARTITA_IOCTL(FS_IOC_SETFLAGS).absent(EOPNOTSUPP, "files have no flags that can be changed"),
     PARTITA_IOCTL(FS_IOC_FIEMAP).absent(EOPNOTSUPP, "files have no places on a device"),
     PARTITA_IOCTL(FICLONE).absent(EOPNOTSUPP, no_shared_blocks),

@@ -54,8 +54,9 @@ constexpr table_row machine_rows[] = {
     PARTITA_FILE("/proc/filesystems"),
     PARTITA_FILE("/proc/swaps"),
     PARTITA_FILE("/proc/cgroups"),
-    PARTITA_FILE("/proc/sys"),
-    PARTITA_FILE("/proc/net"),
+    PARTITA_FILE("/proc/sys").ignored("has the common settings, read-only as in a container"),
+    PARTITA_FILE("/proc/net")
+        .ignored("has sockets, routes and interfaces; counters of traffic stay 0"),
     PARTITA_FILE("/proc/PID/cmdline"),
     PARTITA_FILE("/proc/PID/environ"),
     PARTITA_FILE("/proc/PID/auxv"),
@@ -73,7 +74,8 @@ constexpr table_row machine_rows[] = {
     PARTITA_FILE("/proc/PID/fd"),
     PARTITA_FILE("/proc/PID/fdinfo").ignored("diagnostics; it has only the position and the flags"),
     PARTITA_FILE("/proc/PID/task"),
-    PARTITA_FILE("/sys"),
+    PARTITA_FILE("/sys").ignored(
+        "has only processors and interfaces; the rest is optional in Linux"),
     PARTITA_FILE("/proc/meminfo").ignored(constant_memory),
     PARTITA_FILE("/proc/PID/stat").ignored(constant_memory),
     PARTITA_FILE("/proc/PID/statm").ignored(constant_memory),

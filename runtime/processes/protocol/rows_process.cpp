@@ -12,8 +12,6 @@ constexpr std::string_view in_turn =
     "checked and read back; threads run in turn, as Linux may let them";
 constexpr std::string_view only_read_back = "only read back; it tunes the kernel";
 constexpr std::string_view in_container = "as in a container";
-constexpr std::string_view root_with_fewer_capabilities =
-    "for root, which always has all capabilities";
 
 constexpr table_row process_rows[] = {
     PARTITA_CALL(clone).partial(
@@ -81,7 +79,8 @@ constexpr table_row process_rows[] = {
     PARTITA_CALL(timer_getoverrun),
     PARTITA_CALL(timer_delete),
     PARTITA_CALL(times),
-    PARTITA_CALL(getrusage),
+    PARTITA_CALL(getrusage).ignored(
+        "only the processor time is counted; faults and switches stay 0"),
     PARTITA_CALL(clock_nanosleep).partial("a sleep on processor time"),
     PARTITA_CALL(settimeofday).absent(EPERM, in_container),
     PARTITA_CALL(clock_settime).absent(EPERM, in_container),
@@ -103,7 +102,7 @@ constexpr table_row process_rows[] = {
     PARTITA_CALL(setgroups),
     PARTITA_CALL(capget),
     PARTITA_CALL(getrlimit),
-    PARTITA_CALL(capset).partial("a subset of the capabilities"),
+    PARTITA_CALL(capset).partial("capabilities for one thread of several"),
     PARTITA_CALL(setrlimit).partial("a finite RLIMIT_CPU"),
     PARTITA_CALL(prlimit64).partial("a finite RLIMIT_CPU"),
     PARTITA_CALL(sched_yield),
@@ -140,10 +139,9 @@ constexpr table_row process_rows[] = {
     PARTITA_PRCTL(PR_GET_KEEPCAPS),
     PARTITA_PRCTL(PR_SET_TIMERSLACK).ignored(only_read_back),
     PARTITA_PRCTL(PR_SET_THP_DISABLE).ignored(only_read_back),
-    PARTITA_PRCTL(PR_SET_KEEPCAPS)
-        .ignored("only read back; capset reports a gap if a program keeps some capabilities"),
-    PARTITA_PRCTL(PR_SET_SECUREBITS).partial(root_with_fewer_capabilities),
-    PARTITA_PRCTL(PR_CAPBSET_DROP).partial(root_with_fewer_capabilities),
+    PARTITA_PRCTL(PR_SET_KEEPCAPS),
+    PARTITA_PRCTL(PR_SET_SECUREBITS),
+    PARTITA_PRCTL(PR_CAPBSET_DROP),
     PARTITA_PRCTL(PR_CAP_AMBIENT),
     PARTITA_PRCTL(PR_SET_VMA).absent(EINVAL, "optional in Linux"),
     PARTITA_PRCTL(PR_SET_PTRACER).absent(EINVAL, "optional in Linux"),

@@ -171,7 +171,8 @@ constexpr table_row socket_rows[] = {
     PARTITA_OPTION(SOL_TCP, TCP_KEEPCNT),
     PARTITA_OPTION(SOL_TCP, TCP_USER_TIMEOUT),
     PARTITA_OPTION(SOL_TCP, TCP_SYNCNT),
-    PARTITA_OPTION(SOL_TCP, TCP_INFO),
+    PARTITA_OPTION(SOL_TCP, TCP_INFO)
+        .ignored("it counts bytes and idle times; round trips, windows and losses are constant"),
     PARTITA_OPTION(SOL_TCP, TCP_INQ),
     PARTITA_OPTION(SOL_TCP, TCP_NODELAY)
         .ignored("the simulator decides how a stream is cut and joined"),

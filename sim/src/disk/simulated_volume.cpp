@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <partita/runtime/ports.hpp>
+#include <partita/runtime/space_probe.hpp>
 
 namespace partita {
 namespace {
@@ -444,6 +445,13 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::write_
     const byte_range range{request.offset, request.offset + request.bytes};
     if (request.starts) durable_.start_writeback(request.file, range);
     if (request.waits) durable_.await_writeback(next_change(), request.file, range);
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::check_space&) {
+    disk_operation probe = space_probe();
+    if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, probe);
+    if (probe.error == disk_error::full) return tl::unexpected(disk_error::full);
     return 0;
 }
 

@@ -88,6 +88,7 @@ class simulated_volume final : public volume_port {
     outcome perform(const volume_request::set_extended&);
     outcome perform(const volume_request::close&);
     outcome perform(const volume_request::release&);
+    outcome perform(const volume_request::check_space&);
 
     /// Other actors may use the disk, and the node may crash, before this returns.
     [[nodiscard]] passed_site pass_site(disk_verb, std::uint32_t label, byte_range);

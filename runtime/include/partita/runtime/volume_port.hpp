@@ -30,6 +30,7 @@ struct file_attributes {
     std::int64_t access_time = 0;
     std::int64_t modify_time = 0;
     std::int64_t change_time = 0;
+    std::int64_t birth_time = 0;
 };
 
 struct inode_description {
@@ -155,9 +156,12 @@ struct write_out {
     bool waits = false;   ///< returns when the device has those that have begun
 };
 
+/// Changes nothing. Fails with disk_error::full while a lasting fault keeps the disk full.
+struct check_space {};
+
 using any =
     std::variant<create, link, remove, rename, write, resize, punch, sync, sync_all, adopt, fill,
-                 set_attributes, set_extended, close, release, finish_sync, write_out>;
+                 set_attributes, set_extended, close, release, finish_sync, write_out, check_space>;
 
 }  // namespace volume_request
 

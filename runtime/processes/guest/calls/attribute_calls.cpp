@@ -1,10 +1,12 @@
 // The calls that read and change the status of a file: its mode, its owner and its times.
 
 #include <linux/magic.h>
+#include <linux/securebits.h>
 #include <utime.h>
 
 #include "../files/descriptor_table.hpp"
 #include "../tree/mounts.hpp"
+#include "../tree/open_file.hpp"
 #include "../tree/walk.hpp"
 #include "dispatch.hpp"
 
@@ -15,16 +17,30 @@ constexpr int lookup_flags = AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH;
 constexpr int status_flags = lookup_flags | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE;
 constexpr unsigned unchanged_id = ~0U;
 
-result<struct stat> find_status(int directory, user<char> path, int flags) {
+struct file_status {
+    struct stat basic {};
+    std::optional<long> birth_time;  ///< in Linux 5.10, tmpfs and /proc have none
+};
+
+file_status with_birth_time(const struct stat& basic, const inode* node) {
+    if (node == nullptr || !node->system.is_durable()) return {basic, std::nullopt};
+    return {basic, node->attributes.birth_time};
+}
+
+result<file_status> find_status(int directory, user<char> path, int flags) {
     if (has(flags, ~status_flags)) return -EINVAL;
     const std::string text = TRY(read_path(path));
-    if (text.empty() && has(flags, AT_EMPTY_PATH) && directory != AT_FDCWD)
-        return TRY(description_of(directory, true))->status();
-    return status_of(*TRY(resolve(directory, text, flags))->node);
+    if (text.empty() && has(flags, AT_EMPTY_PATH) && directory != AT_FDCWD) {
+        description& target = *TRY(description_of(directory, true));
+        open_file* const file = as_kind<open_file>(target);
+        return with_birth_time(target.status(), file != nullptr ? &file->node() : nullptr);
+    }
+    const entry_pointer entry = TRY(resolve(directory, text, flags));
+    return with_birth_time(status_of(*entry->node), entry->node.get());
 }
 
 long status_at(int directory, user<char> path, user<struct stat> answer, int flags) {
-    return answer.write(TRY(find_status(directory, path, flags)));
+    return answer.write(TRY(find_status(directory, path, flags)).basic);
 }
 
 statx_timestamp to_timestamp(const timespec& time) {
@@ -42,9 +58,13 @@ long extended_status_at(int directory, user<char> path, int flags, unsigned mask
                         user<struct statx> answer) {
     if (has(mask, STATX__RESERVED) || (flags & AT_STATX_SYNC_TYPE) == AT_STATX_SYNC_TYPE)
         return -EINVAL;
-    const struct stat status = TRY(find_status(directory, path, flags));
+    const auto [status, birth_time] = TRY(find_status(directory, path, flags));
     struct statx extended {};
     extended.stx_mask = STATX_BASIC_STATS;
+    if (birth_time) {
+        extended.stx_mask |= STATX_BTIME;
+        extended.stx_btime = to_timestamp(to_timespec(*birth_time));
+    }
     extended.stx_blksize = as<unsigned>(status.st_blksize);
     extended.stx_nlink = as<unsigned>(status.st_nlink);
     extended.stx_uid = status.st_uid;
@@ -86,7 +106,11 @@ long access_at(int directory, user<char> path, int wanted, int flags) {
     credentials& ids = this_process().credentials;
     const unsigned file_user = std::exchange(ids.user.files, ids.user.real);
     const unsigned file_group = std::exchange(ids.group.files, ids.group.real);
+    const capability_set effective = ids.capabilities.effective;
+    if (!has(ids.secure_bits, SECBIT_NO_SETUID_FIXUP))
+        ids.capabilities.effective = ids.user.real == 0 ? ids.capabilities.permitted : 0;
     const long outcome = check_path_access(directory, path, wanted, flags);
+    ids.capabilities.effective = effective;
     ids.user.files = file_user;
     ids.group.files = file_group;
     return outcome;
@@ -97,7 +121,8 @@ long change_mode(const entry_pointer& entry, unsigned mode) {
     if (node.is_link()) return -EOPNOTSUPP;
     if (!is_owner(node)) return -EPERM;
     protocol::inode_attributes attributes = node.attributes;
-    if (!is_privileged() && !caller().is_in_group(attributes.group)) mode &= ~unsigned{S_ISGID};
+    if (!caller().can(CAP_FSETID) && !caller().is_in_group(attributes.group))
+        mode &= ~unsigned{S_ISGID};
     attributes.mode = node.type() | (mode & permission_bits);
     return change_attributes(entry, attributes);
 }
@@ -109,8 +134,10 @@ long change_mode_at(int directory, user<char> path, unsigned mode) {
 long change_owner(const entry_pointer& entry, unsigned owner, unsigned group) {
     const inode& node = *entry->node;
     protocol::inode_attributes attributes = node.attributes;
-    if (!is_privileged()) {
-        if ((owner != unchanged_id || group != unchanged_id) && !is_owner(node)) return -EPERM;
+    if (!caller().can(CAP_CHOWN)) {
+        if ((owner != unchanged_id || group != unchanged_id) &&
+            caller().user.files != attributes.user)
+            return -EPERM;
         if (owner != unchanged_id && owner != attributes.user) return -EPERM;
         if (group != unchanged_id && group != attributes.group && !caller().is_in_group(group))
             return -EPERM;

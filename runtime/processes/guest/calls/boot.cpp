@@ -112,15 +112,12 @@ void open_standard_streams(process& owner) {
 }
 
 void start_job(const protocol::start_job& header, std::string_view words) {
-    const unsigned user_id = machine().user;
-    const unsigned group_id = machine().group;
     // As if a shell had started it, the process does not lead its group, and may call setsid.
     const int session = new_id();
     process& first = add_process();
     first.parent = init_id;
     first.group = first.session = session;
-    first.credentials = {
-        {user_id, user_id, user_id, user_id}, {group_id, group_id, group_id, group_id}, {group_id}};
+    first.credentials = login_credentials(machine().user, machine().group);
     first.limits = usual_limits();
     first.carrier = new_carrier(false);
     first.memory = std::make_shared<address_space>();

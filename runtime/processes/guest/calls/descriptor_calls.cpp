@@ -59,8 +59,9 @@ long resize_pipe(pipe_end& end, unsigned bytes) {
     constexpr unsigned bytes_max = 1U << 31;
     if (bytes > bytes_max) return -EINVAL;
     bytes = std::bit_ceil(std::max(bytes, as<unsigned>(page_bytes)));
-    if (bytes > unprivileged_bytes_max && !this_process().credentials.is_root()) return -EPERM;
-    if (bytes < end.buffer()->bytes.size()) return -EBUSY;
+    if (bytes > unprivileged_bytes_max && !this_process().credentials.can(CAP_SYS_RESOURCE))
+        return -EPERM;
+    if (bytes < end.buffer()->used_pages() * page_bytes) return -EBUSY;
     end.buffer()->capacity = bytes;
     end.notify_ends(writable);
     return bytes;

@@ -63,6 +63,8 @@ void add_signal_calls();
 void add_socket_calls();
 void add_time_calls();
 void add_transfer_calls();
+// add_identity_calls() calls this.
+void add_capability_calls();
 // add_path_calls() calls these.
 void add_attribute_calls();
 void add_extended_calls();

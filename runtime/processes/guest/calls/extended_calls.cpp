@@ -1,5 +1,5 @@
 // The calls for extended attributes. The disk keeps those whose names begin with `user.`, like an
-// ext4 without access control lists and security modules.
+// ext4 without security modules. No file has an access control list.
 
 #include <linux/limits.h>
 #include <sys/xattr.h>
@@ -25,8 +25,12 @@ result<std::string> read_attribute_name(const inode& node, user<char> argument, 
     const bool writes = wanted == W_OK;
     if (name->starts_with("trusted.") || name->starts_with("security.")) {
         if (!writes) return -ENODATA;
-        return is_privileged() ? missing("a trusted or security attribute", -EOPNOTSUPP) : -EPERM;
+        return caller().can(CAP_SYS_ADMIN) ? missing("a trusted or security attribute", -EOPNOTSUPP)
+                                           : -EPERM;
     }
+    const bool is_list = *name == "system.posix_acl_access" || *name == "system.posix_acl_default";
+    if (is_list && !writes && node.system.accepts_changes() && !node.is_link() && !node.foreign)
+        return -ENODATA;
     if (!name->starts_with(user_prefix)) return -EOPNOTSUPP;
     if (!node.is_regular() && !node.is_directory()) return writes ? -EPERM : -ENODATA;
     if (writes && node.is_directory() && has(node.attributes.mode, S_ISVTX) && !is_owner(node))

@@ -1,7 +1,5 @@
 // The calls that describe the machine and a process's use of it, and prctl.
 
-#include <linux/capability.h>
-#include <linux/securebits.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/sysinfo.h>
@@ -11,6 +9,7 @@
 #include "../host/machine.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/scheduler.hpp"
+#include "capability_calls.hpp"
 #include "dispatch.hpp"
 
 namespace partita::guest {
@@ -87,15 +86,14 @@ long control_setting(int option, long value) {
                                                     : usual_timer_slack;
         case PR_GET_THP_DISABLE:
             return settings[PR_SET_THP_DISABLE];
-        case PR_GET_KEEPCAPS:
-            return settings[PR_SET_KEEPCAPS];
         default:
             settings[option] = value;
             return 0;
     }
 }
 
-long control_process(int option, long value) {
+long control_process(int option, long value, unsigned long third, unsigned long fourth,
+                     unsigned long fifth) {
     TRY(enter_row(row_family::prctl, option, -EINVAL));
     process& self = this_process();
     switch (option) {
@@ -124,23 +122,20 @@ long control_process(int option, long value) {
         case PR_GET_DUMPABLE:
             return self.is_dumpable;
         case PR_SET_NO_NEW_PRIVS:
-            if (value != 1) return -EINVAL;
+            if (value != 1 || (third | fourth | fifth) != 0) return -EINVAL;
             self.has_no_new_privileges = true;
             return 0;
         case PR_GET_NO_NEW_PRIVS:
+            if (value != 0 || (third | fourth | fifth) != 0) return -EINVAL;
             return self.has_no_new_privileges;
         case PR_CAP_AMBIENT:
-            // The set is empty, and stays so because no capability is inheritable.
-            if (value < PR_CAP_AMBIENT_IS_SET || value > PR_CAP_AMBIENT_CLEAR_ALL) return -EINVAL;
-            return value == PR_CAP_AMBIENT_RAISE ? -EPERM : 0;
-        case PR_SET_SECUREBITS:
-        case PR_CAPBSET_DROP:
-            if (!self.credentials.is_root()) return -EPERM;
-            return missing(row_family::prctl, option, "a subset of the capabilities", -EPERM);
         case PR_CAPBSET_READ:
-            return value >= 0 && value <= CAP_LAST_CAP ? 1 : -EINVAL;
+        case PR_CAPBSET_DROP:
         case PR_GET_SECUREBITS:
-            return self.settings[PR_SET_KEEPCAPS] != 0 ? SECBIT_KEEP_CAPS : 0;
+        case PR_SET_SECUREBITS:
+        case PR_GET_KEEPCAPS:
+        case PR_SET_KEEPCAPS:
+            return control_capabilities(option, {as<unsigned long>(value), third, fourth, fifth});
         default:
             return control_setting(option, value);
     }

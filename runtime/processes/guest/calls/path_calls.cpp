@@ -53,7 +53,7 @@ long read_link_at(int directory, user<char> path, user<char> buffer, int size) {
 long link_at(int old_directory, user<char> old_path, int new_directory, user<char> new_path,
              int flags) {
     if (has(flags, ~(AT_SYMLINK_FOLLOW | AT_EMPTY_PATH))) return -EINVAL;
-    if (has(flags, AT_EMPTY_PATH) && !is_privileged()) return -ENOENT;
+    if (has(flags, AT_EMPTY_PATH) && !caller().can(CAP_DAC_READ_SEARCH)) return -ENOENT;
     if (!has(flags, AT_SYMLINK_FOLLOW)) flags |= AT_SYMLINK_NOFOLLOW;
     const entry_pointer source = TRY(resolve(old_directory, old_path, flags));
     return link_file(source, TRY(locate(new_directory, new_path, last_link::stays)));
@@ -86,7 +86,7 @@ long change_directory(const entry_pointer& entry) {
 long change_root(user<char> path) {
     const entry_pointer entry = TRY(resolve(AT_FDCWD, path));
     TRY(check_searchable(*entry));
-    if (!caller().is_root()) return -EPERM;
+    if (!caller().can(CAP_SYS_CHROOT)) return -EPERM;
     own_context().root = entry;
     return 0;
 }

@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <linux/futex.h>
 #include <sched.h>
-#include <sys/prctl.h>
 
 #include <algorithm>
 
@@ -85,9 +84,10 @@ long check_clone_flags(unsigned long flags) {
         return missing("a process that shares signal handlers", -EINVAL);
     if (has(flags, CLONE_PIDFD)) TRY(check_free_descriptors());
     const process& self = this_process();
-    return !self.credentials.is_root() && thread_count() >= self.limits[RLIMIT_NPROC].rlim_cur
-               ? -EAGAIN
-               : 0;
+    const bool is_exempt = self.credentials.user.real == 0 ||
+                           self.credentials.can(CAP_SYS_RESOURCE) ||
+                           self.credentials.can(CAP_SYS_ADMIN);
+    return !is_exempt && thread_count() >= self.limits[RLIMIT_NPROC].rlim_cur ? -EAGAIN : 0;
 }
 
 /// After vfork, the parent waits until the child has released its memory. No handler may run in
@@ -172,11 +172,8 @@ void reset_for_program(process& owner) {
     for (signal_action& each : owner.actions) {
         if (each.handler != as<long>(SIG_IGN)) each = {};
     }
-    for (identity* const each : {&owner.credentials.user, &owner.credentials.group})
-        each->saved = each->files = each->effective;
-    owner.settings.erase(PR_SET_KEEPCAPS);
     owner.exit_signal = SIGCHLD;
-    owner.has_executed = owner.is_dumpable = true;
+    owner.has_executed = true;
     owner.own_changes.wake();
 }
 

@@ -43,7 +43,7 @@ long set_policy(int id, int policy, user<int> parameter) {
     if (priority < TRY(priority_bound(plain_policy, 1)) ||
         priority > TRY(priority_bound(plain_policy, real_time_priority_max)))
         return -EINVAL;
-    if (is_real_time(plain_policy) && !this_process().credentials.is_root()) return -EPERM;
+    if (is_real_time(plain_policy) && !this_process().credentials.can(CAP_SYS_NICE)) return -EPERM;
     target.policy = policy;
     target.priority = priority;
     return 0;
@@ -68,7 +68,7 @@ result<std::vector<thread*>> threads_selected(int which, int id) {
 long set_niceness(int which, int id, int nice) {
     nice = std::clamp(nice, nice_min, nice_max);
     for (thread* const each : TRY(threads_selected(which, id))) {
-        if (nice < each->nice && !this_process().credentials.is_root()) return -EACCES;
+        if (nice < each->nice && !this_process().credentials.can(CAP_SYS_NICE)) return -EACCES;
         each->nice = nice;
     }
     return 0;
@@ -88,7 +88,8 @@ long set_io_priority(int which, int id, int priority) {
     constexpr int idle_class = 3;
     const int priority_class = priority >> class_shift;
     if (priority < 0 || priority_class > idle_class) return -EINVAL;
-    if (priority_class == real_time_class && !this_process().credentials.is_root()) return -EPERM;
+    if (priority_class == real_time_class && !this_process().credentials.can(CAP_SYS_ADMIN))
+        return -EPERM;
     for (thread* const each : TRY(threads_selected(which - 1, id))) each->io_priority = priority;
     return 0;
 }

@@ -75,7 +75,7 @@ long check_sending(const process& target, int signal) {
     const identity& sender = self.credentials.user;
     const identity& receiver = target.credentials.user;
     const auto matches = [&](unsigned id) { return id == receiver.real || id == receiver.saved; };
-    return self.credentials.is_root() || matches(sender.real) || matches(sender.effective) ||
+    return self.credentials.can(CAP_KILL) || matches(sender.real) || matches(sender.effective) ||
                    (signal == SIGCONT && self.session == target.session)
                ? 0
                : -EPERM;
@@ -83,7 +83,7 @@ long check_sending(const process& target, int signal) {
 
 long signal_process(int id, const siginfo_t& details) {
     // The first process of a machine has no handlers here, so root's signals do nothing to it.
-    if (id == init_id) return this_process().credentials.is_root() ? 0 : -EPERM;
+    if (id == init_id) return this_process().credentials.can(CAP_KILL) ? 0 : -EPERM;
     process* target = find_process(id);
     if (const thread* const member = find_thread(id)) target = member->owner;
     if (target == nullptr) return -ESRCH;

@@ -30,7 +30,8 @@ result<std::shared_ptr<socket>> make_ip_socket(const socket_kind& kind, unsigned
             return std::make_shared<udp_socket>(kind.family, owner);
         case SOCK_RAW:
         case SOCK_PACKET:
-            if (!this_process().credentials.is_root()) return -EPERM;
+            if (kind.type == SOCK_RAW && number == 0) return -EPROTONOSUPPORT;
+            if (!this_process().credentials.can(CAP_NET_RAW)) return -EPERM;
             return missing(row_family::socket_family, kind.family, "raw sockets", -EPERM);
         default:
             return -ESOCKTNOSUPPORT;

@@ -16,7 +16,13 @@ long read_date() {
     return wall_time();
 }
 
+bool is_coarse_clock(int id) { return id == CLOCK_REALTIME_COARSE || id == CLOCK_MONOTONIC_COARSE; }
+
+/// Linux has no timers on the clocks that only offer another way to read the time.
+bool has_timers(int id) { return id != CLOCK_MONOTONIC_RAW && !is_coarse_clock(id); }
+
 long sleep_on_clock(int id, int flags, user<timespec> request, user<timespec> rest) {
+    if (!has_timers(id)) return -EOPNOTSUPP;
     const program_clock clock = TRY(clock_of(id));
     if (clock.kind == program_clock::source::thread) return -EINVAL;
     if (clock.counts_processor_time()) return missing("a sleep on processor time", -EOPNOTSUPP);
@@ -71,6 +77,7 @@ long set_alarm(unsigned seconds) {
 // ---- timer_create ----
 
 long create_timer(int clock_id, user<sigevent> request, user<int> id_of_timer) {
+    if (!has_timers(clock_id)) return -EOPNOTSUPP;
     const program_clock clock = TRY(clock_of(clock_id));
     process& self = this_process();
     const int id = self.timers.empty() ? 0 : std::max(self.timers.rbegin()->first + 1, 0);
@@ -131,7 +138,8 @@ void add_clock_calls() {
     });
     on(SYS_clock_getres, [](int id, user<timespec> resolution) -> long {
         TRY(clock_of(id));
-        return resolution.write_if_set({0, 1});
+        // A coarse clock has the resolution of the timer interrupt, here that of CONFIG_HZ=1000.
+        return resolution.write_if_set({0, is_coarse_clock(id) ? millisecond : 1});
     });
     on(SYS_gettimeofday, [](user<timeval> time, user<struct timezone> zone) -> long {
         TRY(time.write_if_set(to_timeval(read_date())));

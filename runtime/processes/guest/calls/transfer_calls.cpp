@@ -127,8 +127,7 @@ long copy_between(copy_side source, copy_side sink, std::size_t size, bool nonbl
             const pipe_buffer& buffer = *pipe->buffer();
             if (!has(pipe->events(), POLLOUT | POLLERR))
                 return total != 0 ? total : or_wait(*pipe, -EAGAIN, POLLOUT, nonblocking);
-            if (buffer.readers != 0)
-                wanted = std::min(wanted, buffer.capacity - buffer.bytes.size());
+            if (buffer.readers != 0) wanted = std::min(wanted, buffer.free_pages() * page_bytes);
         }
         auto bytes = source.look(wanted);
         if (!bytes.ok())
@@ -150,6 +149,8 @@ long send_file(int to, int from, user<long> offset, std::size_t size) {
     description& sink = *TRY(sink_of(to));
     TRY(copy_side::of_descriptor(source, offset));
     if (!is_file(source) || S_ISDIR(source.status().st_mode) || as<long>(size) < 0) return -EINVAL;
+    // Linux stores the offset even if it copies nothing.
+    if (!offset.is_null()) TRY(offset.write(TRY(offset.read())));
     const bool sends_all =
         !is_file(sink) && as_kind<pipe_end>(sink) == nullptr && !has(sink.flags, O_NONBLOCK);
     size = std::min(size, io_buffer::bytes_max);

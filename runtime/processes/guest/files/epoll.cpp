@@ -45,6 +45,11 @@ bool epoll_set::reaches(const epoll_set& other, int depth) const {
 }
 
 long epoll_set::add(description& target, int number, const epoll_event& request) {
+    constexpr unsigned exclusive_events =
+        EPOLLIN | EPOLLOUT | EPOLLERR | EPOLLHUP | EPOLLWAKEUP | EPOLLET | EPOLLEXCLUSIVE;
+    if (has(request.events, EPOLLEXCLUSIVE) &&
+        (has(request.events, ~exclusive_events) || as_kind<epoll_set>(target) != nullptr))
+        return -EINVAL;
     if (const epoll_set* const inner = as_kind<epoll_set>(target);
         inner && inner->reaches(*this, 1))
         return -ELOOP;

@@ -90,6 +90,14 @@ using file_generator = result<generated_file> (*)(const std::string& path, bool 
 /// Covers a file or a directory of the machine. Call during the boot.
 void mount_generated(std::string_view path, file_generator, long file_system_type);
 
+/// The first state of a regular file of the disk that belongs to root.
+struct file_substitute {
+    unsigned permissions = 0;
+    std::string (*text)() = nullptr;  ///< returns the same each time
+};
+/// Replaces the real machine's file with that absolute path, if any. Call during the boot.
+void substitute_file(std::string path, file_substitute);
+
 /// The text of /proc/mounts, or with `detailed` that of /proc/PID/mountinfo.
 std::string describe_mounts(bool detailed);
 

@@ -1,7 +1,8 @@
 #include "pipe.hpp"
 
-#include <limits.h>
 #include <sys/ioctl.h>
+
+#include <algorithm>
 
 #include "../tasks/signals.hpp"
 
@@ -15,6 +16,40 @@ struct fifo_opening {
 };
 
 }  // namespace
+
+std::size_t pipe_buffer::used_pages() const {
+    const long consumed = written_ - as<long>(bytes.size());
+    return as<std::size_t>(page_ends_.end() - std::ranges::upper_bound(page_ends_, consumed));
+}
+
+std::size_t pipe_buffer::free_pages() const {
+    const std::size_t pages = capacity / page_bytes;
+    return pages - std::min(pages, used_pages());
+}
+
+long pipe_buffer::append(io_buffer& source) {
+    constexpr std::size_t page = page_bytes;
+    page_ends_.erase(page_ends_.begin(), page_ends_.end() - as<long>(used_pages()));
+    // The part that exceeds whole pages joins the last page if all of it fits there. So a write of
+    // up to PIPE_BUF bytes is never split.
+    const std::size_t odd_bytes = source.remaining() % page;
+    const std::size_t joining =
+        !page_ends_.empty() && last_page_bytes_ + odd_bytes <= page ? odd_bytes : 0;
+    const std::size_t space = joining + free_pages() * page;
+    if (space == 0) return -EAGAIN;
+    const long count = TRY(bytes.append(source, space));
+    const long end = written_ + count;
+    if (joining != 0) {
+        written_ = page_ends_.back() = std::min(end, written_ + as<long>(joining));
+        last_page_bytes_ += joining;
+    }
+    while (written_ < end) {
+        last_page_bytes_ = std::min(page, as<std::size_t>(end - written_));
+        written_ += as<long>(last_page_bytes_);
+        page_ends_.push_back(written_);
+    }
+    return count;
+}
 
 pipe_end::pipe_end(std::shared_ptr<pipe_buffer> shared, int open_flags)
     : description(own_kind, open_flags),
@@ -48,7 +83,7 @@ void pipe_end::notify_ends(unsigned changed) {
 long pipe_end::read(io_buffer& target) {
     if (target.remaining() == 0) return 0;
     if (buffer_->bytes.empty()) return buffer_->writers == 0 ? 0 : -EAGAIN;
-    const bool was_full = buffer_->bytes.size() + PIPE_BUF > buffer_->capacity;
+    const bool was_full = buffer_->free_pages() == 0;
     const long count = TRY(buffer_->bytes.move_to(target));
     count_own_progress();
     if (was_full) notify_ends(writable);
@@ -61,11 +96,7 @@ long pipe_end::write(io_buffer& source) {
         signal_caller(SIGPIPE);
         return -EPIPE;
     }
-    // Linux counts pages: a small write is not split, and a large one needs a free page.
-    const std::size_t used = std::min(buffer_->bytes.size(), buffer_->capacity);
-    const std::size_t space = buffer_->capacity - used;
-    if (space < std::min<std::size_t>(source.remaining(), PIPE_BUF)) return -EAGAIN;
-    const long count = TRY(buffer_->bytes.append(source, space));
+    const long count = TRY(buffer_->append(source));
     notify_ends(readable);
     return count;
 }
@@ -76,7 +107,7 @@ unsigned pipe_end::events() {
     if (is_readable() && !pipe.bytes.empty()) bits |= readable;
     // A FIFO that has had no writer since this end was opened has not hung up.
     if (is_readable() && pipe.writers == 0 && pipe.writer_opens != writer_opens_) bits |= POLLHUP;
-    if (is_writable() && pipe.bytes.size() + PIPE_BUF <= pipe.capacity) bits |= writable;
+    if (is_writable() && pipe.free_pages() != 0) bits |= writable;
     if (is_writable() && pipe.readers == 0) bits |= POLLERR;
     return bits;
 }

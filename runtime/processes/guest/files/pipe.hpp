@@ -21,6 +21,17 @@ struct pipe_buffer {
     wait_queue opens;
     struct stat status {};  ///< of its inode
     std::string path;       ///< of a FIFO
+
+    // Linux limits the pages of a pipe, and small writes leave parts of them empty.
+    [[nodiscard]] std::size_t used_pages() const;
+    [[nodiscard]] std::size_t free_pages() const;
+    /// Appends what fits, and returns the number of bytes or -EAGAIN.
+    long append(io_buffer&);
+
+   private:
+    long written_ = 0;             // all bytes so far
+    std::vector<long> page_ends_;  // `written_` at the end of each page; the first may be read
+    std::size_t last_page_bytes_ = 0;
 };
 
 class pipe_end final : public description {

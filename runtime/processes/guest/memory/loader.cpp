@@ -206,7 +206,7 @@ long build_stack(address_space& memory, const program_image& image) {
         {AT_EUID, owner.user.effective},
         {AT_GID, owner.group.real},
         {AT_EGID, owner.group.effective},
-        {AT_SECURE, 0},
+        {AT_SECURE, owner.is_set_id() ? 1 : 0},
         {AT_CLKTCK, second / clock_tick},
         {AT_RANDOM, random},
         {AT_EXECFN, push(request.path)},
@@ -286,6 +286,10 @@ void load_program(thread& self) {
         image = *prepared;
     }
     owner.executable = image->program.content->path;
+    // The bits of a script have no effect, but those of its interpreter do.
+    owner.credentials.start_program(image->program.content->status, owner.has_no_new_privileges);
+    owner.is_dumpable = !owner.credentials.is_set_id();
+    if (owner.credentials.is_set_id()) owner.parent_death_signal = 0;
     // The real vDSO is usually above the areas of both layouts, and the real kernel may seal it.
     if (real(SYS_munmap, 0, kernel_address) != 0) real(SYS_munmap, 0, sanitizer_layout.mapping_end);
     // As on Linux, a failure after this point of no return kills the process.

@@ -50,12 +50,14 @@ long check_ipc_access(const ipc_perm& permissions, unsigned wanted) {
     const int shift = id == permissions.uid || id == permissions.cuid ? 0
                       : caller.is_in_group(permissions.gid)           ? bits_per_class
                                                                       : 2 * bits_per_class;
-    return caller.is_root() || !has(wanted >> shift, ~permissions.mode) ? 0 : -EACCES;
+    return caller.can(CAP_IPC_OWNER) || !has(wanted >> shift, ~permissions.mode) ? 0 : -EACCES;
 }
 
 long check_ipc_owner(const ipc_perm& permissions) {
-    const unsigned id = this_process().credentials.user.effective;
-    return id == 0 || id == permissions.uid || id == permissions.cuid ? 0 : -EPERM;
+    const credentials& caller = this_process().credentials;
+    const unsigned id = caller.user.effective;
+    return caller.can(CAP_SYS_ADMIN) || id == permissions.uid || id == permissions.cuid ? 0
+                                                                                        : -EPERM;
 }
 
 void change_ipc_permissions(ipc_perm& permissions, const ipc_perm& request) {

@@ -149,7 +149,7 @@ result<netlink_entries> query_netlink(const nlmsghdr& request, std::string_view 
     if (type == RTM_GETROUTE) return find_route_entry(body);
     // The types come in fours: new, delete, get and set.
     const bool is_query = type % 4 == RTM_GETLINK % 4;
-    if (!is_query && !this_process().credentials.is_root()) return -EPERM;
+    if (!is_query && !this_process().credentials.can(CAP_NET_ADMIN)) return -EPERM;
     return missing(row_family::socket_family, AF_NETLINK, "request " + std::to_string(type),
                    -EOPNOTSUPP);
 }

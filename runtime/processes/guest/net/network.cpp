@@ -1,6 +1,9 @@
 #include "network.hpp"
 
 #include <net/route.h>
+#include <netinet/tcp.h>
+
+#include <algorithm>
 
 #include "../host/link.hpp"
 #include "tcp_socket.hpp"
@@ -85,6 +88,64 @@ std::string describe_unix_sockets() {
     return text;
 }
 
+std::string count_ip_sockets(int family, int type) {
+    return std::to_string(std::ranges::count_if(all_sockets(), [&](const auto& it) {
+        return it.second->family == family && it.second->type == type &&
+               static_cast<const ip_socket&>(*it.second).is_listed();
+    }));
+}
+
+std::string describe_socket_use() {
+    const std::string streams = count_ip_sockets(AF_INET, SOCK_STREAM);
+    return "sockets: used " + std::to_string(all_sockets().size()) + "\nTCP: inuse " + streams +
+           " orphan 0 tw 0 alloc " + streams + " mem 0\nUDP: inuse " +
+           count_ip_sockets(AF_INET, SOCK_DGRAM) +
+           " mem 0\nUDPLITE: inuse 0\nRAW: inuse 0\nFRAG: inuse 0 memory 0\n";
+}
+
+std::string describe_ipv6_socket_use() {
+    return "TCP6: inuse " + count_ip_sockets(AF_INET6, SOCK_STREAM) + "\nUDP6: inuse " +
+           count_ip_sockets(AF_INET6, SOCK_DGRAM) +
+           "\nUDPLITE6: inuse 0\nRAW6: inuse 0\nFRAG6: inuse 0 memory 0\n";
+}
+
+/// A line of names and a line of values, as in snmp and netstat. The values after `first` are 0.
+std::string counter_lines(const std::string& title, const std::string& names,
+                          const std::vector<long>& first = {}) {
+    std::string text = title + ": " + names + "\n" + title + ":";
+    const auto count = as<std::size_t>(std::ranges::count(names, ' ') + 1);
+    for (std::size_t index = 0; index < count; ++index)
+        text += " " + std::to_string(index < first.size() ? first[index] : 0);
+    return text + "\n";
+}
+
+std::string describe_protocols() {
+    constexpr long is_no_router = 2;
+    constexpr long usual_hops = 64;
+    constexpr long timeout_ms_min = 200;
+    constexpr long timeout_ms_max = 120'000;
+    const long established = std::ranges::count_if(all_sockets(), [](const auto& it) {
+        if (it.second->type != SOCK_STREAM || it.second->family == AF_UNIX) return false;
+        const int state = static_cast<const ip_socket&>(*it.second).linux_state();
+        return state == TCP_ESTABLISHED || state == TCP_CLOSE_WAIT;
+    });
+    return counter_lines(
+               "Ip",
+               "Forwarding DefaultTTL InReceives InHdrErrors InAddrErrors ForwDatagrams "
+               "InUnknownProtos InDiscards InDelivers OutRequests OutDiscards OutNoRoutes "
+               "ReasmTimeout ReasmReqds ReasmOKs ReasmFails FragOKs FragFails FragCreates",
+               {is_no_router, usual_hops}) +
+           counter_lines("Icmp", "InMsgs InErrors InCsumErrors OutMsgs OutErrors") +
+           counter_lines(
+               "Tcp",
+               "RtoAlgorithm RtoMin RtoMax MaxConn ActiveOpens PassiveOpens AttemptFails "
+               "EstabResets CurrEstab InSegs OutSegs RetransSegs InErrs OutRsts InCsumErrors",
+               {1, timeout_ms_min, timeout_ms_max, -1, 0, 0, 0, 0, established}) +
+           counter_lines("Udp",
+                         "InDatagrams NoPorts InErrors OutDatagrams RcvbufErrors SndbufErrors "
+                         "InCsumErrors IgnoredMulti");
+}
+
 /// No traffic is counted.
 std::string device_line(const network_interface& device) {
     constexpr int counters = 16;
@@ -127,6 +188,18 @@ std::optional<std::string> describe_network(std::string_view name) {
     if (name == "tcp6") return describe_ip_sockets(AF_INET6, SOCK_STREAM);
     if (name == "udp") return describe_ip_sockets(AF_INET, SOCK_DGRAM);
     if (name == "udp6") return describe_ip_sockets(AF_INET6, SOCK_DGRAM);
+    if (name == "raw" || name == "raw6") return describe_ip_sockets(AF_INET, SOCK_RAW);
+    if (name == "sockstat") return describe_socket_use();
+    if (name == "sockstat6") return describe_ipv6_socket_use();
+    if (name == "snmp") return describe_protocols();
+    if (name == "netstat") {
+        return counter_lines("TcpExt",
+                             "SyncookiesSent SyncookiesRecv SyncookiesFailed ListenOverflows "
+                             "ListenDrops TCPTimeouts") +
+               counter_lines("IpExt", "InNoRoutes InTruncatedPkts InOctets OutOctets");
+    }
+    if (name == "arp")
+        return "IP address       HW type     Flags       HW address            Mask     Device\n";
     if (name == "unix") return describe_unix_sockets();
     if (name == "if_inet6") return describe_each_interface("", ipv6_address_line);
     if (name == "ipv6_route") return describe_each_interface("", ipv6_route_line);

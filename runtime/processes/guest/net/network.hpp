@@ -14,8 +14,7 @@ void start_network();
 std::string hosts_file();
 std::string resolver_file();
 
-/// The content of /proc/net/NAME for `tcp`, `tcp6`, `udp`, `udp6`, `unix`, `dev`, `route`,
-/// `ipv6_route` and `if_inet6`; nothing for other names.
+/// The content of /proc/net/NAME, or nothing if there is no such file.
 std::optional<std::string> describe_network(std::string_view name);
 
 }  // namespace partita::guest

@@ -134,7 +134,7 @@ long socket_options::set(option_name key, std::string_view value) {
             low_water = requested < 0 ? INT_MAX : std::max(requested, 1);
             return 0;
         case SO_MARK:
-            if (!this_process().credentials.is_root()) return -EPERM;
+            if (!this_process().credentials.can(CAP_NET_ADMIN)) return -EPERM;
             break;
         case SO_LINGER:
             if (value.size() < sizeof lingering) return -EINVAL;
@@ -164,7 +164,7 @@ long socket_options::set_buffer_size(int option, int requested) {
     constexpr unsigned send_bytes_min = 4608;
     constexpr unsigned receive_bytes_min = 2304;
     const bool is_forced = option == SO_SNDBUFFORCE || option == SO_RCVBUFFORCE;
-    if (is_forced && !this_process().credentials.is_root()) return -EPERM;
+    if (is_forced && !this_process().credentials.can(CAP_NET_ADMIN)) return -EPERM;
     const unsigned limit = is_forced ? INT_MAX / 2 : usual_buffer_bytes;
     const unsigned doubled = 2 * std::min(as<unsigned>(requested), limit);
     if (option == SO_SNDBUF || option == SO_SNDBUFFORCE) {

@@ -219,6 +219,10 @@ void tcp_socket::enter_flow(const ip_flow& own) {
 
 void tcp_socket::on_connected() {
     phase_ = phase::connected;
+    traffic_ = traffic_counts{.sent = {.last_time = now()},
+                              .received = {.last_time = now()},
+                              .last_acknowledgement = now(),
+                              .is_client = attempt_ == attempt::unreported};
     if (!options_.has_chosen_send_bytes) {
         options_.send_bytes = is_remote_ ? tcp_remote_send_bytes : tcp_local_send_bytes;
     }
@@ -307,6 +311,7 @@ void tcp_socket::disconnect() {
     forget_flow();
     received_.drop(received_.size());
     urgent_.reset();
+    traffic_.reset();
     attempt_ = attempt::none;
     is_receive_shut_ = is_send_shut_ = false;
     has_sent_finish_ = has_received_finish_ = has_finished_first_ = false;
@@ -346,10 +351,11 @@ void tcp_socket::receive_record(const protocol::record& record) {
     tcp_socket& target = *it->second;
     if (record.is<protocol::tcp_data>()) {
         target.received_.append(record.data);
-        target.on_data();
+        target.on_data(std::ssize(record.data));
     } else if (record.is<protocol::tcp_acknowledged>()) {
         target.unacknowledged_ -= record.as<protocol::tcp_acknowledged>().bytes;
         GUEST_ASSERT(target.unacknowledged_ >= 0);
+        if (target.traffic_) target.traffic_->last_acknowledgement = now();
         target.on_space();
     } else if (record.is<protocol::tcp_connected>()) {
         target.on_connected();

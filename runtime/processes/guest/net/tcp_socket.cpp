@@ -29,13 +29,15 @@ long tcp_socket::send_message(io_buffer& buffer, const socket_message& message) 
     const long space = options_.send_bytes - unsent_bytes();
     if (space <= 0) return -EAGAIN;
     const long count = TRY(transmit(buffer, as<std::size_t>(space)));
+    count_data(traffic_->sent, count);
     if (local_peer_ != nullptr) {
+        traffic_->last_acknowledgement = now();
         if (is_urgent && buffer.remaining() == 0) {
             local_peer_->urgent_ = urgent_byte{local_peer_->received_.size() - 1};
             local_peer_->notify(POLLPRI);
             signal_owner_of(*local_peer_, SIGURG);
         }
-        local_peer_->on_data();
+        local_peer_->on_data(count);
     } else if (!is_remote_) {
         on_reset(ECONNRESET);  // the answer of a closed peer
     }
@@ -82,7 +84,8 @@ void tcp_socket::on_space() {
 
 // ---- receiving ----
 
-void tcp_socket::on_data() {
+void tcp_socket::on_data(long bytes) {
+    if (traffic_) count_data(traffic_->received, bytes);
     if (is_receive_shut_ && has_sent_finish_) {
         // After a shutdown of both directions, Linux treats new data as it does after close().
         received_.drop(received_.size());
@@ -237,31 +240,6 @@ int tcp_socket::segment_bytes() const {
     if (phase_ != phase::connected) return options_.number({SOL_TCP, TCP_MAXSEG});
     const ip_address& peer = flow_.peer.address;
     return interface_towards(peer).mtu - (peer.is_ipv6() ? ipv6_header_bytes : ipv4_header_bytes);
-}
-
-/// TCP_INFO. The times and the congestion window are those of a healthy connection.
-std::string tcp_socket::statistics() const {
-    constexpr std::size_t linux_info_bytes = 232;  // the C library declares only the first part
-    tcp_info info{};
-    info.tcpi_state = as<std::uint8_t>(linux_state());
-    info.tcpi_snd_mss = info.tcpi_rcv_mss = info.tcpi_advmss = as<unsigned>(segment_bytes());
-    info.tcpi_snd_cwnd = 10;
-    info.tcpi_snd_ssthresh = INT32_MAX;
-    info.tcpi_reordering = 3;
-    if (phase_ == phase::listening) {
-        info.tcpi_unacked = as<unsigned>(unaccepted_.size());
-        info.tcpi_sacked = as<unsigned>(queue_max_ - 1);
-    } else if (phase_ == phase::connected) {
-        info.tcpi_rto = 204'000;  // in microseconds
-        info.tcpi_rtt = 100;
-        info.tcpi_rttvar = 50;
-        info.tcpi_pmtu = as<unsigned>(interface_towards(flow_.peer.address).mtu);
-        info.tcpi_unacked = as<unsigned>((unacknowledged_ + segment_bytes() - 1) / segment_bytes());
-        info.tcpi_rcv_space = as<unsigned>(options_.receive_bytes);
-    }
-    std::string bytes = option_bytes(info);
-    bytes.resize(linux_info_bytes);
-    return bytes;
 }
 
 }  // namespace partita::guest

@@ -56,6 +56,19 @@ class tcp_socket final : public ip_socket {
         bool is_read = false;
     };
 
+    struct data_count {
+        long bytes = 0;
+        long segments = 0;
+        long last_time = 0;  ///< at first that of the handshake
+    };
+    /// For TCP_INFO.
+    struct traffic_counts {
+        data_count sent;
+        data_count received;
+        long last_acknowledgement = 0;
+        bool is_client = false;
+    };
+
     /// The listeners that Linux prefers for a destination; several only with SO_REUSEPORT.
     static std::vector<tcp_socket*> listeners_for(const ip_endpoint&);
     static tcp_socket* find_listener(const ip_flow&);
@@ -77,7 +90,8 @@ class tcp_socket final : public ip_socket {
     void finish();
 
     void on_connected();
-    void on_data();
+    /// The bytes are already in `received_`.
+    void on_data(long bytes);
     void on_finish();
     void on_reset(int error);
     void on_space();
@@ -92,6 +106,8 @@ class tcp_socket final : public ip_socket {
     [[nodiscard]] std::size_t hidden_bytes() const;
     [[nodiscard]] std::size_t wanted_bytes() const;
     [[nodiscard]] int segment_bytes() const;
+    [[nodiscard]] long segments_for(long bytes) const;
+    void count_data(data_count&, long bytes) const;
     [[nodiscard]] std::string statistics() const;
 
     phase phase_ = phase::closed;
@@ -107,6 +123,7 @@ class tcp_socket final : public ip_socket {
     bool has_announced_options_ = false;
     bool uses_reno_ = false;
 
+    std::optional<traffic_counts> traffic_;  // from the end of the handshake
     byte_queue received_;
     std::optional<urgent_byte> urgent_;
     long unacknowledged_ = 0;  // bytes that the simulator holds

@@ -31,11 +31,12 @@ long check_claimed_credentials(const ucred& claimed) {
     const auto includes = [](const identity& own, unsigned id) {
         return id == own.real || id == own.effective || id == own.saved;
     };
-    if (sender.credentials.is_root()) return find_process(claimed.pid) == nullptr ? -ESRCH : 0;
-    const bool is_own = claimed.pid == sender.id &&
-                        includes(sender.credentials.user, claimed.uid) &&
-                        includes(sender.credentials.group, claimed.gid);
-    return is_own ? 0 : -EPERM;
+    const credentials& own = sender.credentials;
+    if ((claimed.pid != sender.id && !own.can(CAP_SYS_ADMIN)) ||
+        (!includes(own.user, claimed.uid) && !own.can(CAP_SETUID)) ||
+        (!includes(own.group, claimed.gid) && !own.can(CAP_SETGID)))
+        return -EPERM;
+    return find_process(claimed.pid) == nullptr ? -ESRCH : 0;
 }
 
 }  // namespace

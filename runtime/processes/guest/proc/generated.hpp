@@ -7,8 +7,10 @@
 // The files that describe the simulated machine and its processes.
 namespace partita::guest {
 
-/// Mounts /proc, /sys and some files in /etc. Call during the boot.
+/// Mounts /proc and /sys, and calls substitute_etc_files(). Call during the boot.
 void mount_generated_files();
+/// Gives the node its own users, hosts and resolver.
+void substitute_etc_files();
 
 /// A file of /proc/PID. `path` is the rest after that directory: empty, or such as `/fd/3`.
 result<generated_file> process_file_at(process&, std::string_view path, bool with_content);

@@ -1,4 +1,4 @@
-// /proc outside the directories of processes, /sys, and the generated files in /etc.
+// /proc outside the directories of processes, and /sys.
 
 #include <linux/magic.h>
 
@@ -107,16 +107,34 @@ constexpr listed_file listed_files[] = {
     {"/proc/cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"},
     {"/proc/vmstat", "pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0\n"},
     {"/proc/diskstats", "   8       0 sda 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n"},
+    {"/proc/partitions",
+     "major minor  #blocks  name\n\n   8        0  268435456 sda\n   8        1  268435456 sda1\n"},
+    {"/proc/modules", ""},
+    {"/proc/sys/fs/aio-max-nr", "65536\n"},
+    {"/proc/sys/fs/aio-nr", "0\n"},
+    {"/proc/sys/fs/epoll/max_user_watches", "1048576\n"},
     {"/proc/sys/fs/file-max", "1048576\n"},
     {"/proc/sys/fs/file-nr", "0\t0\t1048576\n"},
+    {"/proc/sys/fs/inotify/max_queued_events", "16384\n"},
+    {"/proc/sys/fs/inotify/max_user_instances", "128\n"},
+    {"/proc/sys/fs/inotify/max_user_watches", "8192\n"},
+    {"/proc/sys/fs/leases-enable", "0\n"},
     {"/proc/sys/fs/nr_open", "1048576\n"},
     {"/proc/sys/fs/pipe-max-size", "1048576\n"},
+    {"/proc/sys/fs/protected_hardlinks", "0\n"},
+    {"/proc/sys/fs/protected_symlinks", "0\n"},
+    {"/proc/sys/fs/suid_dumpable", "0\n"},
     {"/proc/sys/kernel/cap_last_cap", "40\n"},
     {"/proc/sys/kernel/core_pattern", "core\n"},
+    {"/proc/sys/kernel/core_uses_pid", "0\n"},
+    {"/proc/sys/kernel/domainname", "(none)\n"},
     {"/proc/sys/kernel/hostname", {}, [] { return machine().host_name + "\n"; }},
     {"/proc/sys/kernel/ngroups_max", "65536\n"},
     {"/proc/sys/kernel/osrelease", {}, [] { return std::string(kernel_release) + "\n"; }},
     {"/proc/sys/kernel/ostype", "Linux\n"},
+    {"/proc/sys/kernel/overflowgid", "65534\n"},
+    {"/proc/sys/kernel/overflowuid", "65534\n"},
+    {"/proc/sys/kernel/panic", "0\n"},
     {"/proc/sys/kernel/pid_max", "4194304\n"},
     {"/proc/sys/kernel/random/boot_id",
      {},
@@ -125,25 +143,74 @@ constexpr listed_file listed_files[] = {
          return *boot_id;
      }},
     {"/proc/sys/kernel/random/entropy_avail", "256\n"},
+    {"/proc/sys/kernel/random/poolsize", "256\n"},
     {"/proc/sys/kernel/random/uuid", {}, random_uuid},
+    {"/proc/sys/kernel/randomize_va_space", "0\n"},
     {"/proc/sys/kernel/sem", "32000\t1024000000\t500\t32000\n"},
     {"/proc/sys/kernel/shmall", "18446744073692774399\n"},
     {"/proc/sys/kernel/shmmax", "18446744073692774399\n"},
+    {"/proc/sys/kernel/shmmni", "4096\n"},
+    {"/proc/sys/kernel/tainted", "0\n"},
     {"/proc/sys/kernel/threads-max", "32768\n"},
+    {"/proc/sys/kernel/version", {}, [] { return std::string(kernel_version) + "\n"; }},
+    {"/proc/sys/net/core/netdev_max_backlog", "1000\n"},
+    {"/proc/sys/net/core/optmem_max", "20480\n"},
+    {"/proc/sys/net/core/rmem_default", "212992\n"},
     {"/proc/sys/net/core/rmem_max", "212992\n"},
     {"/proc/sys/net/core/somaxconn", "4096\n"},
+    {"/proc/sys/net/core/wmem_default", "212992\n"},
     {"/proc/sys/net/core/wmem_max", "212992\n"},
+    {"/proc/sys/net/ipv4/ip_default_ttl", "64\n"},
+    {"/proc/sys/net/ipv4/ip_forward", "0\n"},
     {"/proc/sys/net/ipv4/ip_local_port_range", "32768\t60999\n"},
+    {"/proc/sys/net/ipv4/ip_local_reserved_ports", "\n"},
+    {"/proc/sys/net/ipv4/ip_nonlocal_bind", "0\n"},
     {"/proc/sys/net/ipv4/ip_unprivileged_port_start", "0\n"},
+    {"/proc/sys/net/ipv4/ping_group_range", "1\t0\n"},
+    {"/proc/sys/net/ipv4/tcp_abort_on_overflow", "0\n"},
+    {"/proc/sys/net/ipv4/tcp_available_congestion_control", "reno cubic\n"},
+    {"/proc/sys/net/ipv4/tcp_congestion_control", "cubic\n"},
+    {"/proc/sys/net/ipv4/tcp_fastopen", "0\n"},
+    {"/proc/sys/net/ipv4/tcp_fin_timeout", "60\n"},
     {"/proc/sys/net/ipv4/tcp_keepalive_intvl", "75\n"},
     {"/proc/sys/net/ipv4/tcp_keepalive_probes", "9\n"},
     {"/proc/sys/net/ipv4/tcp_keepalive_time", "7200\n"},
+    {"/proc/sys/net/ipv4/tcp_max_syn_backlog", "4096\n"},
+    {"/proc/sys/net/ipv4/tcp_max_tw_buckets", "16384\n"},
+    {"/proc/sys/net/ipv4/tcp_mem", "49152\t65536\t98304\n"},
+    {"/proc/sys/net/ipv4/tcp_retries1", "3\n"},
+    {"/proc/sys/net/ipv4/tcp_retries2", "15\n"},
+    {"/proc/sys/net/ipv4/tcp_rmem", "4096\t131072\t6291456\n"},
+    {"/proc/sys/net/ipv4/tcp_sack", "1\n"},
+    {"/proc/sys/net/ipv4/tcp_slow_start_after_idle", "1\n"},
+    {"/proc/sys/net/ipv4/tcp_syn_retries", "6\n"},
+    {"/proc/sys/net/ipv4/tcp_synack_retries", "5\n"},
+    {"/proc/sys/net/ipv4/tcp_syncookies", "1\n"},
+    {"/proc/sys/net/ipv4/tcp_timestamps", "1\n"},
+    {"/proc/sys/net/ipv4/tcp_tw_reuse", "2\n"},
+    {"/proc/sys/net/ipv4/tcp_window_scaling", "1\n"},
+    {"/proc/sys/net/ipv4/tcp_wmem", "4096\t16384\t4194304\n"},
+    {"/proc/sys/net/ipv4/udp_mem", "98304\t131072\t196608\n"},
     {"/proc/sys/net/ipv6/bindv6only", "0\n"},
     {"/proc/sys/net/ipv6/conf/all/disable_ipv6", "0\n"},
+    {"/proc/sys/net/ipv6/conf/default/disable_ipv6", "0\n"},
+    {"/proc/sys/net/ipv6/conf/lo/disable_ipv6", "0\n"},
+    {"/proc/sys/vm/dirty_background_bytes", "0\n"},
+    {"/proc/sys/vm/dirty_background_ratio", "10\n"},
+    {"/proc/sys/vm/dirty_bytes", "0\n"},
+    {"/proc/sys/vm/dirty_expire_centisecs", "3000\n"},
+    {"/proc/sys/vm/dirty_ratio", "20\n"},
+    {"/proc/sys/vm/dirty_writeback_centisecs", "500\n"},
     {"/proc/sys/vm/max_map_count", "65530\n"},
+    {"/proc/sys/vm/min_free_kbytes", "67584\n"},
     {"/proc/sys/vm/mmap_min_addr", "65536\n"},
+    {"/proc/sys/vm/nr_hugepages", "0\n"},
     {"/proc/sys/vm/overcommit_memory", "0\n"},
+    {"/proc/sys/vm/overcommit_ratio", "50\n"},
+    {"/proc/sys/vm/panic_on_oom", "0\n"},
     {"/proc/sys/vm/swappiness", "60\n"},
+    {"/proc/sys/vm/vfs_cache_pressure", "100\n"},
+    {"/proc/sys/vm/zone_reclaim_mode", "0\n"},
     {"/sys/devices/system/cpu/online", {}, processor_line},
     {"/sys/devices/system/cpu/possible", {}, processor_line},
     {"/sys/devices/system/cpu/present", {}, processor_line}};
@@ -261,32 +328,6 @@ result<generated_file> sys_file_at(const std::string& path, bool with_content) {
     return listed_file_at(path, with_content);
 }
 
-/// The machine's /etc/passwd or /etc/group, in which the number 1000 is always `node`.
-std::string with_usual_user(const char* path, std::string_view own_line) {
-    const std::string original = read_machine_file(path);
-    std::string text;
-    for (std::string_view rest = original; !rest.empty();) {
-        const std::string line(rest.substr(0, rest.find('\n')));
-        rest.remove_prefix(std::min(rest.size(), line.size() + 1));
-        const std::size_t number = line.find(':', line.find(':') + 1);
-        if (number != line.npos && line.compare(number, 6, ":1000:") != 0 &&
-            !line.starts_with("node:"))
-            text += line + "\n";
-    }
-    return text.append(own_line);
-}
-
-result<generated_file> etc_file_at(const std::string& path, bool) {
-    if (path == "/etc/hosts") return generated_text(hosts_file());
-    if (path == "/etc/resolv.conf") return generated_text(resolver_file());
-    if (path == "/etc/hostname") return generated_text(machine().host_name + "\n");
-    if (path == "/etc/passwd")
-        return generated_text(with_usual_user("/etc/passwd", "node:x:1000:1000::/:/bin/sh\n"));
-    if (path == "/etc/group")
-        return generated_text(with_usual_user("/etc/group", "node:x:1000:\n"));
-    return generated_text("passwd: files\ngroup: files\nshadow: files\nhosts: files dns\n");
-}
-
 }  // namespace
 
 std::string processor_list(unsigned long mask) {
@@ -304,16 +345,15 @@ std::string processor_list(unsigned long mask) {
 void mount_generated_files() {
     mount_generated("/proc", proc_file_at, PROC_SUPER_MAGIC);
     mount_generated("/sys", sys_file_at, SYSFS_MAGIC);
-    for (const char* path : {"/etc/hosts", "/etc/resolv.conf", "/etc/hostname", "/etc/passwd",
-                             "/etc/group", "/etc/nsswitch.conf"})
-        mount_generated(path, etc_file_at, EXT4_SUPER_MAGIC);
+    substitute_etc_files();
 }
 
 result<generated_file> network_file_at(std::string_view path) {
     TRY(enter_file_row("/proc/net"));
     if (path.empty()) {
-        return generated_directory(
-            {"dev", "if_inet6", "ipv6_route", "route", "tcp", "tcp6", "udp", "udp6", "unix"});
+        return generated_directory({"arp", "dev", "if_inet6", "ipv6_route", "netstat", "raw",
+                                    "raw6", "route", "snmp", "sockstat", "sockstat6", "tcp", "tcp6",
+                                    "udp", "udp6", "unix"});
     }
     std::optional<std::string> text = describe_network(path.substr(1));
     if (!text) return -ENOENT;

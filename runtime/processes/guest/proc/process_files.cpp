@@ -94,7 +94,6 @@ std::string statm_text(const described_task& task) {
 
 std::string status_text(const described_task& task) {
     constexpr std::size_t mask_digits = 16;
-    constexpr std::uint64_t all_capabilities = (1UL << 41) - 1;
     const process& owner = task.owner;
     std::string text;
     const auto add = [&](std::string_view key, const std::string& value) {
@@ -132,8 +131,12 @@ std::string status_text(const described_task& task) {
     add("SigBlk", in_hexadecimal(task.member != nullptr ? task.member->mask : 0, mask_digits));
     add("SigIgn", in_hexadecimal(task.signals(false), mask_digits));
     add("SigCgt", in_hexadecimal(task.signals(true), mask_digits));
-    for (const char* key : {"CapPrm", "CapEff"})
-        add(key, in_hexadecimal(owner.credentials.is_root() ? all_capabilities : 0, mask_digits));
+    const capability_sets& capabilities = owner.credentials.capabilities;
+    add("CapInh", in_hexadecimal(capabilities.inheritable, mask_digits));
+    add("CapPrm", in_hexadecimal(capabilities.permitted, mask_digits));
+    add("CapEff", in_hexadecimal(capabilities.effective, mask_digits));
+    add("CapBnd", in_hexadecimal(capabilities.bounding, mask_digits));
+    add("CapAmb", in_hexadecimal(capabilities.ambient, mask_digits));
     add("NoNewPrivs", owner.has_no_new_privileges ? "1" : "0");
     const unsigned long allowed =
         processor_mask() & (owner.threads.empty() ? ~0UL : owner.threads.front()->affinity);

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "credentials.hpp"
 #include "vector_state.hpp"
 #include "waiting.hpp"
 
@@ -27,24 +28,6 @@ struct program_image;
 
 struct process;
 struct thread;
-
-struct identity {
-    unsigned real = 0;
-    unsigned effective = 0;
-    unsigned saved = 0;
-    unsigned files = 0;  ///< for permissions and new files
-};
-
-struct credentials {
-    identity user;
-    identity group;
-    std::vector<unsigned> groups;  ///< supplementary, sorted
-
-    /// Root has all capabilities, and other users have none.
-    [[nodiscard]] bool is_root() const { return user.effective == 0; }
-    /// Whether it is the group for files or a supplementary group.
-    [[nodiscard]] bool is_in_group(unsigned id) const;
-};
 
 inline constexpr int signal_max = 64;
 using signal_set = std::uint64_t;

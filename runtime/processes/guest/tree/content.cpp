@@ -32,11 +32,12 @@ void make_room_in_cache() {
 }
 
 void load_from_disk(inode& node) {
-    if (node.has_unknown_holes) node.pages = {};
+    if (node.has_unknown_holes) node.pages.remove(0, never);
     contents->loading = &node;
     ask(protocol::load_file{node.number});
     contents->loading = nullptr;
     node.has_unknown_holes = false;
+    node.pages.count_in(node.system.used_bytes);
 }
 
 /// Fails, after SIGXFSZ if the process has a limit, unless a file may grow to this size.
@@ -52,7 +53,7 @@ long prepare_change(inode& node) {
     TRY(adopt(node));
     count_own_progress();
     const unsigned mode = without_set_id(node.attributes.mode);
-    if (mode != node.attributes.mode && !is_privileged()) {
+    if (mode != node.attributes.mode && !caller().can(CAP_FSETID)) {
         node.attributes.mode = mode;
         store_attributes(node);
     }

@@ -54,7 +54,7 @@ long adopt_one(inode& node) {
                                  as<std::uint64_t>(node.size), node.attributes};
     const std::string data =
         node.is_link() ? join_data(node.origin, node.link_target) : node.origin;
-    node.number = as<std::uint64_t>(TRY(node.system.store_new(record, data)));
+    node.take_number(as<std::uint64_t>(TRY(node.system.store_new(record, data))));
     if (source) copy_content(node, *source);
     if (node.origin_directory) hide_image(node.origin);
     node.origin_directory.reset();
@@ -65,16 +65,16 @@ long adopt_one(inode& node) {
 void restore(const protocol::restore_inode& record, std::string_view data) {
     file_system& disk = root_entry()->node->system;
     const bool has_origin = S_ISDIR(record.attributes.mode) && !data.empty();
-    const inode_pointer node = has_origin
-                                   ? disk.make_image(std::string(data), record.attributes)
-                                   : disk.make_inode(as<long>(record.inode), record.attributes);
-    node->number = record.inode;
+    const inode_pointer node =
+        has_origin ? disk.make_image(std::string(data), record.attributes)
+                   : std::make_shared<inode>(disk, record.attributes, serial_of_own(record.inode));
     if (node->is_link()) node->link_target = data;
     if (node->is_regular()) {
         node->size = as<long>(record.size);
         node->pages.add(0, node->size);
         node->has_unknown_holes = node->size > 0;
     }
+    node->take_number(record.inode);
     restored->inodes[record.inode] = node.get();
     if (!node->is_directory()) {
         restored->unnamed[record.inode] = node;

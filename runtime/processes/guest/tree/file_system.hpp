@@ -61,6 +61,8 @@ class file_system {
     const storage kind;
     const long type;  ///< as from statfs()
     const dev_t device;
+    long used_bytes = 0;   ///< by its own inodes
+    long used_inodes = 0;  ///< its own ones
 
    private:
     long last_number_ = 0;
@@ -68,6 +70,11 @@ class file_system {
 
 /// The inode number of an image. It depends only on the path.
 ino_t serial_of(std::string_view path);
+/// That of a file that was created with this number. The root of ext4 has the inode number 2.
+inline ino_t serial_of_own(std::uint64_t number) { return number + 1; }
+
+/// Returns a real descriptor of a file with these bytes, for file_system::open_image().
+long open_bytes(std::string_view);
 
 /// A file system whose images are the files of the real machine.
 std::unique_ptr<file_system> make_overlay(file_system::storage, long type);

@@ -1,7 +1,5 @@
 // The file systems whose files a function computes, such as /proc.
 
-#include <linux/magic.h>
-
 #include "mounts.hpp"
 #include "open_file.hpp"
 
@@ -42,18 +40,14 @@ class generated_file_system final : public file_system {
         : file_system(storage::computed, type_number), generator_(generator) {}
 
     result<inode_pointer> find(const std::string& path) override {
-        // The files of the kernel report no size, but one that covers an ordinary file does.
-        const bool has_size =
-            type != PROC_SUPER_MAGIC && type != SYSFS_MAGIC && type != CGROUP2_SUPER_MAGIC;
-        generated_file file = TRY(generator_(path, has_size));
+        // As on Linux, these files report no size.
+        generated_file file = TRY(generator_(path, false));
         inode_pointer image = make_image(path, image_attributes(file.mode));
         image->attributes.user = file.user;
         if (file.user == 0) image->attributes.group = 0;
         if (image->is_link()) {
             image->link_target = std::move(file.text);
             image->link_object = file.target;
-        } else if (has_size) {
-            image->size = std::ssize(file.text);
         }
         return image;
     }

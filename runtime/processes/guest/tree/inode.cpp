@@ -12,7 +12,17 @@ namespace partita::guest {
 inode::~inode() {
     tree::end_watches(*this);
     tree::drop_content(*this);
+    if (is_own()) --system.used_inodes;
     if (is_on_disk()) send(protocol::release_inode{number});
+}
+
+void inode::take_number(std::uint64_t own_number) {
+    // After a boot, the holes of a file are unknown until its content is loaded. The disk is in
+    // real memory, so a file of this size is mostly holes, and counts only from then on.
+    constexpr long sparse_bytes_min = 1L << 30;
+    number = own_number;
+    ++system.used_inodes;
+    if (!has_unknown_holes || size < sparse_bytes_min) pages.count_in(system.used_bytes);
 }
 
 bool inode::is_on_disk() const { return is_own() && system.is_durable(); }
@@ -44,7 +54,8 @@ protocol::inode_attributes image_attributes(unsigned mode) {
             .group = machine().group,
             .access_time = image_time,
             .modify_time = image_time,
-            .change_time = image_time};
+            .change_time = image_time,
+            .birth_time = image_time};
 }
 
 struct stat status_of(inode& node) {
@@ -69,7 +80,7 @@ struct stat status_of(inode& node) {
 }
 
 bool is_owner(const inode& node) {
-    return is_privileged() || caller().user.files == node.attributes.user;
+    return caller().can(CAP_FOWNER) || caller().user.files == node.attributes.user;
 }
 
 long check_access(const inode& node, int wanted) {
@@ -79,10 +90,10 @@ long check_access(const inode& node, int wanted) {
     unsigned mode = node.attributes.mode;
     const bool is_constant = !node.system.accepts_changes() && !has(mode, S_IWUSR);
     if (has(wanted, W_OK) && node.is_regular() && is_constant) return -EACCES;
-    if (user.user.files == 0) {
-        const bool can_execute = node.is_directory() || has(mode, S_IXUSR | S_IXGRP | S_IXOTH);
-        return has(wanted, X_OK) && !can_execute ? -EACCES : 0;
-    }
+    const bool can_execute = node.is_directory() || has(mode, S_IXUSR | S_IXGRP | S_IXOTH);
+    if (user.can(CAP_DAC_OVERRIDE)) return has(wanted, X_OK) && !can_execute ? -EACCES : 0;
+    if (user.can(CAP_DAC_READ_SEARCH) && !has(wanted, node.is_directory() ? W_OK : W_OK | X_OK))
+        return 0;
     if (user.user.files == node.attributes.user) {
         mode >>= owner_shift;
     } else if (user.is_in_group(node.attributes.group)) {

@@ -53,6 +53,8 @@ class inode : public std::enable_shared_from_this<inode> {
     [[nodiscard]] bool is_own() const { return number != 0; }
     /// Whether the simulator's disk has it.
     [[nodiscard]] bool is_on_disk() const;
+    /// Makes it an own inode of its file system, whose space it then uses.
+    void take_number(std::uint64_t);
 
     tree::file_system& system;
     protocol::inode_attributes attributes;
@@ -110,8 +112,7 @@ protocol::inode_attributes image_attributes(unsigned mode);
 struct stat status_of(inode&);
 
 inline const credentials& caller() { return this_process().credentials; }
-inline bool is_privileged() { return caller().user.files == 0; }
-/// Whether the caller owns the file or is root.
+/// Whether the caller owns the file or may act as its owner.
 bool is_owner(const inode&);
 /// `wanted` has bits of R_OK, W_OK and X_OK. Fails with -EACCES.
 long check_access(const inode&, int wanted);

@@ -79,9 +79,9 @@ inode_pointer file_system::make_image(const std::string& path,
 }
 
 inode_pointer file_system::make_inode(long number, const protocol::inode_attributes& attributes) {
-    // The root of ext4 has the inode number 2.
-    auto node = std::make_shared<inode>(*this, attributes, as<ino_t>(number + 1));
-    node->number = as<std::uint64_t>(number);
+    auto node =
+        std::make_shared<inode>(*this, attributes, serial_of_own(as<std::uint64_t>(number)));
+    node->take_number(as<std::uint64_t>(number));
     return node;
 }
 
@@ -106,7 +106,7 @@ const entry_pointer& root_entry() {
     // It is created at its first use, when the user of the jobs is known.
     root = std::make_shared<directory_entry>();
     root->node = mounts->systems["/"]->make_image("/", image_attributes(S_IFDIR | 0755));
-    root->node->number = protocol::root_inode;
+    root->node->take_number(protocol::root_inode);
     root->node->links = 1;
     return root;
 }
@@ -173,9 +173,16 @@ struct statfs status_of(const file_system& system) {
     status.f_bsize = status.f_frsize = page_bytes;
     status.f_blocks = as<fsblkcnt_t>(bytes / page_bytes);
     status.f_files = as<fsfilcnt_t>(bytes / bytes_per_inode);
-    // The disk is full only when a fault says so. It always reports that an eighth is used.
-    status.f_bfree = status.f_bavail = status.f_blocks - status.f_blocks / 8;
-    status.f_ffree = status.f_files - status.f_files / 8;
+    // The files of the real machine count as an eighth, regardless of their size.
+    const auto remaining = [](unsigned long total, long used) {
+        constexpr unsigned long images_divisor = 8;
+        const unsigned long usable = total - total / images_divisor;
+        return usable - std::min(usable, as<unsigned long>(used));
+    };
+    const bool is_full = system.store(protocol::check_space{}) == -ENOSPC;
+    status.f_bfree = status.f_bavail =
+        is_full ? 0 : remaining(status.f_blocks, system.used_bytes / page_bytes);
+    status.f_ffree = remaining(status.f_files, system.used_inodes);
     status.f_fsid.__val[0] = as<int>(system.device);
     status.f_namelen = NAME_MAX;
     status.f_flags = has_valid_flags | ST_RELATIME;

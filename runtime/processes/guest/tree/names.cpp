@@ -45,7 +45,8 @@ protocol::inode_attributes callers_attributes(unsigned mode) {
             .group = caller().group.files,
             .access_time = time,
             .modify_time = time,
-            .change_time = time};
+            .change_time = time,
+            .birth_time = time};
 }
 
 result<inode_pointer> create_inode(inode& directory, std::string_view name, const new_file& file) {
@@ -57,7 +58,7 @@ result<inode_pointer> create_inode(inode& directory, std::string_view name, cons
         attributes.group = directory.attributes.group;
         if (S_ISDIR(file.mode)) {
             attributes.mode |= S_ISGID;
-        } else if (has(file.mode, S_IXGRP) && !is_privileged() &&
+        } else if (has(file.mode, S_IXGRP) && !caller().can(CAP_FSETID) &&
                    !caller().is_in_group(attributes.group)) {
             attributes.mode &= ~unsigned{S_ISGID};
         }
@@ -142,7 +143,7 @@ void move_entry(const entry_pointer& entry, const location& target, long time) {
 
 result<entry_pointer> create_file(const location& place, const new_file& file) {
     TRY(check_new_name(place, S_ISDIR(file.mode)));
-    if ((S_ISCHR(file.mode) || S_ISBLK(file.mode)) && !is_privileged()) return -EPERM;
+    if ((S_ISCHR(file.mode) || S_ISBLK(file.mode)) && !caller().can(CAP_MKNOD)) return -EPERM;
     inode& directory = *place.directory->node;
     entry_pointer entry =
         add_entry(place.directory, place.name, TRY(create_inode(directory, place.name, file)));

@@ -93,11 +93,15 @@ long open_file::write(io_buffer& buffer) {
 }
 
 long open_file::control(unsigned request, long argument) {
+    constexpr int generation_shift = 32;
     const user<int> answer{argument};
     if (request == FIONREAD && node().is_regular())
         return answer.write(as<int>(node().size - position));
     if (request == FIGETBSZ) return answer.write(page_bytes);
     if (request == FS_IOC_GETFLAGS && node().system.is_durable()) return answer.write(FS_EXTENT_FL);
+    // The generation tells files with one inode number apart. Here no number is used twice.
+    if (request == FS_IOC_GETVERSION && node().system.is_durable())
+        return answer.write(as<int>(hash_name({}, node().serial) >> generation_shift));
     return -ENOTTY;
 }
 

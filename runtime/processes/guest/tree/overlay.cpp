@@ -5,6 +5,7 @@
 
 #include <protocol/machine_records.hpp>
 
+#include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
 #include "content.hpp"
@@ -15,6 +16,8 @@ namespace {
 
 /// The default corpus appears while a search runs.
 constexpr std::string_view corpus_prefix = "partita.db";
+
+constinit shared_state<std::map<std::string, file_substitute>> substitutes;
 
 /// Other programs of the machine create files in these directories all the time.
 bool is_scratch_directory(std::string_view path) {
@@ -57,7 +60,7 @@ protocol::inode_attributes attributes_of(const struct stat& status) {
     // Python and others compare the time of a source with the one recorded in its cache.
     if (S_ISREG(status.st_mode)) {
         attributes.access_time = attributes.modify_time = attributes.change_time =
-            status.st_mtim.tv_sec * second + status.st_mtim.tv_nsec;
+            attributes.birth_time = status.st_mtim.tv_sec * second + status.st_mtim.tv_nsec;
     }
     return attributes;
 }
@@ -67,6 +70,8 @@ class overlay final : public file_system {
     using file_system::file_system;
 
     result<inode_pointer> find(const std::string& path) override {
+        if (const auto it = substitutes->find(path); it != substitutes->end())
+            return substituted_image(path, it->second);
         const std::string original = real_path(path);
         if (is_link_to_home(path, original)) {
             inode_pointer link = make_image(path, image_attributes(S_IFLNK | ACCESSPERMS));
@@ -105,6 +110,11 @@ class overlay final : public file_system {
         const std::string original = real_path(path);
         const std::optional<std::string> next = name_towards_home(path);
         if (next) entries.push_back({*next, DT_DIR});
+        for (const auto& [file, substitute] : *substitutes) {
+            const std::size_t slash = file.rfind('/');
+            if (file.compare(0, slash, path) == 0)
+                entries.push_back({file.substr(slash + 1), DT_REG});
+        }
         if (is_scratch_directory(original) && path != protocol::working_directory) return entries;
         const long opened = real(SYS_open, original.c_str(), O_DIRECTORY | O_NOFOLLOW);
         if (opened == -ENOENT) return entries;
@@ -120,12 +130,27 @@ class overlay final : public file_system {
         return entries;
     }
 
+    long open_image(const inode& image) override {
+        const auto it = substitutes->find(image.origin);
+        return it == substitutes->end() ? file_system::open_image(image)
+                                        : open_bytes(it->second.text());
+    }
+
    private:
+    inode_pointer substituted_image(const std::string& path, const file_substitute& substitute) {
+        inode_pointer image = make_image(path, image_attributes(S_IFREG | substitute.permissions));
+        image->attributes.user = image->attributes.group = 0;
+        image->size = std::ssize(substitute.text());
+        image->pages.add(0, image->size);
+        return image;
+    }
+
     void add_listed(const std::string& directory, const dirent64& entry,
                     std::vector<listed_entry>& entries) {
         const std::string_view name(entry.d_name);
         if (name == "." || name == ".." || name.starts_with(corpus_prefix)) return;
         const std::string path = join_path(directory, name);
+        if (substitutes->contains(path)) return;
         auto file_type = as<unsigned>(DTTOIF(entry.d_type));
         const std::string original = real_path(path);
         if (entry.d_type == DT_UNKNOWN || is_link_to_home(path, original)) {
@@ -146,6 +171,12 @@ long file_system::open_image(const inode& image) {
     return real(SYS_open, original.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
 }
 
+long open_bytes(std::string_view bytes) {
+    const long file = TRY(real(SYS_memfd_create, "partita-image", 0));
+    real(SYS_write, file, bytes.data(), bytes.size());
+    return file;
+}
+
 std::unique_ptr<file_system> make_overlay(file_system::storage kind, long type) {
     return std::make_unique<overlay>(kind, type);
 }
@@ -153,6 +184,10 @@ std::unique_ptr<file_system> make_overlay(file_system::storage kind, long type) 
 }  // namespace partita::guest::tree
 
 namespace partita::guest {
+
+void substitute_file(std::string path, file_substitute substitute) {
+    tree::substitutes->insert_or_assign(std::move(path), substitute);
+}
 
 std::string read_machine_file(const char* path) {
     std::string text;

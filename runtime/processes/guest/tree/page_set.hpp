@@ -10,6 +10,18 @@ namespace partita::guest::tree {
 /// The pages of a file that are not holes. All arguments and results are in bytes.
 class page_set {
    public:
+    page_set() = default;
+    page_set(const page_set&) = delete;
+    page_set& operator=(const page_set&) = delete;
+    ~page_set() { count(-bytes_); }
+
+    /// From the first call on, bytes() is a part of the total, which must outlive this.
+    void count_in(long& total) {
+        if (total_ != nullptr) return;
+        total_ = &total;
+        total += bytes_;
+    }
+
     /// Adds the pages that the range touches.
     void add(long start, long end) {
         if (start >= end) return;
@@ -21,7 +33,7 @@ class page_set {
         for (; it != runs_.end() && it->first <= end; it = runs_.erase(it)) {
             start = std::min(start, it->first);
             end = std::max(end, it->second);
-            bytes_ -= it->second - it->first;
+            count(it->first - it->second);
         }
         insert(start, end);
     }
@@ -35,7 +47,7 @@ class page_set {
         while (it != runs_.end() && it->first < end) {
             const auto [first, last] = *it;
             it = runs_.erase(it);
-            bytes_ -= last - first;
+            count(first - last);
             if (first < start) insert(first, start);
             if (last > end) insert(end, last);
         }
@@ -60,11 +72,16 @@ class page_set {
     }
     void insert(long start, long end) {
         runs_.emplace(start, end);
-        bytes_ += end - start;
+        count(end - start);
+    }
+    void count(long change) {
+        bytes_ += change;
+        if (total_ != nullptr) *total_ += change;
     }
 
     std::map<long, long> runs_;  // from start to end; no two touch
     long bytes_ = 0;
+    long* total_ = nullptr;
 };
 
 }  // namespace partita::guest::tree

@@ -162,12 +162,7 @@ class report_file_system final : public file_system {
         return std::make_shared<open_message_file>(entry, flags);
     }
 
-    long open_image(const inode& image) override {
-        const long file = TRY(real(SYS_memfd_create, "partita-image", 0));
-        const std::string_view bytes = content_of(image.origin);
-        real(SYS_write, file, bytes.data(), bytes.size());
-        return file;
-    }
+    long open_image(const inode& image) override { return open_bytes(content_of(image.origin)); }
 };
 
 }  // namespace

@@ -44,7 +44,8 @@ Target attributes_as(const Source& source) {
             .device = source.device,
             .access_time = source.access_time,
             .modify_time = source.modify_time,
-            .change_time = source.change_time};
+            .change_time = source.change_time,
+            .birth_time = source.birth_time};
 }
 
 /// The parts before and after a null byte. The second is empty if there is none.
@@ -189,6 +190,12 @@ std::optional<cut_write> program_disk::apply(const protocol::record& record, job
                                              const record_sink& sink) {
     if (record.is<protocol::load_file>()) {
         load(record.as<protocol::load_file>().inode, sink);
+        return std::nullopt;
+    }
+    if (record.is<protocol::check_space>()) {
+        std::string reply;
+        protocol::append_record(reply, protocol::reply{submit(volume_request::check_space{})});
+        sink(reply);
         return std::nullopt;
     }
     if (const auto notification = disk_notification_of(record)) {
