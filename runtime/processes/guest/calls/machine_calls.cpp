@@ -128,6 +128,11 @@ long control_process(int option, long value, unsigned long third, unsigned long 
         case PR_GET_NO_NEW_PRIVS:
             if (value != 0 || (third | fourth | fifth) != 0) return -EINVAL;
             return self.has_no_new_privileges;
+        case PR_SET_THP_DISABLE:
+        case PR_GET_THP_DISABLE:
+            if ((third | fourth | fifth) != 0 || (option == PR_GET_THP_DISABLE && value != 0))
+                return -EINVAL;
+            return control_setting(option, value);
         case PR_CAP_AMBIENT:
         case PR_CAPBSET_READ:
         case PR_CAPBSET_DROP:

@@ -43,13 +43,14 @@ void hide_hardware_entropy(long address, long size, int protection) {
     real(SYS_mprotect, address, size, protection);
 }
 
-long map_anonymous(map_request request) {
+long map_anonymous(map_request request, bool may_write = true) {
     request.offset = 0;
     if (has(request.flags, MAP_SHARED)) {
         end_start();
         request.source = std::make_shared<mapping_source>(
             mapping_source{.name = "/dev/zero (deleted)",
                            .object = new_memory_object(),
+                           .may_write = may_write,
                            .content = real_file::in_memory(request.bytes)});
     }
     return own_memory().map(request);
@@ -59,7 +60,7 @@ long map_description(map_request request, description& target) {
     if (target.kind != description::category::file) return -ENODEV;
     const bool is_shared = has(request.flags, MAP_SHARED);
     const auto file = TRY(map_file(target, is_shared, has(request.protection, PROT_WRITE)));
-    if (!file->content) return map_anonymous(request);
+    if (!file->content) return map_anonymous(request, file->may_write);
     const auto source =
         std::make_shared<mapping_source>(mapping_source{.name = file->path,
                                                         .inode = file->status.st_ino,

@@ -145,6 +145,7 @@ long send_with_header(socket& target, user<msghdr> pointer, int flags, bool is_s
 long receive_with_header(socket& target, user<msghdr> pointer, int flags, bool is_single) {
     const msghdr header = TRY(pointer.read());
     io_buffer buffer = TRY(buffer_of_header(header));
+    if (header.msg_name != nullptr && as<int>(header.msg_namelen) < 0) return -EINVAL;
     socket_message message{.flags = flags, .result_flags = flags & MSG_CMSG_CLOEXEC};
     const long count = TRY(receive_on(target, buffer, message, is_single));
     const auto field = [&](std::size_t offset) { return pointer.address + as<long>(offset); };

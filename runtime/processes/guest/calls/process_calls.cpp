@@ -63,6 +63,12 @@ thread& copy_thread(const thread& parent, process& owner) {
     child.nice = parent.nice;
     child.policy = parent.policy;
     child.priority = parent.priority;
+    if (has(parent.policy, SCHED_RESET_ON_FORK)) {
+        // Only real-time policies have a priority.
+        child.policy = parent.priority != 0 ? SCHED_OTHER : parent.policy & ~SCHED_RESET_ON_FORK;
+        child.priority = 0;
+        child.nice = std::max(parent.nice, 0);
+    }
     child.io_priority = parent.io_priority;
     child.affinity = parent.affinity;
     child.mask = parent.mask;
@@ -242,6 +248,7 @@ constexpr int common_wait_options =
 
 long wait_for_child(int wanted, user<int> status, int options, user<rusage> usage) {
     if (has(options, ~common_wait_options)) return -EINVAL;
+    if (wanted == INT_MIN) return -ESRCH;  // it has no negation
     const child_change change = TRY(wait_for_change(wanted, options | WEXITED));
     if (change.details.si_pid == 0) return 0;
     TRY(status.write_if_set(change.status));
@@ -255,11 +262,18 @@ long wait_with_details(int kind, int id, user<siginfo_t> details, int options, u
         !has(options, WEXITED | WSTOPPED | WCONTINUED) || kind < P_ALL || kind > by_descriptor ||
         (kind != P_ALL && id < (kind == P_PID ? 1 : 0)))
         return -EINVAL;
-    if (kind == by_descriptor) id = TRY(description_of<process_file>(id, -EBADF))->id;
+    bool fails_at_once = false;
+    if (kind == by_descriptor) {
+        const process_file& file = *TRY(description_of<process_file>(id, -EBADF));
+        id = file.id;
+        fails_at_once = has(file.flags, O_NONBLOCK) && !has(options, WNOHANG);
+    }
+    if (fails_at_once) options |= WNOHANG;
     const child_change change = TRY(wait_for_change(kind == P_ALL    ? -1
                                                     : kind == P_PGID ? -id
                                                                      : id,
                                                     options));
+    if (fails_at_once && change.details.si_pid == 0) return -EAGAIN;
     TRY(usage.write_if_set(change.usage));
     return details.write_if_set(change.details);
 }

@@ -28,6 +28,14 @@ result<thread*> thread_named(int id) {
     return target;
 }
 
+/// Fails unless the caller may change how the thread is scheduled.
+long check_scheduling_owner(const thread& target) {
+    const credentials& own = this_process().credentials;
+    const identity ids = target.owner != nullptr ? target.owner->credentials.user : identity{};
+    const bool is_own = own.user.effective == ids.real || own.user.effective == ids.effective;
+    return is_own || own.can(CAP_SYS_NICE) ? 0 : -EPERM;
+}
+
 bool is_real_time(int policy) { return policy == SCHED_FIFO || policy == SCHED_RR; }
 
 long priority_bound(int policy, int real_time_bound) {
@@ -44,6 +52,7 @@ long set_policy(int id, int policy, user<int> parameter) {
         priority > TRY(priority_bound(plain_policy, real_time_priority_max)))
         return -EINVAL;
     if (is_real_time(plain_policy) && !this_process().credentials.can(CAP_SYS_NICE)) return -EPERM;
+    TRY(check_scheduling_owner(target));
     target.policy = policy;
     target.priority = priority;
     return 0;
@@ -51,6 +60,7 @@ long set_policy(int id, int policy, user<int> parameter) {
 
 /// The threads that getpriority and setpriority select.
 result<std::vector<thread*>> threads_selected(int which, int id) {
+    if (which == PRIO_PROCESS && id < 0) return -ESRCH;
     if (which == PRIO_PROCESS) return std::vector{TRY(thread_named(id))};
     if (which != PRIO_PGRP && which != PRIO_USER) return -EINVAL;
     const auto key_of = [&](const process& it) {
@@ -68,6 +78,7 @@ result<std::vector<thread*>> threads_selected(int which, int id) {
 long set_niceness(int which, int id, int nice) {
     nice = std::clamp(nice, nice_min, nice_max);
     for (thread* const each : TRY(threads_selected(which, id))) {
+        TRY(check_scheduling_owner(*each));
         if (nice < each->nice && !this_process().credentials.can(CAP_SYS_NICE)) return -EACCES;
         each->nice = nice;
     }
@@ -112,6 +123,7 @@ void add_scheduling_calls() {
     on(SYS_sched_setaffinity, [](int id, unsigned size, user<char> processors) -> long {
         if (id < 0) return -ESRCH;
         thread& target = *TRY(thread_named(id));
+        TRY(check_scheduling_owner(target));
         unsigned long mask = 0;
         TRY(copy_from_user(&mask, processors.address, std::min<std::size_t>(size, sizeof mask)));
         if ((mask & processor_mask()) == 0) return -EINVAL;
@@ -135,8 +147,10 @@ void add_scheduling_calls() {
        [](int policy) { return priority_bound(policy, real_time_priority_max); });
     on(SYS_sched_rr_get_interval, [](int id, user<timespec> slice) -> long {
         constexpr long usual_slice = 4 * millisecond;
-        TRY(thread_named(id));
-        return slice.write(to_timespec(usual_slice));
+        constexpr long round_robin_slice = 100 * millisecond;
+        const int policy = TRY(thread_named(id))->policy & ~SCHED_RESET_ON_FORK;
+        if (policy == SCHED_FIFO) return slice.write({});
+        return slice.write(to_timespec(policy == SCHED_RR ? round_robin_slice : usual_slice));
     });
     on(SYS_setpriority, set_niceness);
     on(SYS_getpriority, read_niceness);

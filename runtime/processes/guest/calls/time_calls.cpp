@@ -22,7 +22,7 @@ bool is_coarse_clock(int id) { return id == CLOCK_REALTIME_COARSE || id == CLOCK
 bool has_timers(int id) { return id != CLOCK_MONOTONIC_RAW && !is_coarse_clock(id); }
 
 long sleep_on_clock(int id, int flags, user<timespec> request, user<timespec> rest) {
-    if (!has_timers(id)) return -EOPNOTSUPP;
+    if (!has_timers(id) || id == CLOCK_THREAD_CPUTIME_ID) return -EOPNOTSUPP;
     const program_clock clock = TRY(clock_of(id));
     if (clock.kind == program_clock::source::thread) return -EINVAL;
     if (clock.counts_processor_time()) return missing("a sleep on processor time", -EOPNOTSUPP);

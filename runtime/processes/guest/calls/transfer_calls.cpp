@@ -164,6 +164,12 @@ long send_file(int to, int from, user<long> offset, std::size_t size) {
     }
 }
 
+/// Directories cannot be spliced, nor descriptions without a type of file, such as an eventfd.
+bool can_splice(description& target) {
+    const unsigned type = target.status().st_mode & S_IFMT;
+    return type != 0 && type != S_IFDIR;
+}
+
 long splice_bytes(int from, user<long> from_offset, int to, user<long> to_offset, std::size_t size,
                   unsigned flags) {
     description& source = *TRY(source_of(from));
@@ -173,6 +179,7 @@ long splice_bytes(int from, user<long> from_offset, int to, user<long> to_offset
     if ((input == nullptr && output == nullptr) ||
         (input != nullptr && output != nullptr && input->buffer() == output->buffer()))
         return -EINVAL;
+    if (!can_splice(source) || !can_splice(sink)) return -EINVAL;
     return copy_between(TRY(copy_side::of_descriptor(source, from_offset)),
                         TRY(copy_side::of_descriptor(sink, to_offset)), size,
                         has(flags, SPLICE_F_NONBLOCK));

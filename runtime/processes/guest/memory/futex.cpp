@@ -179,6 +179,8 @@ long futex(user<unsigned> word, int operation, unsigned value, user<timespec> ti
            user<unsigned> other_word, unsigned third_value) {
     if (word.address % long{sizeof(unsigned)} != 0) return -EINVAL;
     const bool is_private = has(operation, FUTEX_PRIVATE_FLAG);
+    // Linux needs the page to tell whether other processes share it.
+    if (!is_private) TRY(word.read());
     const futex_key key = key_of(word, is_private);
     const int count = as<int>(value);
     const int other_count = as<int>(timeout.address);
@@ -197,6 +199,7 @@ long futex(user<unsigned> word, int operation, unsigned value, user<timespec> ti
             if (TRY(word.read()) != third_value) return -EAGAIN;
             [[fallthrough]];
         case FUTEX_REQUEUE:
+            if (!is_private) TRY(other_word.read());
             return requeue(key, key_of(other_word, is_private), count, other_count);
         case FUTEX_WAKE_OP: {
             const bool holds = TRY(change_and_compare(other_word, third_value)) != 0;

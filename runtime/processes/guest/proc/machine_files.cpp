@@ -121,6 +121,8 @@ constexpr listed_file listed_files[] = {
     {"/proc/sys/fs/leases-enable", "0\n"},
     {"/proc/sys/fs/nr_open", "1048576\n"},
     {"/proc/sys/fs/pipe-max-size", "1048576\n"},
+    {"/proc/sys/fs/pipe-user-pages-hard", "0\n"},
+    {"/proc/sys/fs/pipe-user-pages-soft", "0\n"},
     {"/proc/sys/fs/protected_hardlinks", "0\n"},
     {"/proc/sys/fs/protected_symlinks", "0\n"},
     {"/proc/sys/fs/suid_dumpable", "0\n"},

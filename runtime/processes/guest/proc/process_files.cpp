@@ -213,13 +213,12 @@ long write_name(int thread_id, std::string_view text) {
     return 0;
 }
 
-/// As in a container, even root cannot protect a process.
 long write_oom_score(int thread_id, std::string_view text) {
     constexpr int score_max = 1000;
     int score = score_max + 1;
     std::from_chars(text.data(), text.data() + text.size(), score);
     if (score < -score_max || score > score_max) return -EINVAL;
-    if (score < 0) return -EACCES;
+    if (score < 0 && !this_process().credentials.can(CAP_SYS_RESOURCE)) return -EACCES;
     find_thread(thread_id)->owner->oom_score_adjustment = score;
     return 0;
 }
