@@ -88,7 +88,7 @@ struct load_file {
 
 /// The reply is -ENOSPC while a lasting fault keeps the disk full.
 struct check_space {
-    static constexpr record_kind kind = disk_record(30);
+    static constexpr record_kind kind = disk_record(23);
 };
 
 // ---- notifications, without a reply ----
