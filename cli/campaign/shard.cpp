@@ -49,6 +49,11 @@ void record_empty_search(const violation& reason, unit_outcome& result) {
     result.unit.note = "proves nothing: " + reason.kind + ": " + reason.explanation;
 }
 
+void record_reached_bound(const violation& reason, unit_outcome& result) {
+    result.unit.end = unit_end::cut_short;
+    result.unit.note = "a trial is inconclusive: " + reason.kind + ": " + reason.explanation;
+}
+
 /// Returns the command of a line with `added` in place of the named flags and their values.
 std::string command_of(const campaign_line& line, const std::vector<std::string>& flags,
                        const std::vector<std::string>& added) {
@@ -117,6 +122,9 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
         (summary.outcome.inconclusive == summary.outcome.trials ||
          (!app.bounds_are_findings && fault_count(undecided->first) == 0)))
         record_empty_search(*undecided->second.violation, result);
+    else if (!summary.outcome.found && undecided && undecided->second.violation &&
+             app.bounds_are_findings && undecided->second.violation->property == "bounds")
+        record_reached_bound(*undecided->second.violation, result);
     record_nondeterminism(leak_in(app, summary, isolation), result);
     return result;
 }

@@ -116,10 +116,10 @@ PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part
                         interrupted, jobs, seconds, trials_per_second, nondeterminism,
                         not_controlled, first_inconclusive, defect)
 
-std::string text_of(const application& app, const search_result& result,
-                    const certificate_frame& frame, const findings& store) {
+std::string text_of(const search_result& result, const certificate_frame& frame,
+                    const findings& store) {
     std::string text = headline(result.found, frame);
-    if (const auto& first = result.found.first_inconclusive; first && !app.bounds_are_findings)
+    if (const auto& first = result.found.first_inconclusive)
         text += format_first_inconclusive(first);
     if (!result.minimal.empty())
         text += "minimal counterexamples:\n" + store.format(result.minimal.size()) +
@@ -279,7 +279,7 @@ int exhaust(const session& invocation, exhaust_arguments args) {
         print(target.note + in_words(*result.defect) +
               (earlier.empty() ? "" : "counterexamples until then:\n" + earlier));
     } else {
-        print(target.note + text_of(target.app, result, frame, store) +
+        print(target.note + text_of(result, frame, store) +
               format_uncontrolled(target.app, target.base) + model_line(target, result, args) +
               closing_line(invocation, target, result, store));
     }

@@ -62,6 +62,7 @@ class random_search {
                   const progress_function& progress)
         : bounds_are_findings_(application.bounds_are_findings),
           reports_effort_(detail::system_of(application).wording.shows_effort),
+          has_time_limit_(detail::system_of(application).budgets.search_time.has_value()),
           reference_(reference),
           plan_(plan),
           options_(options),
@@ -222,9 +223,19 @@ class random_search {
         // If the set-up or the clients of the undisturbed trial fail, so will all others.
         is_over_ = outcome_.trials == 1 && (is_inconclusive_by(setup_property, report) ||
                                             is_inconclusive_by(workload_property, report));
-        if (report.verdict == verdict::violated ||
-            (bounds_are_findings_ && is_inconclusive_by("bounds", report)))
-            take_failure(trial, report);
+        if (is_futile()) {
+            is_over_ = true;
+            outcome_.left_out.emplace_back("further trials, because none had a verdict");
+        }
+        if (report.verdict == verdict::violated) take_failure(trial, report);
+    }
+
+    /// If an application always loops, each trial runs to the bound of events. Without a limit of
+    /// time, the search would take hours.
+    [[nodiscard]] bool is_futile() const {
+        constexpr std::uint64_t work_max = 32'000'000;
+        return !has_time_limit_ && outcome_.work >= work_max &&
+               outcome_.inconclusive + outcome_.abandoned == outcome_.trials;
     }
 
     [[nodiscard]] bool is_other_world(const schedule& input) const {
@@ -290,6 +301,7 @@ class random_search {
 
     bool bounds_are_findings_;
     bool reports_effort_;
+    bool has_time_limit_;
     bool is_over_ = false;
     bool has_dropped_survey_ = false;
     const application_reference& reference_;

@@ -386,7 +386,8 @@ struct application {
     std::function<void(live_trial&, const settings&)> prologue;
     /// The default faults of a search. Null: the usual ones.
     std::function<declared_faults(const settings&)> usual_faults;
-    /// Whether a random search ends at a trial that reaches a bound. If not, it counts the trial.
+    /// Whether a trial that reaches a bound suggests a defect, such as a livelock. One such trial
+    /// then leaves a campaign incomplete. A search counts it and goes on in either case.
     bool bounds_are_findings = true;
     /// Other names of nodes, which schedules accept and reports use: `n1` to `db`.
     std::map<std::string, std::string, std::less<>> host_names;
