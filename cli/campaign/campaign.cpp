@@ -8,6 +8,7 @@
 #include <cli/campaign/working_directory.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/input_files.hpp>
+#include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/searches/sensitivity.hpp>
 #include <partita/schedules/codec.hpp>
@@ -154,13 +155,20 @@ class system_identities {
     std::map<std::string, std::string> identities_;  // by application and parameters
 };
 
+/// Shards that have resolved `today` differently do not belong to one campaign.
+std::string date_of(const schedule& base) {
+    const auto date = base.application.parameters.find(date_input);
+    return date == base.application.parameters.end() ? "" : date->second;
+}
+
 /// Returns the external input that the line depends on.
 std::string external_input(const session& invocation, const campaign_line& line,
                            system_identities& systems) {
     if (const auto* const search = std::get_if<exhaustive_search>(&line.search))
         return to_json(search->target.base) + systems.of(search->target.app, search->target.base);
     if (const auto* const search = std::get_if<random_search>(&line.search))
-        return (search->target.has_schedule ? to_json(search->target.base) : "") +
+        return (search->target.has_schedule ? to_json(search->target.base)
+                                            : date_of(search->target.base)) +
                systems.of(search->target.app, search->target.base);
     std::string all;
     for (stored_schedule each : std::get<regression_search>(line.search).schedules) {

@@ -56,7 +56,8 @@ generates this page from the table that the simulator uses.
 | refused | fails with the error in the note |
 
 A trial that fails after a program has used the missing part of a row marked **gap** is
-inconclusive. So is one that fails after a call that is not listed. No other row changes a verdict.
+inconclusive, unless the undisturbed trial does the same and holds. A call that is not listed is a
+gap too. No other row changes a verdict.
 )";
 
 std::string table_row(const call_support& row) {

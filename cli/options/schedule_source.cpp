@@ -209,6 +209,7 @@ result<void> resolve(const session& invocation, stored_schedule& read,
     if (!app) return tl::unexpected(app.error());
     read.app = *app;
     read.schedule = with_node_ids(read.app->host_names, std::move(read.schedule));
+    fix_date(*read.app, read.schedule);
     if (read.story) {
         read.story->note_formats = read.app->told;
         read.story->host_names = read.app->host_names;

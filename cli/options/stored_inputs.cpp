@@ -159,6 +159,17 @@ void restore_surroundings(const application& app, const counterexample& finding,
     if (settings_of(app, restored.application)) input = std::move(restored);
 }
 
+void fix_date(const application& app, schedule& input) {
+    const auto definition = std::ranges::find(app.parameters, date_input, &parameter::name);
+    if (definition == app.parameters.end()) return;
+    auto& parameters = input.application.parameters;
+    if ((parameters.contains(date_input) ? parameters[date_input] : definition->usual) != "today")
+        return;
+    const auto present = surroundings_for(app, input);
+    if (const auto date = present.find(date_input); date != present.end())
+        parameters[date_input] = date->second;
+}
+
 bool has_same_files(const application& app, const counterexample& finding) {
     return finding.inputs.contains(files_input) && changed_file(app, finding).empty() &&
            (!app.file || stored_input(finding, app.file_parameter.c_str()) == app.file->text);

@@ -31,6 +31,12 @@ void add_program_inputs(const application&, counterexample&);
 /// Gives the schedule the stored search path, unless this machine lacks one of its directories.
 void restore_surroundings(const application&, const counterexample&, schedule&);
 
+/// The parameter of programs whose value may be `today`.
+inline constexpr const char* date_input = "start-date";
+/// Replaces `today` with its date, also where it is the default. Workers, twins and stored
+/// counterexamples then get the date from the schedule, and not from their own clocks.
+void fix_date(const application&, schedule&);
+
 /// Whether the counterexample lists the files that its trial has read, and none has changed.
 [[nodiscard]] bool has_same_files(const application&, const counterexample&);
 

@@ -12,6 +12,7 @@
 #include <cli/options/files.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/site_check.hpp>
+#include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 
@@ -214,6 +215,7 @@ subject subject_of(const session& invocation, const trial_options& options) {
     value_or_throw(check_schedule(target.app, target.base));
     value_or_throw(options.lines.empty() ? check_nodes(target.app, target.base)
                                          : check_input(target.app, target.base));
+    fix_date(target.app, target.base);
     target.has_schedule = read || !options.lines.empty();
     target.has_usual_workload =
         !target.replaces_workload && (!read || read->schedule.steps.empty());

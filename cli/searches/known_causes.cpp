@@ -27,9 +27,9 @@ bool is_about(const application& app, const counterexample& entry, const fs::pat
 
 /// Searches vary some parameters, and others only change what is printed.
 bool has_parameters_of(const subject& target, const counterexample& entry) {
-    constexpr std::array<std::string_view, 8> incidental{
+    constexpr std::array<std::string_view, 9> incidental{
         processors_parameter, start_parameter, "loop-sites", "logs", "limits", "calls",
-        "search-path",        "first-command"};
+        "search-path",        "first-command", "start-date"};
     const auto stored = settings_of(target.app, entry.schedule.application);
     const settings current = target.config();
     const auto is_equal = [&](const parameter& it) {

@@ -132,7 +132,9 @@ void fault_sites::decide(const site& point, const passing& context, site_place h
 }
 
 void fault_sites::extend_faults(duration time) {
-    if (time > duration{0})
+    if (time <= duration{0}) return;
+    injector_.add_time(time);
+    if (environment_.has_programs)
         injector_.last_fault_ = std::max(injector_.last_fault_, later(environment_.now(), time));
 }
 
@@ -269,7 +271,7 @@ disposition fault_sites::at_message(node_id here, direction way, const envelope&
             combine(sum, hold_for_pause(stall_time, way, environment_.has_programs));
     }
     // A delayed packet blocks its link, so the fault lasts until it arrives.
-    if (environment_.has_programs && !sum.dropped) extend_faults(sum.delay);
+    if (!sum.dropped) extend_faults(sum.delay);
     return sum;
 }
 
@@ -393,7 +395,7 @@ void fault_sites::at_disk(node_id here, disk_operation& operation) {
     if (is_space_probe(operation)) return;
     if (operation.unsynced ? asked_sites_.unsynced : asked_sites_.disks)
         choose_at_disk(here, operation);
-    if (environment_.has_programs) extend_faults(operation.delay);
+    extend_faults(operation.delay);
     if (!operation.awaited || operation.unsynced) return;
     const duration stall_time = nodes_.stalled_for(here);
     const duration time = std::max(operation.delay, stall_time);

@@ -89,6 +89,7 @@ envelope_ptr message_waits::take_next(node_id node) {
             environment_.events->record(
                 {event_kind::fault, environment_.now(), node, {}, nullptr, {}, text});
         }
+        last_release_ = environment_.now();
         overtake(each);
         envelope_ptr message = std::move(each.message);
         waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(index));

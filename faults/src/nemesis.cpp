@@ -91,6 +91,7 @@ bool nemesis::when_quiet() {
 bool nemesis::restart_oldest() {
     if (!nodes_.any_returns_when_quiet()) return false;
     last_fault_ = std::max(last_fault_, environment_.now());
+    add_time(duration{0});
     nodes_.restart_oldest();
     return true;
 }
@@ -206,10 +207,20 @@ void nemesis::schedule_end(duration time, const read_fault& fault) {
     // Faults of whole nodes, and those that a recording supplies, are not in the list.
     if (read_fault* const entry = active_.newest_if(fault.words))
         entry->until = later(environment_.now(), time);
+    add_time(time);
     environment_.after(time, [this, ending = fault.ending()] { apply(ending); });
 }
 
+void nemesis::add_time(duration time) {
+    added_until_ = std::max(added_until_, later(environment_.now(), time));
+}
+
+time_point nemesis::end_of_added_time() const {
+    return std::max({added_until_, restart_time_, waits_.last_release()});
+}
+
 void nemesis::resume_after(node_id id, duration time) {
+    add_time(time);
     environment_.after(time, [this, id] { apply(end_of(fault_kind::pause, id)); });
 }
 

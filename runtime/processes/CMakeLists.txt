@@ -1,6 +1,7 @@
 partita_add_library(
     processes COLD PUBLIC partita::actors
-    PRIVATE Zydis::Zydis PkgConfig::libdw PkgConfig::libnghttp2 Library::http_parser)
+    PRIVATE Zydis::Zydis PkgConfig::libdw PkgConfig::libnghttp2 Library::http_parser
+            OpenSSL::Crypto)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     return()  # check_program() reports this
 endif()

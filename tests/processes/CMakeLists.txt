@@ -50,6 +50,7 @@ endforeach()
 partita_add_process_tests(cut_writes)
 partita_add_process_tests(delays)
 partita_add_process_tests(wrapper)
+partita_add_process_tests(doubts)
 
 # The short form of a class that tests/slow.txt lists as long.
 function(partita_add_short_form name class case)

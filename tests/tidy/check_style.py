@@ -99,7 +99,7 @@ THIRD_PARTIES = {
     "pugixml.hpp": ("cli/report/",),
     "boost/asio": ("runtime/sockets/src/",),
     "boost/": ("runtime/",),
-    "openssl/": ("runtime/sockets/src/", "corpus/src/"),
+    "openssl/": ("runtime/sockets/src/", "corpus/src/", "runtime/processes/src/machine/"),
     "ares": ("runtime/discovery/",),
     "nghttp2/": ("runtime/processes/src/requests/",),
     "http_parser.h": ("runtime/processes/src/requests/",),

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <partita/sim/event_groups.hpp>
+#include <partita/trials/gap_rule.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/workers/event_log.hpp>
@@ -123,8 +124,15 @@ std::optional<worker_end> try_once(const application& application, const schedul
     } else if (auto reason = application.excuse
                                  ? application.excuse(result.trace, *result.violation)
                                  : std::nullopt) {
-        result.verdict = verdict::inconclusive;
-        result.violation = std::move(reason);
+        const auto run_reference = [&](const partita::schedule& it) {
+            return run_isolated(application, it, options);
+        };
+        auto failure = reason->property == gaps_property
+                           ? despite_gaps(application, {schedule, result.trace, *result.violation},
+                                          run_reference)
+                           : std::nullopt;
+        if (!failure) result.verdict = verdict::inconclusive;
+        result.violation = failure ? std::move(failure) : std::move(reason);
         result.lost = true;
     }
     return end;

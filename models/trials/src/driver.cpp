@@ -127,6 +127,7 @@ void driver::run() {
     guard([this] { count_occurrences(); });
     if (!output.violation) return;
     if (auto reason = judge.excuse(*schedule_.application, venue_, *output.violation)) {
+        excused = trial_end{output.verdict, std::move(*output.violation)};
         output.verdict = verdict::inconclusive;
         output.violation = std::move(reason);
     }

@@ -35,6 +35,8 @@ class driver final : private live_trial {
     std::string_view command_text;  ///< of the latest command, for its `invoke` event
     /// The driver sets verdict, course and occurrences; the caller sets the rest.
     outcome output;
+    /// The verdict that an excuse has replaced in `output`, if any.
+    std::optional<trial_end> excused;
     bool marks_steps = false;  ///< whether to fill trial_course::step_starts
 
    private:

@@ -167,6 +167,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
     prepared_schedule output;
     output.application = &application;
     output.system = system_of(application);
+    if (application.excuse) output.source = std::make_shared<const schedule>(input);
     output.settings = std::move(*config);
     output.nodes = nodes_of(output.settings);
     output.latency = *parse_latency(output.settings.value("latency"));

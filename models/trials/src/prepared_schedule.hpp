@@ -46,6 +46,8 @@ struct prepared_schedule {
     bool names_requests = false;
     bool after_others = false;    ///< a decision depends on another node; see nemesis_environment
     std::vector<node_id> faulty;  ///< nodes that the schedule itself makes faulty
+    /// What it was prepared from. Null unless the application has an excuse, which may need it.
+    std::shared_ptr<const schedule> source;
 };
 
 [[nodiscard]] result<prepared_schedule> prepare(const application&, const schedule&);

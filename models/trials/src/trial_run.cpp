@@ -6,9 +6,11 @@
 
 #include <partita/faults/cluster_boundary.hpp>
 #include <partita/sim/progress.hpp>
+#include <partita/trials/gap_rule.hpp>
 #include <partita/trials/host_names.hpp>
 
 #include "behaviour.hpp"
+#include "command_bound.hpp"
 #include "driver.hpp"
 #include "gated_chooser.hpp"
 #include "joining.hpp"
@@ -166,6 +168,14 @@ class trial_run final : private venue, private trial_control {
     void drop_cache() const { resources_.cache->content.reset(); }
     [[nodiscard]] const partita::trace& events() const { return world_.trace(); }
     [[nodiscard]] partita::trace take_trace() { return world_.take_trace(); }
+    [[nodiscard]] trial_doubts doubts_about(const violation& problem) const {
+        trial_doubts doubts;
+        if (problem.property == gaps_property) doubts.behind_gap = driver_.excused;
+        for (const auto& source : resources_.warnings) {
+            for (std::string& each : source()) doubts.warnings.insert(std::move(each));
+        }
+        return doubts;
+    }
 
    private:
     /// A command that has begun.
@@ -387,6 +397,7 @@ class trial_run final : private venue, private trial_control {
         begin_step();
         world_.deliver_released();
         if (attachment_ && !attachment_->admits(fault)) return {};
+        last_fault_step_ = world_.now();
         if (acts_at_once(fault)) step_kinds_ |= kind_bit(fault.kind);
         return nemesis_.inject(fault);
     }
@@ -443,16 +454,14 @@ class trial_run final : private venue, private trial_control {
     std::optional<operation> finish(std::size_t handle) override {
         client& caller = *clients_[handle];
         if (caller.responded()) return caller.record;
-        // With heartbeats, a held message must not use up the command's time bound.
-        time_point start = caller.record.invoked;
-        // Nor must one that has waited through the steps, and is released at quiescence.
-        bool had_waits = !nemesis_.waits().empty();
-        while (
-            !world_.run_until([&] { return caller.answer || host_crashed(caller); },
-                              deadline(later(start, schedule_.application->bounds.command_max))) &&
-            !player_ && !world_.end() &&
-            (nemesis_.waits().end_all() || std::exchange(had_waits, false)))
-            start = world_.now();
+        const auto is_over = [&] { return caller.answer || host_crashed(caller); };
+        if (player_) {
+            world_.run_until(is_over, player_->step_end());
+        } else {
+            const duration length = schedule_.application->bounds.command_max;
+            run_within({caller.record.invoked, length, last_fault_step_}, is_over, world_,
+                       nemesis_);
+        }
         if (caller.responded()) return caller.record;
         if (host_crashed(caller)) caller.answer = response::unknown("node down");
         if (!caller.answer && world_.is_paused(caller.host_id)) {
@@ -517,6 +526,7 @@ class trial_run final : private venue, private trial_control {
     gated_chooser gate_;
     partita::nemesis nemesis_;
     time_point steps_start_{};
+    time_point last_fault_step_{};
     bool has_begun_steps_ = !schedule_.application->prologue;
     std::optional<std::string> bad_argument_;
     bool only_repeats_ = false;     // quiescent except for periodic timers
@@ -526,8 +536,9 @@ class trial_run final : private venue, private trial_control {
 
 }  // namespace
 
-outcome run_trial(const prepared_schedule& schedule, std::span<const decision> decisions,
-                  const trial_query& query, const run_options& config, workspace& space) {
+outcome run_unreviewed(const prepared_schedule& schedule, std::span<const decision> decisions,
+                       const trial_query& query, const run_options& config, workspace& space,
+                       trial_doubts& doubts) {
     constexpr int amendments_max = 16;
     std::optional<prepared_schedule> amended;
     std::map<std::string, std::string> amendments;
@@ -546,7 +557,8 @@ outcome run_trial(const prepared_schedule& schedule, std::span<const decision> d
                 change = schedule.system.judge->amend(*schedule.application, trial.events(),
                                                       current.settings);
             if (!change) {
-                if (query.with_trace) report.trace = trial.take_trace();
+                if (report.violation) doubts = trial.doubts_about(*report.violation);
+                if (query.with_trace || doubts.behind_gap) report.trace = trial.take_trace();
                 if (amended) report.amendments = std::move(amendments);
                 return report;
             }

@@ -158,6 +158,7 @@ struct process_crashed {
 struct gap {
     static constexpr record_kind kind = machine_record(15);
     std::uint8_t is_harmless = 0;
+    std::uint8_t is_withheld = 0;  ///< see table_row; sent even if limits are not reported
 };
 
 /// The first use of a row of the table, if calls are traced. Data: the row's name.
@@ -183,6 +184,7 @@ struct limit_reached {
 /// The programs depend on a file of the real machine. Data: its absolute path.
 struct input_used {
     static constexpr record_kind kind = machine_record(21);
+    std::uint8_t is_read = 0;  ///< otherwise only its name was looked up
 };
 
 /// Data: a message that a process has written to `message_file`, or a piece of a long one.

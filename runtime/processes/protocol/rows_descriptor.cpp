@@ -55,7 +55,7 @@ constexpr table_row descriptor_rows[] = {
     PARTITA_CALL(signalfd),
     PARTITA_CALL(signalfd4),
     PARTITA_CALL(epoll_pwait2).absent(ENOSYS, "newer than Linux 5.10"),
-    PARTITA_CALL(io_uring_setup).absent(ENOSYS, "optional in Linux; programs use other calls"),
+    PARTITA_CALL(io_uring_setup).withheld(ENOSYS, "optional in Linux; programs use other calls"),
     PARTITA_CALL(io_uring_enter).absent(ENOSYS, "optional in Linux; programs use other calls"),
     PARTITA_CALL(io_uring_register).absent(ENOSYS, "optional in Linux; programs use other calls"),
     PARTITA_CALL(io_setup).absent(ENOSYS, "optional in Linux; programs use other calls"),

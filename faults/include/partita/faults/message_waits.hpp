@@ -64,6 +64,8 @@ class message_waits {
     }
 
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
+    /// When take_next() last returned a message.
+    [[nodiscard]] time_point last_release() const { return last_release_; }
     /// False: the message waits, and was moved here. `lane` differs between the lanes to a node.
     [[nodiscard]] bool admits(envelope_ptr&, std::uint64_t lane);
     /// The same for a local message, the `ordinal`-th of its type that is due.
@@ -145,6 +147,7 @@ class message_waits {
     const nemesis_environment& environment_;
     const action_table& actions_;
     chooser* chooser_ = nullptr;
+    time_point last_release_{};
     const fault_plan* plan_ = nullptr;      // null: nothing is offered
     std::vector<waiting_message> waiting_;  // in the order of arrival
     /// Messages blocked by a waiting message, by node and lane.

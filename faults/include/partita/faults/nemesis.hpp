@@ -106,6 +106,8 @@ class nemesis final {
     /// When a fault last began or ended. In the future while a packet, a thread or a disk operation
     /// of a program is delayed.
     [[nodiscard]] time_point last_fault() const { return last_fault_; }
+    /// The end of the last hold, delay, pause or other fault of a known length; may lie ahead.
+    [[nodiscard]] time_point end_of_added_time() const;
     /// Every node that crashed, paused or was partitioned, in order of occurrence.
     [[nodiscard]] const std::vector<node_id>& faulty() const { return offers_.budget().faulty(); }
     /// The active faults, oldest first.
@@ -182,6 +184,8 @@ class nemesis final {
 
    private:
     friend class fault_sites;
+    /// Notes that a fault takes effect for this long from now on.
+    void add_time(duration);
     void begin(const read_fault&);
     void end(const read_fault&);
     void schedule_end(duration, const read_fault&);
@@ -197,6 +201,7 @@ class nemesis final {
     bool settling_ = false;      // no new fault becomes active
     time_point restart_time_{};  // of the nodes that crashed before a command
     time_point last_fault_{};
+    time_point added_until_{};  // see add_time()
 };
 
 /// The id of a message's site, `n1 -> n2 [on CHANNEL] TYPE #k`; spell_message() appends its label.

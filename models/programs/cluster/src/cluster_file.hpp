@@ -32,6 +32,8 @@ class cluster_file {
     [[nodiscard]] const std::string& recovers() const { return defaults_.recovers; }
     /// The value of the `processors:` line.
     [[nodiscard]] const std::string& processors() const { return defaults_.processors; }
+    /// The value of the `date:` line; empty if there is none.
+    [[nodiscard]] const std::string& date() const { return defaults_.date; }
     /// The layout with the default values. All layouts have the same hosts and roles.
     [[nodiscard]] const cluster_layout& usual_layout() const { return usual_; }
     /// The layout with these values, or an error if it is invalid or a program is missing. Each

@@ -4,6 +4,7 @@
 #include <array>
 
 #include <partita/applications/program_nodes.hpp>
+#include <partita/processes/dates.hpp>
 #include <partita/sim/link_model.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
@@ -60,6 +61,14 @@ result<void> apply_recovers(layout_builder& builder, const cluster_line& line) {
 result<void> apply_processors(layout_builder& builder, const cluster_line& line) {
     builder.defaults.processors = joined(line.words, " ");
     return check_processors(builder.defaults.processors);
+}
+
+result<void> apply_date(layout_builder& builder, const cluster_line& line) {
+    if (line.words.size() > 2) return bad_values(line);
+    builder.defaults.date = joined(line.words, "T");  // a blank may precede the time of day
+    if (const auto date = parse_start_date(builder.defaults.date); !date)
+        return bad_input("date: " + date.error().message);
+    return {};
 }
 
 // ---- machines ----------------------------------------------------------------------------------
@@ -258,6 +267,7 @@ constexpr auto keyword_table = [] {
         {"param", unnamed, "PARAMETER=value ...", assignments, many, defaults, apply_param},
         {"recovers", unnamed, "DURATION", words, single, defaults, apply_recovers},
         {"processors", unnamed, "N", words, single, defaults, apply_processors},
+        {"date", unnamed, "YYYY-MM-DD|today", words, single, defaults, apply_date},
         {"children", unnamed, "on|off", words, single, defaults, apply_children},
     });
 }();

@@ -75,6 +75,7 @@ struct cluster_defaults {
     std::string children = "on";
     std::string recovers{usual_recovery_bound};
     std::string processors = "auto";
+    std::string date{};  ///< empty: the usual one
 };
 
 }  // namespace partita::detail

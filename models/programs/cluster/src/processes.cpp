@@ -219,6 +219,8 @@ application cluster_application(const shared_file& file) {
     app.log_parameter = "logs";
     std::ranges::find(app.parameters, processors_parameter, &parameter::name)->usual =
         file->processors();
+    if (!file->date().empty())
+        std::ranges::find(app.parameters, date_parameter, &parameter::name)->usual = file->date();
     app.file_parameter = "cluster";
     return app;
 }
@@ -239,7 +241,9 @@ application runnable_cluster(const shared_file& file) {
     }
     app.usual_faults = [file](const settings& it) { return file->layout(it)->faults; };
     app.surroundings = [file](const settings& it) {
-        return surroundings_of(file->layout(it)->search_path);
+        auto all = surroundings_of(file->layout(it)->search_path);
+        all.merge(date_surroundings(it));
+        return all;
     };
     app.start = [file](node& here, const settings& it) { start_host(*file->layout(it), here, it); };
     if (usual.has_setup) {

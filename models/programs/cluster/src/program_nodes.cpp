@@ -1,11 +1,13 @@
 #include <partita/applications/program_nodes.hpp>
 
 #include <partita/processes/cut_write.hpp>
+#include <partita/processes/dates.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/gap_rule.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/place_listing.hpp>
 #include <partita/trials/printed_history.hpp>
@@ -13,10 +15,6 @@
 
 namespace partita {
 namespace {
-
-std::string gap_text(const program_gap& gap) {
-    return gap.call + ", which is not simulated" + (gap.text.empty() ? "" : " (" + gap.text + ")");
-}
 
 constexpr std::uint32_t processors_max = 64;
 
@@ -59,6 +57,8 @@ result<void> check_program_settings(const settings& parameters) {
             error_code::bad_input,
             "sync-time: found " + shown(parameters.value("sync-time")) + ", expected 0s to 1h");
     }
+    if (const auto date = parse_start_date(parameters.value(date_parameter)); !date)
+        return fail(error_code::bad_input, "start-date: " + date.error().message);
     return check_processors(parameters.value(processors_parameter)).and_then([&] {
         return parse_loop_sites(parameters.value("loop-sites")).map([](const auto&) {});
     });
@@ -81,6 +81,8 @@ application with_programs(application app) {
           "auto",
           "fresh: random bytes during a program's start depend on the whole seed",
           {"auto", "shared", "fresh"}},
+         {std::string(date_parameter), start_date_text(usual_start_date),
+          "the date at the start of a trial, in UTC, or today"},
          {"loop-sites", "none",
           "the sites of loops without system calls; a trial adds them itself"},
          {std::string(search_path_parameter), "auto",
@@ -109,6 +111,7 @@ application with_programs(application app) {
     app.excuse = [](const trace& events, const violation& failure) {
         return after_gap(failure, first_gap({}, events));
     };
+    app.surroundings = date_surroundings;
     app.thread_step_in = thread_step_in;
     app.amend = add_loop_site;
     app.uncontrolled = uncontrolled_in_programs;
@@ -132,9 +135,16 @@ std::map<std::string, std::string> surroundings_of(const std::string& search_pat
             {"processor", processor_features()}};
 }
 
+std::map<std::string, std::string> date_surroundings(const settings& parameters) {
+    if (!parameters.is(date_parameter, today_word)) return {};
+    return {{std::string(date_parameter), start_date_text(end_of_today())}};
+}
+
 void apply_settings(const settings& parameters, program& target) {
     if (auto directories = search_path_in(parameters.value(search_path_parameter)))
         target.search_path = std::move(directories);
+    target.clock_offset =
+        parse_start_date(parameters.value(date_parameter)).value() - usual_start_date;
     target.traces_calls = parameters.is("calls", "on");
     target.disk = parameters.is("disk", "posix") ? disk_model::posix : disk_model::ext4;
     target.notes_limits = parameters.is("limits", "on");
@@ -157,7 +167,7 @@ std::optional<std::string> first_gap(const name_map& hosts, const trace& events,
 std::optional<violation> after_gap(const violation& failure,
                                    const std::optional<std::string>& gap) {
     if (!gap || failure.property == "schedule") return std::nullopt;
-    return violation{"gaps", "missing system call",
+    return violation{std::string(gaps_property), "missing system call",
                      *gap + ". That may be the cause of this failure: " + failure.kind + ": " +
                          failure.explanation};
 }

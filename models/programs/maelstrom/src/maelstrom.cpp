@@ -83,7 +83,7 @@ std::unique_ptr<behaviour> actor_of(const node& host, const settings& config, bo
     if (index == nodes.size()) return make_service(host.id(), nodes);
     const std::vector<program> programs = programs_of(config);
     program own = programs[index % programs.size()];
-    if (config.is("clocks", "offset")) own.clock_offset = clock_offset_of(index, config);
+    if (config.is("clocks", "offset")) own.clock_offset += clock_offset_of(index, config);
     return make_node({.program = std::move(own),
                       .nodes = nodes,
                       .index = index,

@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include <partita/runtime/ids.hpp>
 
@@ -40,6 +42,9 @@ struct trial_resources {
     std::uint64_t work = 0;
     /// See trace::attach_failure. May be empty.
     std::function<void(std::shared_ptr<const program_failure>)> attach_failure{};
+    /// Called only if the trial does not hold. Each returns what its machine has met that may be
+    /// the cause. Unlike notes, warnings are no part of the trace hash.
+    std::vector<std::function<std::vector<std::string>()>> warnings{};
 };
 
 }  // namespace partita

@@ -37,11 +37,11 @@ struct row_index {
 };
 constinit shared_state<row_index> rows;
 
-void report_gap(std::string_view subject, std::string_view explanation, bool is_harmless) {
-    if (is_harmless && !machine().reports_limits) return;
+void report_gap(std::string_view subject, std::string_view explanation, protocol::gap record) {
+    if (record.is_harmless != 0 && record.is_withheld == 0 && !machine().reports_limits) return;
     std::string data = current_thread() == nullptr ? "" : this_process().name;
     data.append(1, '\0').append(subject).append(1, '\0').append(explanation).append(1, '\0');
-    if (rows->reported.insert(data).second) send(protocol::gap{is_harmless}, data);
+    if (rows->reported.insert(data).second) send(record, data);
 }
 
 std::string name_of_unknown(row_family family, long key) {
@@ -75,22 +75,23 @@ const table_row* find_row(row_family family, long key) {
 long enter_row(const table_row& row) {
     if (machine().traces_calls && rows->used.insert(row.name).second)
         send(protocol::row_used{}, row.name);
-    if (row.level == support::ignored) report_gap(row.name, row.note, true);
+    if (row.level == support::ignored) report_gap(row.name, row.note, {.is_harmless = 1});
     if (row.level != support::refused) return 0;
-    report_gap(row.name, row.note, row.is_optional);
+    report_gap(row.name, row.note,
+               {.is_harmless = row.is_optional, .is_withheld = row.is_withheld});
     return -row.error;
 }
 
 long enter_row(row_family family, long key, long unknown_error) {
     if (const table_row* const row = find_row(family, key)) return enter_row(*row);
-    report_gap(name_of_unknown(family, key), "Partita does not know it", false);
+    report_gap(name_of_unknown(family, key), "Partita does not know it", {});
     return unknown_error;
 }
 
 long missing(row_family family, long key, std::string_view part, long result) {
     const table_row* const row = find_row(family, key);
     report_gap(row != nullptr ? std::string(row->name) : name_of_unknown(family, key),
-               std::string(part) + " is not simulated", false);
+               std::string(part) + " is not simulated", {});
     return result;
 }
 
@@ -99,7 +100,7 @@ long missing(std::string_view part, long result) {
 }
 
 void report_harmless(std::string_view subject, std::string_view explanation) {
-    report_gap(subject, explanation, true);
+    report_gap(subject, explanation, {.is_harmless = 1});
 }
 
 }  // namespace partita::guest

@@ -167,7 +167,7 @@ class overlay final : public file_system {
 
 long file_system::open_image(const inode& image) {
     const std::string original = real_path(image.origin);
-    send(protocol::input_used{}, original);
+    send(protocol::input_used{.is_read = 1}, original);
     return real(SYS_open, original.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
 }
 

@@ -1,11 +1,14 @@
 #include <partita/processes/process_actor.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 
+#include <partita/processes/dates.hpp>
 #include <partita/runtime/context_access.hpp>
 #include <partita/runtime/inputs.hpp>
 #include <partita/runtime/machine_port.hpp>
@@ -18,6 +21,7 @@
 #include "disk/program_disk.hpp"
 #include "inspection.hpp"
 #include "launch.hpp"
+#include "machine_warnings.hpp"
 #include "network/program_network.hpp"
 #include "output/job_output.hpp"
 #include "output/program_reports.hpp"
@@ -83,7 +87,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         threads_.emplace(program_, files_, self.node(), node_->thread_sites());
         if (!program_.search_path)
             program_.search_path = detail::directories_for({program_.command}, files_);
-        const trial_resources* const resources = node_->resources();
+        trial_resources* const resources = node_->resources();
+        if (resources != nullptr)
+            resources->warnings.emplace_back([it = warnings_] { return it->sentences(); });
         if (program_watcher != nullptr && (resources == nullptr || resources->cache == nullptr))
             watched_.emplace(detail::watched_parts{self, *node_, program_, *volume, *threads_,
                                                    *clock_, process_});
@@ -272,10 +278,12 @@ class process_actor::session final : public machine_port, public inspected_machi
 
     // ---- running the guest kernel ----
 
+    [[nodiscard]] std::chrono::sys_time<duration> date(context& self) const {
+        return usual_start_date + program_.clock_offset + self.now().time_since_epoch();
+    }
+
     [[nodiscard]] protocol::run run_record(context& self) const {
-        constexpr std::int64_t first_date = 1'700'000'000'000'000'000;  // 2023-11-14 22:13:20 UTC
-        return {clock_->read(),
-                first_date + (self.now().time_since_epoch() + program_.clock_offset).count()};
+        return {clock_->read(), date(self).time_since_epoch().count()};
     }
 
     void start_kernel(context& self) {
@@ -419,6 +427,9 @@ class process_actor::session final : public machine_port, public inspected_machi
             self.note(memory_excess{std::string(next.data)});
         } else if (next.is<protocol::input_used>()) {
             if (files_.is_of_computer(std::string(next.data))) report_input(next.data);
+            if (next.as<protocol::input_used>().is_read != 0)
+                warnings_->add_read_file(next.data,
+                                         std::chrono::floor<std::chrono::seconds>(date(self)));
         } else if (next.is<protocol::row_used>()) {
             self.note(row_use{std::string(next.data)});
         } else if (next.is<protocol::gap>()) {
@@ -446,15 +457,17 @@ class process_actor::session final : public machine_port, public inspected_machi
         attach_failure(self, std::move(failure));
     }
 
-    static void note_gap(context& self, const protocol::record& next) {
+    void note_gap(context& self, const protocol::record& next) {
         std::string_view data = next.data;
         program_gap gap;
         for (std::string* const text : {&gap.program, &gap.call, &gap.text})
             *text = detail::take_text(data);
-        if (next.as<protocol::gap>().is_harmless != 0) {
-            self.note(program_limit{gap.call + ": " + gap.text});
-        } else {
+        const auto record = next.as<protocol::gap>();
+        if (record.is_withheld != 0) warnings_->add_withheld_call(gap.program, gap.call);
+        if (record.is_harmless == 0) {
             self.note(gap);
+        } else if (program_.notes_limits) {
+            self.note(program_limit{gap.call + ": " + gap.text});
         }
     }
 
@@ -502,6 +515,9 @@ class process_actor::session final : public machine_port, public inspected_machi
     process_actor& owner_;
     program program_;
     detail::machine_files files_;
+    // Shared with the trial, which may fail after this machine has crashed.
+    std::shared_ptr<detail::machine_warnings> warnings_ =
+        std::make_shared<detail::machine_warnings>(files_);
     // These are set by boot().
     node* node_ = nullptr;
     std::optional<context> context_;  // for faults, which call from outside the actor's events

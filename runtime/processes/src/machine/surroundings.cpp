@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -12,6 +13,7 @@
 #include <cpuid.h>
 #endif
 
+#include <partita/processes/dates.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/text/list.hpp>
 
@@ -111,6 +113,15 @@ std::string directories_for(const std::vector<std::vector<std::string>>& command
                             const std::string& working_directory) {
     return detail::directories_for(
         commands, detail::files_of({.command = {}, .directory = working_directory}));
+}
+
+std::chrono::sys_seconds end_of_today() {
+    using namespace std::chrono;
+    // A short trial then stays within the day.
+    constexpr hours before_midnight(1);
+    static const sys_seconds date =
+        ceil<days>(system_clock::now() + before_midnight) - before_midnight;
+    return date;
 }
 
 std::string processor_features() {

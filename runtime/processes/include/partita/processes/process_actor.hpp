@@ -9,6 +9,7 @@
 
 #include <partita/processes/threads.hpp>
 #include <partita/runtime/context.hpp>
+#include <partita/runtime/program_gap.hpp>
 #include <partita/runtime/request_reader.hpp>
 #include <partita/text/program_failure.hpp>
 #include <partita/text/result.hpp>
@@ -40,7 +41,7 @@ struct program {
     std::string user{};
     disk_model disk = disk_model::ext4;
     bool notes_limits = false;     ///< note each harmless difference from Linux as a program_limit
-    duration clock_offset{0};      ///< how far the date on this machine is ahead of virtual time
+    duration clock_offset{0};      ///< from usual_start_date to the date at the start of a trial
     std::uint32_t processors = 1;  ///< that the machine reports, at most 64
     duration sync_time{0};         ///< that a thread waits for each sync of the disk
     /// Whether the random bytes during the start depend on the whole seed. If not, there are three
@@ -78,15 +79,6 @@ struct program_limit {
     std::string text;
 };
 PARTITA_MESSAGE(program_limit, text)
-
-/// A note: a program needed something that is not simulated, and got an error or an incomplete
-/// answer. A later failure may be due to it. Noted once per incarnation, program and call.
-struct program_gap {
-    std::string program;  ///< the name of the process, such as `postgres`
-    std::string call;     ///< a row of the table of calls, such as `mount` or `ioctl TIOCGPTN`
-    std::string text;     ///< what is missing
-};
-PARTITA_MESSAGE(program_gap, program, call, text)
 
 /// A note: a child process died of SIGSEGV, SIGBUS, SIGILL, SIGFPE or SIGABRT.
 struct child_crash {

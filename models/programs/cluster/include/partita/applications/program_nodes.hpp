@@ -11,7 +11,8 @@
 namespace partita {
 
 /// Adds the parameters of a machine (see docs/cluster-files.md), the formats of a process_actor's
-/// notes, and the rule that a failure after a program_gap is inconclusive.
+/// notes, and the rule that a failure after a program_gap is inconclusive; see also
+/// despite_gaps().
 [[nodiscard]] application with_programs(application);
 
 inline constexpr std::string_view search_path_parameter = "search-path";
@@ -19,6 +20,10 @@ inline constexpr std::string_view search_path_parameter = "search-path";
 [[nodiscard]] std::optional<std::string> search_path_in(const std::string& value);
 /// For application::surroundings. `search_path` is that of the programs.
 [[nodiscard]] std::map<std::string, std::string> surroundings_of(const std::string& search_path);
+
+inline constexpr std::string_view date_parameter = "start-date";
+/// The entry of application::surroundings for that parameter, if its value is `today`.
+[[nodiscard]] std::map<std::string, std::string> date_surroundings(const settings&);
 
 /// For application::check_settings.
 [[nodiscard]] result<void> check_program_settings(const settings&);

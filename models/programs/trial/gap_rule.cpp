@@ -1,0 +1,77 @@
+#include <partita/trials/gap_rule.hpp>
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include <partita/trials/account.hpp>
+#include <partita/trials/host_names.hpp>
+
+namespace partita {
+namespace {
+
+/// The node is no part of it: faults change which node has a role, and so which one meets a gap.
+using gap_identity = std::tuple<std::string, std::string, std::string>;
+
+gap_identity identity_of_gap(const program_gap& gap) { return {gap.program, gap.call, gap.text}; }
+
+schedule without_its_faults(schedule input) {
+    input.deviations.clear();
+    std::erase_if(input.steps,
+                  [](const step& it) { return std::holds_alternative<fault_step>(it); });
+    return input;
+}
+
+/// The first trial of a search that could have drawn this schedule.
+schedule first_of_search(const application& app, const schedule& input) {
+    auto parameters = input.application.parameters;
+    for (const char* const varied : {"seed", "latency", "processor-count", "start-bytes"})
+        parameters.erase(varied);
+    return undisturbed(app, std::move(parameters));
+}
+
+}  // namespace
+
+std::string gap_text(const program_gap& gap) {
+    return gap.call + ", which is not simulated" + (gap.text.empty() ? "" : " (" + gap.text + ")");
+}
+
+std::optional<violation> despite_gaps(const application& app, const failure_after_gap& trial,
+                                      const std::function<outcome(const schedule&)>& run_trial) {
+    std::set<gap_identity> suspects;
+    std::vector<std::string> uses;
+    for (const traced_event& each : trial.events.events()) {
+        if (each.id.value >= trial.failure.event.value_or(UINT64_MAX)) break;
+        const auto gap = note_in<program_gap>(trial.events, each);
+        if (gap && suspects.insert(identity_of_gap(*gap)).second)
+            uses.push_back(gap->program + " on " + host_name(app.host_names, each.node) + " used " +
+                           gap_text(*gap));
+    }
+    // A worker has usually run the first of these already, so it costs little.
+    std::vector<schedule> references{first_of_search(app, trial.input)};
+    if (schedule own = without_its_faults(trial.input); own != references.front())
+        references.push_back(std::move(own));
+    for (const schedule& each : references) {
+        if (suspects.empty()) break;
+        if (!trial.has_deviations && each == trial.input) continue;
+        const outcome reference = run_trial(each);
+        if (reference.verdict != verdict::holds) continue;
+        for (const auto& note : reference.trace.notes<program_gap>())
+            suspects.erase(identity_of_gap(note.value));
+    }
+    if (uses.empty() || !suspects.empty()) return std::nullopt;
+    violation failure = trial.failure;
+    for (const std::string& each : uses)
+        add_warning(failure, each + ". The undisturbed trial meets this gap too, and holds");
+    return failure;
+}
+
+void add_warning(violation& failure, std::string_view text) {
+    failure.explanation.append("\nwarning: ").append(text);
+}
+
+}  // namespace partita

@@ -1,0 +1,48 @@
+// What happens to a failure after its trial has ended.
+
+#include <utility>
+
+#include <partita/trials/gap_rule.hpp>
+
+#include "driver.hpp"
+#include "trial_run.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// Uses the cache, so that it costs little and no program_watcher shows it to the user.
+outcome run_reference(const application& app, const schedule& input, workspace& space) {
+    const auto prepared = prepare(app, input);
+    if (!prepared) return invalid_outcome(input, prepared.error());
+    trial_doubts ignored;  // it counts only if it holds
+    return run_unreviewed(*prepared, {}, {.uses_cache = true, .with_trace = true},
+                          {.detail = trace_detail::notes}, space, ignored);
+}
+
+}  // namespace
+
+outcome run_trial(const prepared_schedule& prepared, std::span<const decision> decisions,
+                  const trial_query& query, const run_options& config, workspace& space) {
+    trial_doubts doubts;
+    outcome report = run_unreviewed(prepared, decisions, query, config, space, doubts);
+    if (doubts.behind_gap && doubts.behind_gap->verdict == verdict::violated) {
+        const application& app = *prepared.application;
+        auto failure =
+            despite_gaps(app,
+                         {.input = *prepared.source,
+                          .events = report.trace,
+                          .failure = doubts.behind_gap->violation,
+                          .has_deviations = !decisions.empty() || !prepared.decisions.empty()},
+                         [&](const schedule& it) { return run_reference(app, it, space); });
+        if (failure) {
+            report.verdict = verdict::violated;
+            report.violation = std::move(failure);
+        }
+    }
+    if (report.violation) {
+        for (const std::string& each : doubts.warnings) add_warning(*report.violation, each);
+    }
+    return report;
+}
+
+}  // namespace partita::detail
