@@ -39,7 +39,7 @@ class isolated_search {
           isolation_(isolation),
           trials_(request.app, {}, isolation),
           counted_(trials_, request.assertions),
-          screen_(request.app, request.reference, request.delay_max, request.options.base) {}
+          screen_(request.app, request.delay_max, request.options.base) {}
 
     exploration run() {
         explore_options options = request_.options;
@@ -107,11 +107,10 @@ class isolated_search {
         screened_.reset();
         if (screen_.is_doubtful(failing, report)) {
             try {
-                screened_ = screen_.screen(failing, report, counted_, [this] { set_deadline(); });
+                screened_ = screen_.screen(failing, report, counted_);
             } catch (const interrupted&) {
                 has_unmeasured_failure_ = true;
             }
-            trials_.set_deadline(real_clock::time_point::max());
             if (!screened_) return true;
             announce(screened_->smallest, screened_->report);
         }
@@ -232,6 +231,7 @@ class isolated_search {
         group.shrunk.trials += before.trials;
         // Fewer stalls can need more delay, if they cause the same failure through a timeout.
         if (screen_.is_doubtful(group.shrunk.smallest, group.shrunk.report) &&
+            screen_.allows(delay_of(without_unmet_stalls(before.smallest, before.report))) &&
             !screen_.allows(least_delay_of(group.shrunk))) {
             shrink_outcome least = with_least_delay(before.smallest, before.report, counted_);
             least.trials += group.shrunk.trials;

@@ -42,10 +42,9 @@ std::string format_least_delay(duration delay) {
     return "fails with a delay of " + delay_text(delay) + " or more";
 }
 
-delay_screen::delay_screen(const application& app, const application_reference& reference,
-                           std::optional<duration> delay_max, const std::optional<schedule>& base)
+delay_screen::delay_screen(const application& app, std::optional<duration> delay_max,
+                           const std::optional<schedule>& base)
     : applies_(is_judged_by_delay(app)),
-      keeps_world_seed_(reference.parameters.contains("seed")),
       delay_max_(delay_max.value_or(delay_max_usual)),
       base_delay_(applies_ && base ? delay_of(*base) : duration{0}) {}
 
@@ -74,21 +73,13 @@ bool delay_screen::count_if_listed(const schedule& failing, const trial_report& 
 }
 
 std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
-                                                   const trial_report& report, runner& trials,
-                                                   const std::function<void()>& limit_time) {
-    constexpr std::size_t long_searches_max = 4;
+                                                   const trial_report& report, runner& trials) {
     shrink_outcome least = with_least_delay(failing, report, trials);
     if (!least.minimal && !allows(delay_of(least.smallest))) throw interrupted{};
     // The search examines a failure that does not repeat.
     if (!least.report.violation) return shrink_outcome{failing, report, least.trials, false};
-    if (!allows(delay_of(least.smallest)) && long_searches_ < long_searches_max &&
-        is_chance_failure(least, trials)) {
-        ++long_searches_;
-        limit_time();
-        least = with_cheaper_stalls(std::move(least), delay_max_, trials, keeps_world_seed_);
-    }
     const duration delay = delay_of(least.smallest);
-    if (allows(delay)) return least;
+    if (allows(delay) || is_chance_failure(least, trials)) return least;
     sensitive_failure* const entry = entry_for(least.report);
     if (entry == nullptr) {
         listed_.push_back({std::move(least)});

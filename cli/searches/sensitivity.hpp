@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,21 +34,18 @@ struct sensitive_failure {
 /// Collects the failures of one search that are sensitive to time.
 class delay_screen {
    public:
-    /// `base` has the stalls that every trial has, which are not the search's. `reference` has the
-    /// parameters that the user has set.
-    delay_screen(const application&, const application_reference& reference,
-                 std::optional<duration> delay_max, const std::optional<schedule>& base);
+    /// `base` has the stalls that every trial has, which are not the search's.
+    delay_screen(const application&, std::optional<duration> delay_max,
+                 const std::optional<schedule>& base);
 
     /// Whether the failure's delay must be measured before it counts as a finding.
     [[nodiscard]] bool is_doubtful(const schedule& failing, const trial_report&) const;
     /// Counts a doubtful failure under a listed one, unless it is worth measuring.
     [[nodiscard]] bool count_if_listed(const schedule& failing, const trial_report&);
     /// Measures a doubtful failure. Returns it with less delay if it is a finding, and otherwise
-    /// lists it. Throws interrupted if the runner stops before that is known. Calls
-    /// `limit_time` before a long search for other stalls, which may then be interrupted.
+    /// lists it. Throws interrupted if the runner stops before that is known.
     [[nodiscard]] std::optional<shrink_outcome> screen(const schedule& failing, const trial_report&,
-                                                       runner&,
-                                                       const std::function<void()>& limit_time);
+                                                       runner&);
 
     [[nodiscard]] bool allows(duration delay) const { return delay <= delay_max_; }
     /// The least delay first.
@@ -59,11 +55,9 @@ class delay_screen {
     [[nodiscard]] sensitive_failure* entry_for(const trial_report&);
 
     bool applies_;
-    bool keeps_world_seed_;
     duration delay_max_;
     duration base_delay_;
     std::vector<sensitive_failure> listed_;
-    std::size_t long_searches_ = 0;
 };
 
 }  // namespace partita::cli

@@ -16,6 +16,9 @@ namespace partita {
 namespace detail {
 namespace {
 
+/// Of up to this many stalls, each is shortened by itself.
+constexpr std::size_t measured_stalls_max = 4;
+
 /// The lengths with two significant digits up to `limit`, in ascending order.
 std::vector<duration> round_lengths_below(duration limit) {
     constexpr std::int64_t base = 10;
@@ -36,14 +39,13 @@ class delay_reducer {
     /// Stalls that order two threads depend on each other's lengths, so they are shortened together
     /// before each is shortened alone.
     void reduce() {
-        constexpr std::size_t few = 4;
         if (stall_count(least_.smallest) == 0) return;
         remove_stalls();
         shorten(delay_of(least_.smallest),
                 [](const schedule& it, duration total) { return with_delay_within(it, total); });
         if (stall_count(least_.smallest) > 1) merge_stalls();
         const std::vector<deviation> stalls = stalls_of(least_.smallest);
-        if (stalls.size() < 2 || stalls.size() > few) return;
+        if (stalls.size() < 2 || stalls.size() > measured_stalls_max) return;
         for (const deviation& each : stalls) {
             shorten(stall_length(each), [&](const schedule& it, duration length) {
                 return with_stall_length(it, each.site, length);
@@ -203,52 +205,19 @@ shrink_outcome with_least_delay(const schedule& failing, const trial_report& rep
 }
 
 bool is_chance_failure(const shrink_outcome& failure, runner& trials) {
-    if (stall_count(failure.smallest) < 2) return false;
-    schedule longer = failure.smallest;
-    for (deviation& each : longer.deviations) {
-        if (detail::is_stall_line(each))
+    // One lucky trial would excuse a timeout that is missed only sometimes.
+    constexpr std::int64_t factor_max = 24;
+    if (stall_count(failure.smallest) <= detail::measured_stalls_max) return false;
+    for (std::int64_t factor = factor_max; factor > 1; --factor) {
+        schedule longer = failure.smallest;
+        for (deviation& each : longer.deviations) {
+            if (!detail::is_stall_line(each)) continue;
             each.arguments.back() =
-                to_text(2 * std::min(detail::stall_length(each), drawn_delay_max));
-    }
-    const trial_report report = trials.run_one({&longer, {}, wanted::verdict});
-    return report.verdict != verdict::violated;
-}
-
-shrink_outcome with_cheaper_stalls(shrink_outcome least, duration goal, runner& trials,
-                                   bool keeps_world_seed) {
-    constexpr std::size_t trials_per_round = 192;
-    constexpr std::size_t rounds_max = 24;
-    constexpr std::size_t misses_max = 4;
-    const violation expected = least.report.violation.value();
-    std::size_t misses = 0;
-    try {
-        for (std::size_t round = 0;
-             round < rounds_max && misses < misses_max && delay_of(least.smallest) > goal;
-             ++round) {
-            // Some failures need two places.
-            const nearby_stalls other =
-                search_nearby_stalls(least.smallest, expected, trials,
-                                     {.places_max = misses == 2 ? 2U : 1U,
-                                      .trials_max = trials_per_round,
-                                      .seed = least.trials,
-                                      .keeps_world_seed = keeps_world_seed});
-            least.trials += other.trials + 1;
-            if (!other.failing || !other.report.violation) {
-                ++misses;
-                continue;
-            }
-            shrink_outcome reduced = with_least_delay(*other.failing, other.report, trials);
-            if (!reduced.minimal) break;
-            least.trials = reduced.trials += least.trials;
-            if (!reduced.report.violation || delay_of(reduced.smallest) >= delay_of(least.smallest))
-                continue;
-            least = std::move(reduced);
-            misses = 0;
+                to_text(factor * std::min(detail::stall_length(each), drawn_delay_max));
         }
-    } catch (const interrupted&) {
-        least.minimal = false;
+        if (trials.run_one({&longer, {}, wanted::verdict}).verdict != verdict::holds) return false;
     }
-    return least;
+    return true;
 }
 
 }  // namespace partita

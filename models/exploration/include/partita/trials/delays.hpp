@@ -49,15 +49,10 @@ inline constexpr duration drawn_delay_max = std::chrono::seconds(20);
 [[nodiscard]] shrink_outcome with_least_delay(const schedule& failing, const trial_report& report,
                                               runner&);
 
-/// Whether the schedule has several stalls, and the failure disappears if they are longer. Then no
-/// timeout causes it. Most of those stalls only set the scene, and others may need far less delay.
+/// Whether a result of with_least_delay() says nothing about the delay that the failure needs. In a
+/// program with many timers, every stall changes all that follows, so none can be removed. If the
+/// trial also holds with stalls that are many times as long, it misses no timeout.
 [[nodiscard]] bool is_chance_failure(const shrink_outcome&, runner&);
-
-/// Searches near the stalls, also in other worlds unless `keeps_world_seed`, for the same failure
-/// with less delay. Ends at `goal`, after some hundreds of trials without progress, or when the
-/// runner is interrupted.
-[[nodiscard]] shrink_outcome with_cheaper_stalls(shrink_outcome, duration goal, runner&,
-                                                 bool keeps_world_seed);
 
 /// Two operations whose order a stall changes, each as a stall just before it.
 struct changed_order {
