@@ -16,6 +16,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/applications/processes.hpp>
+#include <partita/applications/program_nodes.hpp>
 #include <partita/processes/call_support.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/node.hpp>
@@ -127,11 +128,12 @@ PARTITA_MESSAGE(program_ending, status, text)
 
 class examined_process final : public process_actor {
    public:
-    explicit examined_process(const doctor_arguments& args)
+    examined_process(const doctor_arguments& args, const settings& parameters)
         : process_actor({.command = args.command,
                          .hosts = {{"n1", node_id("n1")}},
                          .traces_calls = true,
-                         .notes_limits = true}),
+                         .notes_limits = true,
+                         .loops = loop_sites_in(parameters)}),
           input_(args.input) {}
     void on_start(context& self) override {
         process_actor::on_start(self);
@@ -150,12 +152,13 @@ subject program_subject(const doctor_arguments& args) {
     if (!args.set.empty()) throw failure("--set: expected a cluster file, not a program");
     value_or_throw(check_program({args.command}));
     const application app =
-        define_application("doctor")
-            .nodes({.least = 1, .most = 1, .usual = 1})
-            .bounds({.settle_max = args.time})
-            .on_start([&args](node& host, const settings&) {
-                host.spawn_behaviour("process", std::make_unique<examined_process>(args));
-            });
+        with_loop_sites(define_application("doctor")
+                            .nodes({.least = 1, .most = 1, .usual = 1})
+                            .bounds({.settle_max = args.time})
+                            .on_start([&args](node& host, const settings& parameters) {
+                                host.spawn_behaviour("process", std::make_unique<examined_process>(
+                                                                    args, parameters));
+                            }));
     return {app, undisturbed(app), {}};
 }
 
@@ -306,7 +309,7 @@ int examine(const session& invocation, const doctor_arguments& args) {
         throw failure("doctor: expected a program, a cluster file or --table");
     const bool is_cluster = args.command.size() == 1 &&
                             application_in_file(invocation, args.command.front()) != nullptr;
-    const subject target = is_cluster ? cluster_subject(invocation, args) : program_subject(args);
+    subject target = is_cluster ? cluster_subject(invocation, args) : program_subject(args);
     const auto run_once = [&] {
         return run_isolated(target.app, target.base, isolation_of(args.workers));
     };
@@ -314,6 +317,9 @@ int examine(const session& invocation, const doctor_arguments& args) {
     refuse_bad_input(first);
     doctor_report report = report_of(target.app, first.trace);
     int code = judge(target, first, report);
+    // Real time finds the sites of loops, so the second run begins with those of the first.
+    for (const auto& [name, value] : first.amendments)
+        target.base.application.parameters[name] = value;
     const auto difference =
         may_kill_worker(first) ? std::nullopt : first_divergence(first.trace, run_once().trace);
     if (difference) {

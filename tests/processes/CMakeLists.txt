@@ -49,6 +49,7 @@ foreach(name assertions certificates cluster debugger disks failures faults inpu
 endforeach()
 partita_add_process_tests(cut_writes)
 partita_add_process_tests(delays)
+partita_add_process_tests(loops)
 partita_add_process_tests(wrapper)
 partita_add_process_tests(doubts)
 

@@ -25,6 +25,16 @@ inline constexpr std::uint64_t survey_visits_max = 200'000;
 /// A loop that is found again gets the next level, at which its site waits 32 times as long.
 inline constexpr std::uint8_t loop_levels = 3;
 
+/// What the site of a loop does. Only real time shows whether a loop that works is finite, so its
+/// site takes these kinds in this order, each in a new attempt of the trial.
+enum class loop_kind : std::uint8_t {
+    waits,     ///< pauses a loop that only another thread can end
+    works,     ///< pauses a loop that may be finite, until the pause could decide the verdict
+    unpaused,  ///< does nothing, so that a finite loop takes no time, as on a faster computer
+    timed,     ///< lets the next clock read show that time has passed, for a calibration
+    outlasts,  ///< pauses a loop that the watchdog has not seen end by itself
+};
+
 /// The general registers and the instruction pointer, in the order of ucontext_t.
 inline constexpr std::size_t position_registers = 17;
 inline constexpr std::uint8_t no_register = UINT8_MAX;
@@ -75,7 +85,8 @@ struct code_point {
     std::uint8_t base = no_register;
     std::uint8_t index = no_register;
     std::uint8_t scale = 0;
-    std::uint16_t unused = 0;
+    loop_kind loop = loop_kind::waits;
+    std::uint8_t loop_first_thread = 0;  ///< the site pauses no thread with a lower number
 };
 
 /// Precedes the reply to `describe_code`. Data: code_point values, in ascending order.
@@ -129,10 +140,24 @@ struct thread_stalled {
 struct loop_found {
     static constexpr record_kind kind = thread_record(11);
     std::uint32_t thread = 0;
-    std::uint32_t first_bytes = 0;  ///< of the instruction at its position
-    std::uint8_t counts = 0;        ///< see code_point::loop_counts
-    std::uint8_t is_hang = 0;       ///< a site would not help
-    std::uint16_t is_waiting = 0;   ///< only a change of memory can end the loop
+    std::uint32_t first_bytes = 0;      ///< of the instruction at its position
+    std::uint8_t counts = 0;            ///< see code_point::loop_counts
+    std::uint8_t is_hang = 0;           ///< a site would not help
+    std::uint8_t is_waiting = 0;        ///< only a change of memory can end the loop
+    loop_kind site = loop_kind::waits;  ///< what the next attempt needs
+};
+
+/// A site begins to add time to a loop that may be finite. Follows the thread's position.
+struct work_paused {
+    static constexpr record_kind kind = thread_record(24);
+    std::uint32_t thread = 0;
+    std::uint32_t is_tentative = 0;  ///< the site has the kind `works`
+};
+
+/// The thread has left a loop of the kind `outlasts` while it was paused in it, so it was waiting.
+struct work_released {
+    static constexpr record_kind kind = thread_record(25);
+    std::uint32_t thread = 0;
 };
 
 /// A thread has been computing for some real time. Tells the watchdog that the node is alive.

@@ -21,6 +21,7 @@
 #include "cluster_actor.hpp"
 #include "cluster_control.hpp"
 #include "cluster_file.hpp"
+#include "loop_pauses.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "property_parts.hpp"
@@ -262,6 +263,7 @@ application runnable_cluster(const shared_file& file) {
         return incomplete_trial(*file->layout(facts.settings), facts, is_disturbed);
     };
     app.excuse = [file, hosts = app.host_names](const trace& log, const violation& failure) {
+        if (auto pause = detail::after_loop_pause(log, failure)) return pause;
         return excuse_failure(file->usual_layout(), hosts, log, failure);
     };
     return app;

@@ -13,6 +13,8 @@
 #include <partita/trials/printed_history.hpp>
 #include <partita/trials/stalls.hpp>
 
+#include "loop_pauses.hpp"
+
 namespace partita {
 namespace {
 
@@ -28,18 +30,6 @@ std::optional<thread_step> thread_step_in(const trace& events, const traced_even
     const auto call = note_in<system_call>(events, event);
     if (!call || call->thread_number == 0) return std::nullopt;
     return thread_step{call->thread_number, call->name};
-}
-
-/// Adds the site of the loop that has ended the trial.
-std::optional<std::pair<std::string, std::string>> add_loop_site(const trace& events,
-                                                                 const settings& parameters) {
-    const auto found = events.notes<loop_site>();
-    if (found.empty()) return std::nullopt;
-    std::vector<loop_site> loops = parse_loop_sites(parameters.value("loop-sites")).value();
-    std::erase_if(loops,
-                  [&](const loop_site& it) { return it.place == found.front().value.place; });
-    loops.push_back(found.front().value);
-    return std::pair(std::string("loop-sites"), to_text(loops));
 }
 
 }  // namespace
@@ -64,6 +54,17 @@ result<void> check_program_settings(const settings& parameters) {
     });
 }
 
+application with_loop_sites(application app) {
+    app.parameters.push_back({"loop-sites", "none",
+                              "the sites of loops without system calls; a trial adds them itself"});
+    app.amend = detail::amend_loop_sites;
+    return app;
+}
+
+std::vector<loop_site> loop_sites_in(const settings& parameters) {
+    return parse_loop_sites(parameters.value("loop-sites")).value();
+}
+
 // A cluster file cannot declare a name with a hyphen, so new parameters have one.
 application with_programs(application app) {
     app.parameters.insert(
@@ -82,11 +83,11 @@ application with_programs(application app) {
           "fresh: random bytes during a program's start depend on the whole seed",
           {"auto", "shared", "fresh"}},
          {std::string(date_parameter), start_date_text(usual_start_date),
-          "the date at the start of a trial, in UTC, or today"},
-         {"loop-sites", "none",
-          "the sites of loops without system calls; a trial adds them itself"},
-         {std::string(search_path_parameter), "auto",
-          "directories before the usual ones in PATH; auto takes those of yours that are needed"}});
+          "the date at the start of a trial, in UTC, or today"}});
+    app = with_loop_sites(std::move(app));
+    app.parameters.push_back(
+        {std::string(search_path_parameter), "auto",
+         "directories before the usual ones in PATH; auto takes those of yours that are needed"});
     const application formats =
         define_application(app.name)
             .tells<program_limit>([](const program_limit& it) { return it.text; })
@@ -95,6 +96,13 @@ application with_programs(application app) {
             })
             .tells<thread_stall>([](const thread_stall& it) {
                 return "thread " + std::to_string(it.thread) + " " + to_text(it);
+            })
+            .tells<loop_pause>([](const loop_pause& it) {
+                return "thread " + std::to_string(it.thread) + " is paused in a loop" +
+                       stack_text(it.stack);
+            })
+            .tells<loop_release>([](const loop_release& it) {
+                return "thread " + std::to_string(it.thread) + " leaves its loop";
             })
             .tells<crash_backtrace>([](const crash_backtrace& it) {
                 return "crashes: " + it.program + " receives " + it.signal + stack_text(it.stack);
@@ -109,11 +117,11 @@ application with_programs(application app) {
             });
     app.told.insert(app.told.end(), formats.told.begin(), formats.told.end());
     app.excuse = [](const trace& events, const violation& failure) {
+        if (auto pause = detail::after_loop_pause(events, failure)) return pause;
         return after_gap(failure, first_gap({}, events));
     };
     app.surroundings = date_surroundings;
     app.thread_step_in = thread_step_in;
-    app.amend = add_loop_site;
     app.uncontrolled = uncontrolled_in_programs;
     app.operations_in = printed_operations;
     app.has_slow_trials = true;
@@ -151,7 +159,7 @@ void apply_settings(const settings& parameters, program& target) {
     target.sync_time = parse_duration(parameters.value("sync-time")).value();
     target.processors = processors_in(parameters.value(processors_parameter)).value();
     target.has_fresh_start = parameters.is(start_parameter, "fresh");
-    target.loops = parse_loop_sites(parameters.value("loop-sites")).value();
+    target.loops = loop_sites_in(parameters);
 }
 
 std::optional<std::string> first_gap(const name_map& hosts, const trace& events,

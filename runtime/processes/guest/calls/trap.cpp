@@ -196,7 +196,7 @@ void end_spin(thread& self) {
     // The site of its loop may lie inside a lock. The waiter that it wakes must run before it takes
     // that lock again.
     self.yields_after_call = self.spin.since != never && self.registers[REG_RAX] == SYS_futex;
-    self.spin = {};
+    leave_loop(self);
 }
 
 void count_entry(const thread& self) {

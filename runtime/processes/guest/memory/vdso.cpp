@@ -16,7 +16,7 @@ constinit shared_state<std::uint64_t> clock_reads;
 /// Some reads trap nevertheless, so that a thread that only reads the clock lets others run.
 bool must_trap() {
     constexpr std::uint64_t reads_per_trap = 64;
-    return ++*clock_reads % reads_per_trap == 0;
+    return ++*clock_reads % reads_per_trap == 0 || has_deferred_work_time();
 }
 
 long trap(long number, long first, long other) {

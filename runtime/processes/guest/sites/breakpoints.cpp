@@ -50,6 +50,7 @@ struct step_state {
     bool schedules = false;  ///< signals have been held back for it
 };
 constinit step_state stepping;
+constinit bool is_tracing = false;  ///< the step is one of trace_turn()
 constinit long pending_stall = 0;
 
 // ---- the program's code ----
@@ -92,8 +93,13 @@ bool is_surveyed(const watched_point& point) {
     return point.visits_left > 0 && has_survey_visits();
 }
 
+bool is_loop_site(const watched_point& point) {
+    return point.loop_level != 0 && !point.is_resting &&
+           point.loop != protocol::loop_kind::unpaused;
+}
+
 bool is_wanted(const watched_point& point) {
-    if (point.loop_level != 0 && !point.is_resting) return true;
+    if (is_loop_site(point)) return true;
     return watching().has_threads && (is_surveyed(point) || has_choices(point.place));
 }
 
@@ -247,6 +253,11 @@ void step_over(long address, const watched_point& point, greg_t* registers, bool
     registers[REG_EFL] |= trap_flag;
 }
 
+void step_if_traced(thread& self, greg_t* registers, bool has_stepped) {
+    is_tracing = trace_turn(self, registers[REG_RIP], has_stepped);
+    if (is_tracing) registers[REG_EFL] |= trap_flag;
+}
+
 long count_point_visit(thread& self, watched_point& point, const watched_code& code) {
     if (!watching().is_active || !watching().has_threads) return 0;
     const bool is_in_survey = is_surveyed(point);
@@ -268,7 +279,7 @@ trap_outcome visit_breakpoint(thread& self, ucontext_t& context) {
     registers[REG_RIP] = address;
     if (point == nullptr) return trap_outcome::continues;
     pending_stall = count_point_visit(self, *point, *code);
-    const spin_outcome spin = pending_stall > 0 || point->loop_level == 0 || point->is_resting
+    const spin_outcome spin = pending_stall > 0 || !is_loop_site(*point)
                                   ? spin_outcome::continues
                                   : visit_loop(self, *point, context);
     if (spin == spin_outcome::rests) {
@@ -330,22 +341,30 @@ void plant_breakpoints(thread& self) {
 }
 
 trap_outcome handle_breakpoint(thread& self, const siginfo_t& details, ucontext_t& context) {
-    if (stepping.address != 0) {
+    greg_t* const registers = context.uc_mcontext.gregs;
+    if (std::exchange(is_tracing, false) || stepping.address != 0) {
         const step_state step = std::exchange(stepping, {});
-        context.uc_mcontext.gregs[REG_EFL] &= ~trap_flag;
+        registers[REG_EFL] &= ~trap_flag;
         if (step.replants) write_code(step.address, breakpoint_byte);
-        if (details.si_signo == SIGTRAP && details.si_code == TRAP_TRACE)
-            return step.schedules ? trap_outcome::schedules : trap_outcome::continues;
+        if (details.si_signo == SIGTRAP && details.si_code == TRAP_TRACE) {
+            if (step.schedules) return trap_outcome::schedules;
+            step_if_traced(self, registers, true);
+            return trap_outcome::continues;
+        }
     }
     if (details.si_signo != SIGTRAP || details.si_code != SI_KERNEL)
         return trap_outcome::of_program;
-    return visit_breakpoint(self, context);
+    const trap_outcome outcome = visit_breakpoint(self, context);
+    if (outcome == trap_outcome::continues) step_if_traced(self, registers, false);
+    return outcome;
 }
 
 void apply_breakpoint(thread& self) {
     if (self.stop.address == 0) return;
-    if (pending_stall > 0) return stall(self, std::exchange(pending_stall, 0));
-    pause_in_loop(self);
+    if (pending_stall == 0) return pause_in_loop(self);
+    count_memory_change();
+    self.spin.turn = {};
+    stall(self, std::exchange(pending_stall, 0));
 }
 
 void leave_breakpoint(thread& self, greg_t* registers) {
@@ -357,11 +376,13 @@ void leave_breakpoint(thread& self, greg_t* registers) {
     // The instruction reads its operand again, so it must find the value that it has read.
     if (stop.bytes != 0) (void)copy_to_user(stop.operand, &stop.value, stop.bytes);
     step_over(stop.address, *point, registers, stop.bytes != 0);
+    step_if_traced(self, registers, false);
 }
 
-int loop_level_at(long address) {
+protocol::code_point code_point_at(long address) {
     const watched_point* const point = point_at(address).point;
-    return point == nullptr ? 0 : point->loop_level;
+    if (point == nullptr || spares(*point, this_thread())) return {};
+    return *point;
 }
 
 }  // namespace partita::guest

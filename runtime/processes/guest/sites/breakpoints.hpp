@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include <protocol/thread_records.hpp>
+
 #include "../tasks/process.hpp"
 
 // Watches instructions by replacing their first byte with `int3`. To continue, a thread gets the
@@ -30,7 +32,8 @@ void leave_breakpoint(thread&, greg_t* registers);
 /// Call after the registers of a `schedules` outcome have been saved.
 void apply_breakpoint(thread&);
 
-/// The loop level of the instruction at this address of the current thread; 0 if it has none.
-int loop_level_at(long address);
+/// The instruction at this address of the current thread; all zero if it is not watched,
+/// or spares the thread.
+protocol::code_point code_point_at(long address);
 
 }  // namespace partita::guest

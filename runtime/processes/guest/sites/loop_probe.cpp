@@ -2,6 +2,7 @@
 // its instructions one at a time. Unless that ends the trial, the program cannot notice it.
 
 #include <algorithm>
+#include <optional>
 
 #include <partita/text/hash.hpp>
 
@@ -16,6 +17,8 @@
 
 namespace partita::guest {
 namespace {
+
+using protocol::loop_kind;
 
 constexpr std::size_t short_probe_steps = 256;
 constexpr std::size_t long_probe_steps = 4096;
@@ -87,18 +90,26 @@ const probe_step& choose_site() {
     return *std::ranges::find(steps, site->first, &probe_step::address);
 }
 
-/// `registers` may be those of an earlier step, but a loop's callers stay the same.
-[[noreturn]] void report_loop(std::span<const greg_t> registers, protocol::loop_found report) {
-    thread& self = this_thread();
-    std::ranges::copy(registers, self.registers.begin());
-    report.thread = self.number;
-    (void)copy_from_user(&report.first_bytes, registers[REG_RIP], sizeof report.first_bytes);
-    send_position(self);
-    send(report);
-    halt();
-}
-
 bool is_overdue() { return probe.silent_ticks * tick_interval >= machine().hang_time; }
+
+/// Returns the kind of site that a loop needs whose branches depend on its own work. Returns
+/// nothing if the loop gets more time, or if no site would help.
+std::optional<loop_kind> site_for_work(const protocol::code_point& point, bool can_pause) {
+    const bool is_long = probe.silent_ticks >= working_ticks;
+    const bool is_new = point.loop_level == 0;
+    if (!is_new && point.loop == loop_kind::waits)
+        return is_overdue() && can_pause ? std::optional(loop_kind::waits) : std::nullopt;
+    if (point.loop == loop_kind::outlasts)
+        return is_long && can_pause ? std::optional(loop_kind::outlasts) : std::nullopt;
+    if (!is_overdue())
+        return is_new && is_long && can_pause ? std::optional(loop_kind::works) : std::nullopt;
+    // Only clock reads and pauses count as processor time. A program that has measured how long
+    // the loop takes has seen no time pass, and may have asked for too many rounds.
+    if (point.loop != loop_kind::timed && this_process().processor_time > 0 &&
+        this_thread().number != 0)
+        return loop_kind::timed;
+    return can_pause ? std::optional(loop_kind::outlasts) : std::nullopt;
+}
 
 void judge_probe() {
     const std::size_t period =
@@ -108,22 +119,24 @@ void judge_probe() {
         is_cycle || (probe.silent_ticks >= counting_ticks &&
                      (probe.has_pause || (period != 0 && !has_wide_stride(period))));
     const probe_step& site = choose_site();
-    const int level = loop_level_at(site.address());
+    const protocol::code_point point = code_point_at(site.address());
     const thread& self = this_thread();
-    const bool can_help =
-        self.number != 0 && level < protocol::loop_levels && may_be_released(self);
+    // Without a site in this loop, no other loop has had a turn since the thread entered it.
+    const bool can_help = self.number != 0 && point.loop_level < protocol::loop_levels &&
+                          may_be_released(self, point.loop_level == 0);
     const bool is_same_loop = probe.steps == long_probe_steps &&
                               std::exchange(probe.working_site, site.address()) == site.address();
-    const bool is_long = probe.silent_ticks >= working_ticks;
-    // A working loop that has used up the patience of its site is probably a long computation.
-    // One that counts may be finite too, so only the watchdog makes it a hang.
-    const bool is_due =
-        is_overdue() || (is_waiting ? can_help || (is_cycle && is_long)
-                                    : is_long && is_same_loop && can_help && level == 0);
-    if (!is_due) return;
-    report_loop(site.registers, {.counts = !is_cycle,
-                                 .is_hang = !can_help || (!is_waiting && !is_same_loop),
-                                 .is_waiting = is_cycle});
+    if (is_waiting) {
+        // A loop that counts may be finite, so only the watchdog makes it a hang.
+        if (!is_overdue() && !can_help && !(is_cycle && probe.silent_ticks >= working_ticks))
+            return;
+        report_loop(site.registers,
+                    {.counts = !is_cycle, .is_hang = !can_help, .is_waiting = is_cycle});
+    }
+    const auto kind = site_for_work(point, can_help && is_same_loop);
+    if (!kind && !is_overdue()) return;
+    report_loop(site.registers,
+                {.counts = 1, .is_hang = !kind, .site = kind.value_or(loop_kind::waits)});
 }
 
 /// Conditional jumps, `setcc` and `cmovcc`.
@@ -150,8 +163,7 @@ bool record_step(const ucontext_t& context) {
     constexpr std::size_t string_steps_per_step = 16;
     const greg_t* const registers = context.uc_mcontext.gregs;
     std::array<std::uint8_t, 3> code{};
-    if (registers[REG_RIP] >= kernel_address ||
-        this_process().memory->stubs.contains(registers[REG_RIP]) ||
+    if (notices_step(registers[REG_RIP]) ||
         copy_from_user(code.data(), registers[REG_RIP], code.size()) != 0)
         return false;
     const bool has_repeat_prefix = code[0] == 0xf2 || code[0] == 0xf3;
@@ -159,9 +171,6 @@ bool record_step(const ucontext_t& context) {
     // A string instruction takes a step for each element, and cannot be a site.
     if (has_repeat_prefix && operation >= 0xa4 && operation <= 0xaf)
         return ++probe.string_steps < string_steps_per_step * probe.steps_max;
-    const bool is_system_call = code[0] == 0x0f && code[1] == 0x05;
-    const bool pushes_flags = code[0] == 0x9c;
-    if (is_system_call || pushes_flags) return false;
     probe.has_pause = probe.has_pause || (code[0] == 0xf3 && code[1] == 0x90);
     probe_step& step = probe_steps[probe.steps++];
     std::copy_n(registers, step.registers.size(), step.registers.begin());
@@ -190,6 +199,27 @@ void continue_probe(ucontext_t& context) {
 }
 
 }  // namespace
+
+/// `registers` may be those of an earlier step, but a loop's callers stay the same.
+void report_loop(std::span<const greg_t> registers, protocol::loop_found report) {
+    thread& self = this_thread();
+    std::ranges::copy(registers, self.registers.begin());
+    report.thread = self.number;
+    (void)copy_from_user(&report.first_bytes, registers[REG_RIP], sizeof report.first_bytes);
+    send_position(self);
+    send(report);
+    halt();
+}
+
+bool notices_step(long address) {
+    std::array<std::uint8_t, 2> code{};
+    if (address >= kernel_address || this_process().memory->stubs.contains(address) ||
+        copy_from_user(code.data(), address, code.size()) != 0)
+        return true;
+    const bool is_system_call = code[0] == 0x0f && code[1] == 0x05;
+    const bool pushes_flags = code[0] == 0x9c;
+    return is_system_call || pushes_flags;
+}
 
 void on_tick(ucontext_t& context) {
     const long ticks = ++probe.silent_ticks;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <span>
+
 #include <protocol/thread_records.hpp>
 
 #include "../tasks/process.hpp"
@@ -15,17 +17,32 @@ enum class spin_outcome {
     pauses,  ///< call pause_in_loop() once the registers are saved
     rests,   ///< the loop may be finite, so the site is ignored until the next trap
 };
+/// Whether the site pauses only threads with higher numbers.
+bool spares(const protocol::code_point&, const thread&);
 spin_outcome visit_loop(thread&, const protocol::code_point&, const ucontext_t&);
 void pause_in_loop(thread&);
+/// Call before the thread continues without the scheduler or from a site. Returns whether its next
+/// instruction must be a single step. `has_stepped`: its last one was.
+bool trace_turn(thread&, long address, bool has_stepped);
+/// Call for each system call or fault of the thread.
+void leave_loop(thread&);
+/// Records that a thread may have changed memory, so that each loop needs another turn.
+void count_memory_change();
 
 /// A hash of the general registers and the top of the stack.
 std::uint64_t state_of(const ucontext_t&);
-/// Whether anything could still change the memory that the thread reads.
-bool may_be_released(const thread&);
+/// Whether anything could still change the memory that the thread reads. `has_changed_memory`:
+/// the thread may have done so itself, without count_memory_change().
+bool may_be_released(const thread&, bool has_changed_memory);
 
 // ---- finding a loop; see loop_probe.cpp ----
 
 inline constexpr long tick_interval = 20 * millisecond;
+
+/// Whether the program would notice a single step over the instruction, or it is not its own.
+bool notices_step(long address);
+/// Ends the trial. `registers` are those of the current thread in its loop.
+[[noreturn]] void report_loop(std::span<const greg_t> registers, protocol::loop_found);
 
 /// Call for each real SIGPROF that has interrupted the program's own code.
 void on_tick(ucontext_t&);

@@ -35,11 +35,12 @@ long wall_time() { return clocks->monotonic + clocks->wall_offset; }
 
 /// A read takes time, so that a loop that waits for a time ends. Its length is uneven, because a
 /// program that measures a clock's resolution may never see a step if all reads are equally long.
-long spend_clock_read() {
+long spend_clock_read(long work_time) {
     constexpr long read_time_min = microsecond / 2;
     const auto extra = as<long>(mix_bits(as<std::uint64_t>(now())) % microsecond);
-    clocks->monotonic += read_time_min + extra;
-    return read_time_min + extra;
+    const long time = work_time + read_time_min + extra;
+    clocks->monotonic += time;
+    return time;
 }
 
 bool skip_to(long deadline) {

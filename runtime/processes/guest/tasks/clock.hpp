@@ -15,8 +15,8 @@ namespace partita::guest {
 long now();
 /// The date, in nanoseconds since 1970.
 long wall_time();
-/// Lets the time of one clock read pass, and returns it.
-long spend_clock_read();
+/// Lets the time of one clock read and of the preceding work pass, and returns it.
+long spend_clock_read(long work_time);
 /// Moves the monotonic clock forward without the simulator. Returns false if the deadline is too
 /// far away for that.
 bool skip_to(long deadline);

@@ -5,6 +5,7 @@
 #include <sys/ucontext.h>
 
 #include <array>
+#include <bitset>
 #include <deque>
 #include <list>
 #include <map>
@@ -99,6 +100,8 @@ struct polling_state {
         long steps = 0;                            ///< since the mark was set or met
         long steps_max = 0;
     } cycle;
+    long clock_reads = 0;        ///< since its last pause
+    long clock_pauses = 0;       ///< for clock reads alone, since its last wait or progress
     long weight = 0;             ///< of its recent calls that found nothing to do
     bool has_polled = false;     ///< since its last wait or pause
     long pause = millisecond;    ///< the length of its next pause
@@ -115,6 +118,21 @@ struct spin_state {
     std::uint64_t marked_state = 0;
     long steps = 0;
     long steps_max = 0;
+    /// The node's count of possible changes of memory when the thread last went round its loop.
+    std::uint64_t changes_seen = 0;
+    bool is_pause_reported = false;  ///< with protocol::work_paused
+
+    /// The two rounds of its loop after a pause, executed in single steps.
+    struct traced_turn {
+        static constexpr std::size_t address_classes = 512;
+
+        bool is_active = false;
+        bool is_complete = false;
+        std::size_t round = 0;
+        long steps = 0;  ///< of this round
+        /// For each round, the addresses of its instructions modulo `address_classes`.
+        std::array<std::bitset<address_classes>, 2> paths{};
+    } turn;
 };
 
 /// A thread that has stopped at a breakpoint.

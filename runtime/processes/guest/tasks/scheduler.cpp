@@ -13,11 +13,17 @@ constexpr long traps_per_slice = 64;
 /// A node that is this busy lets time pass, as if each call had taken a microsecond.
 constexpr long busy_traps = 50'000;
 constexpr long busy_traps_max = 100 * busy_traps;
+/// After its first break, a node is probably in a busy wait. This many changes of files then earn
+/// the next one: each takes about 25 microseconds, on Linux and in the simulator.
+constexpr long busy_disk_changes = 2048;
 
 // A clock read has the weight 1.
 constexpr long empty_poll_weight = 512;
 constexpr long polling_weight_max = 16 * empty_poll_weight;
 constexpr long pause_max = 64 * millisecond;
+/// Work may read the clock for each of its items. So the pauses for clock reads grow only after
+/// this many, which is most of a second.
+constexpr long short_clock_pauses = 96;
 
 struct scheduler_state {
     thread* current = nullptr;
@@ -25,6 +31,9 @@ struct scheduler_state {
     long slice = 0;                ///< traps since the last switch
     long traps = 0;                ///< since all threads last waited
     long traps_at_last_break = 0;
+    long disk_changes = 0;  ///< since the last break
+    long deferred_work_time = 0;
+    bool is_clock_ahead = false;  ///< of the simulator, by the time of some work
     std::uint64_t unreported_calls = 0;
     std::uint64_t activity = 0;
     wait_queue paused_threads;
@@ -40,7 +49,7 @@ void charge(thread& target, long time) {
 polling_state& polling_of(thread& target) {
     polling_state& polling = target.polling;
     if (std::exchange(polling.activity, scheduler->activity) != scheduler->activity) {
-        polling.weight = 0;
+        polling.weight = polling.clock_reads = polling.clock_pauses = 0;
         polling.pause = millisecond;
         polling.cycle = {};
     }
@@ -69,10 +78,14 @@ void let_simulator_run(long deadline) {
 /// Without this, threads that keep each other busy would stop virtual time.
 void take_break_if_busy() {
     scheduler_state& state = *scheduler;
-    if (state.traps - state.traps_at_last_break < busy_traps) return;
+    if (std::exchange(state.is_clock_ahead, false)) let_simulator_run(now());
+    const bool keeps_disk_busy =
+        state.traps_at_last_break != 0 && state.disk_changes >= busy_disk_changes;
+    if (state.traps - state.traps_at_last_break < busy_traps && !keeps_disk_busy) return;
     if (state.traps >= busy_traps_max)
         reach_limit("call limit: a node made 5,000,000 system calls without waiting");
     state.traps_at_last_break = state.traps;
+    state.disk_changes = 0;
     let_simulator_run(now() + busy_traps * microsecond);
 }
 
@@ -126,7 +139,7 @@ void wake(thread& target) {
 void suspend(thread& self) {
     self.state = thread::phase::waiting;
     if (!std::exchange(self.call.is_retry, true)) self.call.blocked_since = now();
-    self.polling.weight = 0;
+    self.polling.weight = self.polling.clock_reads = self.polling.clock_pauses = 0;
     self.polling.has_polled = false;
     self.polling.cycle = {};
     self.alarm.set(self.call.deadline, self.call.is_date);
@@ -203,27 +216,45 @@ void count_activity() {
 }
 
 void count_own_progress() {
-    if (scheduler->current != nullptr) scheduler->current->polling.weight = 0;
+    if (scheduler->current == nullptr) return;
+    polling_state& polling = scheduler->current->polling;
+    polling.weight = polling.clock_reads = polling.clock_pauses = 0;
 }
+
+void count_disk_change() { ++scheduler->disk_changes; }
 
 void count_polling(long weight) { polling_of(this_thread()).weight += weight; }
 
 void count_clock_read() {
-    charge(this_thread(), spend_clock_read());
+    const long work_time = std::exchange(scheduler->deferred_work_time, 0);
+    thread& self = this_thread();
+    charge(self, spend_clock_read(work_time));
     count_polling(1);
+    ++self.polling.clock_reads;
+    if (work_time == 0) return;
+    scheduler->is_clock_ahead = true;
+    scheduler->slice = traps_per_slice;
 }
+
+void defer_work_time(long time) { scheduler->deferred_work_time = time; }
+
+bool has_deferred_work_time() { return scheduler->deferred_work_time != 0; }
 
 void pause_if_polling(thread& self) {
     polling_state& polling = polling_of(self);
     if (polling.weight < polling_weight_max) return;
-    if (polling.pause == pause_max)
+    const bool reads_clock = 2 * std::exchange(polling.clock_reads, 0) > polling_weight_max;
+    if (reads_clock) ++polling.clock_pauses;
+    const long clock_pause = (polling.clock_pauses - short_clock_pauses) * millisecond;
+    const long time = reads_clock ? std::clamp(clock_pause, millisecond, pause_max) : polling.pause;
+    if (reads_clock ? time > millisecond : time == pause_max)
         report_harmless("polling",
                         "polls without waiting, so it is paused for up to 64 ms at a time");
     // After a pause, a loop of empty polls gets two more of them, and other loops start afresh.
     polling.weight -=
         std::exchange(polling.has_polled, false) ? 2 * empty_poll_weight : polling_weight_max;
-    pause_for(self, polling.pause);
-    polling.pause = std::min(2 * polling.pause, pause_max);
+    pause_for(self, time);
+    if (!reads_clock) polling.pause = std::min(2 * polling.pause, pause_max);
 }
 
 void pause_for(thread& self, long time) {

@@ -35,6 +35,10 @@ void switch_thread();
 
 /// Lets the time of a clock read pass for the current thread.
 void count_clock_read();
+/// Makes the next clock read of the node take this much longer, in place of a computation.
+void defer_work_time(long time);
+/// Whether the next clock read will do so. It must then be a trap.
+bool has_deferred_work_time();
 /// Records that the current thread found nothing to do. A repeated empty poll has the weight 512.
 void count_polling(long weight);
 /// Pauses the thread if it polls in a loop, which would otherwise stop virtual time.

@@ -32,5 +32,7 @@ long wait_for(wait_queue&);
 void count_activity();
 /// The same for the current thread alone, for example after it has read or written a file.
 void count_own_progress();
+/// Records that the node has changed a durable file, which takes longer than most calls.
+void count_disk_change();
 
 }  // namespace partita::guest

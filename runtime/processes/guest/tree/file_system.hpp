@@ -3,6 +3,7 @@
 #include <dirent.h>
 
 #include "../host/link.hpp"
+#include "../tasks/waiting.hpp"
 #include "inode.hpp"
 
 namespace partita::guest::tree {
@@ -45,12 +46,16 @@ class file_system {
     /// fails.
     template <protocol::record_body Body>
     [[nodiscard]] long store(const Body& change, std::string_view data = {}) const {
-        return is_durable() ? ask(change, data) : 0;
+        if (!is_durable()) return 0;
+        count_disk_change();
+        return ask(change, data);
     }
     /// The same for a change that results in a new inode. Returns its number.
     template <protocol::record_body Body>
     long store_new(const Body& change, std::string_view data) {
-        return is_durable() ? ask(change, data) : ++last_number_;
+        if (!is_durable()) return ++last_number_;
+        count_disk_change();
+        return ask(change, data);
     }
 
     /// Returns an image without a name.

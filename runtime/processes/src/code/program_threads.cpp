@@ -162,6 +162,8 @@ program_threads::point_list program_threads::points_of(const code_file* file) co
         protocol::code_point& entry = merge(points, *point);
         entry.loop_level = each.level;
         entry.loop_counts = each.counts;
+        entry.loop = protocol::loop_kind{each.kind};
+        entry.loop_first_thread = each.first_thread;
     }
     return points;
 }
@@ -234,11 +236,24 @@ void program_threads::end_at_loop(context& self, const protocol::loop_found& rep
     const std::string place = place_at(machine_, position_, report.first_bytes);
     const std::string where = stack_text(take_stack());
     const auto earlier = std::ranges::find(program_.loops, place, &loop_site::place);
-    const int level = earlier == program_.loops.end() ? 1 : earlier->level + 1;
+    const auto kind = static_cast<std::uint8_t>(report.site);
+    const bool is_repeated = earlier != program_.loops.end() && earlier->kind == kind &&
+                             earlier->first_thread <= report.thread;
+    const int level = is_repeated ? earlier->level + 1 : 1;
     if (report.is_hang == 0 && !place.empty() && level <= protocol::loop_levels) {
         const bool counted = earlier != program_.loops.end() && earlier->counts;
-        self.note(
-            loop_site{place, static_cast<std::uint8_t>(level), counted || report.counts != 0});
+        // All code of an interpreter passes the same instructions, and its registers always change.
+        const bool may_be_shared = report.site != protocol::loop_kind::waits ||
+                                   (report.counts != 0 && place.starts_with(generated_prefix));
+        std::uint32_t first_thread = may_be_shared ? report.thread : 0;
+        if (earlier != program_.loops.end())
+            first_thread = std::min<std::uint32_t>(first_thread, earlier->first_thread);
+        first_thread = std::min<std::uint32_t>(first_thread, UINT8_MAX);
+        self.note(loop_site{.place = place,
+                            .level = static_cast<std::uint8_t>(level),
+                            .counts = counted || report.counts != 0,
+                            .kind = kind,
+                            .first_thread = static_cast<std::uint8_t>(first_thread)});
         cannot_simulate("loop bound: a thread loops without system calls" + where);
     }
     const std::string thread =
@@ -280,6 +295,11 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
         const std::vector<thread_wait> threads = take_waits();
         self.note(program_deadlock{waits_text(threads)});
         attach_failure(self, std::make_shared<program_failure>(deadlock_of(threads)));
+    } else if (next.is<protocol::work_paused>()) {
+        const auto pause = next.as<protocol::work_paused>();
+        self.note(loop_pause{pause.thread, take_stack(), pause.is_tentative != 0});
+    } else if (next.is<protocol::work_released>()) {
+        self.note(loop_release{next.as<protocol::work_released>().thread});
     } else if (next.is<protocol::loop_found>()) {
         end_at_loop(self, next.as<protocol::loop_found>());
     } else {

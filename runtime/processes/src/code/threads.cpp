@@ -1,6 +1,7 @@
 #include <partita/processes/threads.hpp>
 
 #include <algorithm>
+#include <array>
 
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -14,6 +15,10 @@ namespace partita {
 namespace {
 
 constexpr std::string_view counting_mark = "/counting";
+constexpr std::string_view first_thread_mark = "/from-thread-";
+/// By protocol::loop_kind.
+constexpr std::array<std::string_view, 5> loop_kind_marks{"", "/working", "/unpaused", "/timed",
+                                                          "/long"};
 
 std::string frame_text(const stack_frame& frame) {
     const std::string& name = frame.function.empty() ? frame.file : frame.function;
@@ -99,10 +104,22 @@ std::string time_in_words(duration time) {
 
 std::string to_text(const std::vector<loop_site>& loops) {
     const auto text_of = [](const loop_site& it) {
-        return it.place + std::string(it.counts ? counting_mark : "") +
-               (it.level == 1 ? "" : "/" + std::to_string(it.level));
+        const bool is_counting = it.kind == 0 && it.counts;
+        return it.place + std::string(is_counting ? counting_mark : loop_kind_marks.at(it.kind)) +
+               (it.level == 1 ? "" : "/" + std::to_string(it.level)) +
+               (it.first_thread == 0
+                    ? ""
+                    : std::string(first_thread_mark) + std::to_string(it.first_thread));
     };
     return loops.empty() ? "none" : joined_names(loops, text_of, ",");
+}
+
+std::vector<loop_site> without_tentative_pauses(std::vector<loop_site> loops) {
+    for (loop_site& each : loops) {
+        if (protocol::loop_kind{each.kind} == protocol::loop_kind::works)
+            each.kind = static_cast<std::uint8_t>(protocol::loop_kind::unpaused);
+    }
+    return loops;
 }
 
 result<std::vector<loop_site>> parse_loop_sites(std::string_view text) {
@@ -111,13 +128,30 @@ result<std::vector<loop_site>> parse_loop_sites(std::string_view text) {
         std::string_view word = rest.substr(0, rest.find(','));
         rest.remove_prefix(std::min(rest.size(), word.size() + 1));
         loop_site site;
+        if (const auto mark = word.rfind(first_thread_mark); mark != std::string_view::npos) {
+            const auto number = parse_number<std::uint32_t>(
+                word.substr(mark + first_thread_mark.size()), 1, UINT8_MAX);
+            if (!number) {
+                return fail(error_code::bad_input,
+                            "loops: found " + shown(word) + ", expected a thread from 1 to 255");
+            }
+            site.first_thread = static_cast<std::uint8_t>(*number);
+            word = word.substr(0, mark);
+        }
         for (std::uint8_t level = 2; level <= protocol::loop_levels; ++level) {
             if (!word.ends_with("/" + std::to_string(level))) continue;
             word.remove_suffix(2);
             site.level = level;
         }
         site.counts = word.ends_with(counting_mark);
-        site.place = word.substr(0, word.size() - (site.counts ? counting_mark.size() : 0));
+        if (site.counts) word.remove_suffix(counting_mark.size());
+        for (std::size_t kind = 1; kind < loop_kind_marks.size() && !site.counts; ++kind) {
+            if (!word.ends_with(loop_kind_marks[kind])) continue;
+            word.remove_suffix(loop_kind_marks[kind].size());
+            site.kind = static_cast<std::uint8_t>(kind);
+            site.counts = true;
+        }
+        site.place = word;
         if (!detail::split_place(site.place)) {
             return fail(error_code::bad_input, "loops: found " + shown(word) +
                                                    ", expected none, or places such as spin+0x10");

@@ -78,8 +78,30 @@ struct loop_site {
     std::uint8_t level =
         1;  ///< at level 1 it waits for at most 2 s, and at each next 32 times as long
     bool counts = false;  ///< the loop changes registers while it waits
+    /// 0 if the loop waits. Otherwise it may be finite, and this selects one of the marks
+    /// `/working`, `/unpaused`, `/timed` and `/long`; see docs/threads.md.
+    std::uint8_t kind = 0;
+    /// Threads with a lower number are not paused. In an interpreter, they run other code there.
+    std::uint8_t first_thread = 0;
 };
-PARTITA_MESSAGE(loop_site, place, level, counts)
+PARTITA_MESSAGE(loop_site, place, level, counts, kind, first_thread)
+
+/// A note: a site begins to add time to a loop that may be finite.
+struct loop_pause {
+    std::uint32_t thread = 0;
+    std::vector<stack_frame> stack;
+    bool is_tentative = false;  ///< the trial has not been tried without it
+};
+PARTITA_MESSAGE(loop_pause, thread, stack, is_tentative)
+
+/// A note: another thread has ended the loop of this thread's last `loop_pause`.
+struct loop_release {
+    std::uint32_t thread = 0;
+};
+PARTITA_MESSAGE(loop_release, thread)
+
+/// The same sites, except that none causes a tentative `loop_pause`.
+[[nodiscard]] std::vector<loop_site> without_tentative_pauses(std::vector<loop_site>);
 
 /// `spin+0x10,wait+0x8/counting/2`, or `none`.
 [[nodiscard]] std::string to_text(const std::vector<loop_site>&);

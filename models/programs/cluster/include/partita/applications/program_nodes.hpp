@@ -14,6 +14,10 @@ namespace partita {
 /// notes, and the rule that a failure after a program_gap is inconclusive; see also
 /// despite_gaps().
 [[nodiscard]] application with_programs(application);
+/// Adds only the parameter `loop-sites`, which trials amend; with_programs() does so too.
+[[nodiscard]] application with_loop_sites(application);
+/// For program::loops. Requires: the parameter is valid.
+[[nodiscard]] std::vector<loop_site> loop_sites_in(const settings&);
 
 inline constexpr std::string_view search_path_parameter = "search-path";
 /// The program::search_path for a value of that parameter.

@@ -1,0 +1,65 @@
+#include "loop_pauses.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include <partita/applications/program_nodes.hpp>
+#include <partita/processes/threads.hpp>
+#include <partita/sim/trace.hpp>
+#include <partita/trials/account.hpp>
+
+namespace partita::detail {
+namespace {
+
+/// Returns a pause before that event whose loop no other thread has ended; a tentative one if there
+/// is any.
+std::optional<loop_pause> unreleased_pause(const trace& events, std::uint64_t before_event) {
+    std::map<std::pair<node_id, std::uint32_t>, loop_pause> pauses;  // by thread
+    for (const traced_event& each : events.events()) {
+        if (each.id.value >= before_event) break;
+        if (auto pause = note_in<loop_pause>(events, each)) {
+            if (pause->is_tentative) return pause;
+            pauses[{each.node, pause->thread}] = *pause;
+        } else if (const auto release = note_in<loop_release>(events, each)) {
+            pauses.erase({each.node, release->thread});
+        }
+    }
+    return pauses.empty() ? std::nullopt : std::optional(pauses.begin()->second);
+}
+
+}  // namespace
+
+std::optional<std::pair<std::string, std::string>> amend_loop_sites(const trace& events,
+                                                                    const settings& parameters) {
+    std::vector<loop_site> loops = loop_sites_in(parameters);
+    if (const auto found = events.notes<loop_site>(); !found.empty()) {
+        const loop_site& site = found.front().value;
+        std::erase_if(loops, [&](const loop_site& it) { return it.place == site.place; });
+        loops.push_back(site);
+    } else {
+        const auto pause = unreleased_pause(events, UINT64_MAX);
+        if (!pause || !pause->is_tentative) return std::nullopt;
+        loops = without_tentative_pauses(std::move(loops));
+    }
+    return std::pair(std::string("loop-sites"), to_text(loops));
+}
+
+std::optional<violation> after_loop_pause(const trace& events, const violation& failure) {
+    if (failure.property == "schedule" || failure.property == "bounds") return std::nullopt;
+    const auto pause = unreleased_pause(events, failure.event.value_or(UINT64_MAX));
+    if (!pause) return std::nullopt;
+    // The loop has outlasted the watchdog without a pause, so the program would not end either.
+    const bool never_ends =
+        failure.kind == "hang" || failure.property == "recovers" || failure.property == "deadlocks";
+    if (never_ends && !pause->is_tentative) return std::nullopt;
+    return violation{"bounds", "pause in a loop",
+                     "Partita paused thread " + std::to_string(pause->thread) +
+                         " in a loop that may be finite" + stack_text(pause->stack) +
+                         ". A longer --watchdog lets such a loop run without a pause. The pause "
+                         "may be the cause of this failure: " +
+                         failure.kind + ": " + failure.explanation};
+}
+
+}  // namespace partita::detail
