@@ -160,7 +160,7 @@ class Searches(ThreadCase):
         self.assertGreater(report["tested"]["stall_places"]["atomics"]["reached"], 0)
 
     def test_a_program_with_one_thread_is_not_stalled(self):
-        self.assertIn("no finished trial ran two threads",
+        self.assertIn("no survey has seen two threads at once",
                       self.text("explore", "--trials=3", "--", "sh", "-c", "/bin/true; /bin/true"))
 
     def test_each_stall_that_can_be_written_has_an_outcome_of_exhaust(self):
@@ -195,8 +195,11 @@ class Searches(ThreadCase):
         stored = self.search("./test", code=1)["counterexamples"][0]
         self.assertRegex(self.partita("why", stored, code=1),
                          r"(?s)Threads of program.*thread 2.*! stalls")
+        self.build(SHOP % "getppid(); usleep(10);")
+        self.assertIn("1 reproduce", self.text("regress", code=1))
+        # The last words of a program that states no error are all that identifies its failure.
         self.build(SHOP % 'dprintf(2, "selling\\n"); usleep(10);')
-        self.assertIn("reproduces", self.text("regress", code=1))
+        self.assertIn("1 fails differently", self.text("regress", code=1))
         self.build((SHOP % "").replace("!is_sold", "!is_sold && !value"))
         self.assertIn("fixed", self.text("regress"))
 
