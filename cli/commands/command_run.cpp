@@ -120,6 +120,7 @@ std::optional<std::string> hint_for(const subject& target, const outcome& result
 
 /// The trial is incomplete, so nothing can be compared with it.
 int report_halted(const subject& target, const outcome& result, const run_arguments& args) {
+    args.wrapper->deliver_files(target);
     if (args.json) {
         print_json(run_report{
             {target.base, result, args.debug.trace}, {}, {}, uncontrolled_in(target.app), {}});
@@ -178,6 +179,7 @@ int run_command(const session& invocation, const run_arguments& args) {
     if (args.rewrite) {
         if (!target.story || !is_unaltered(args.trial))
             throw failure("--rewrite: expected a scenario file, and no options");
+        if (args.wrapper) args.wrapper->deliver_files(target);
         return rewrite(*target.story, result, leak, args.json);
     }
     int code = target.exit_code_for(result);
@@ -187,6 +189,7 @@ int run_command(const session& invocation, const run_arguments& args) {
     if (as_expected == false)
         page = publish_failure(target.story->source, why_subject_of(invocation, target, args));
     const std::optional<std::string> hint = hint_for(target, result, args);
+    if (args.wrapper) args.wrapper->deliver_files(target);
     if (args.json) {
         print_json(run_report{{target.base, result, args.debug.trace},
                               as_expected,

@@ -24,6 +24,8 @@ class run_wrapper {
     /// The same for a further trial, of which only the outcome matters. It gets the rest of the
     /// budget.
     virtual wrapped_outcome run_quietly(const subject&, const std::function<outcome()>& trial) = 0;
+    /// Writes the result files of run(). Programs can see them, so no trial may follow.
+    virtual void deliver_files(const subject&) = 0;
 };
 
 /// Declares the options in the sub-command `run`.

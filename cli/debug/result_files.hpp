@@ -8,10 +8,10 @@
 namespace partita::cli {
 
 /// Copies the disks of a trial's machines into a directory. A machine can shut down several times,
-/// and only its last disk counts. So the copies stay in a folder of their own until finish().
+/// and only its last disk counts. Programs would also see the directory, and a trial must not depend on it. So the copies stay in a temporary folder until finish().
 class result_files {
    public:
-    /// Creates the directory. Throws failure unless it is new or empty.
+    /// Throws failure unless the directory is new or empty, and can be written.
     explicit result_files(std::filesystem::path directory);
     result_files(const result_files&) = delete;
     result_files& operator=(const result_files&) = delete;

@@ -119,15 +119,13 @@ class program_wrapper final : public run_wrapper {
             throw failure("--budget, --live and --files are for programs, but " + target.app.name +
                           " consists of actors");
         }
-        std::optional<result_files> files;
-        if (directory_) files.emplace(*directory_);
+        if (directory_) files_.emplace(*directory_);
         output_relay output({.is_live = is_live_, .only_to_errors = is_json});
         if (budget_length_)
             budget_ =
                 run_budget{*budget_length_, std::chrono::steady_clock::now() + *budget_length_};
-        run_watcher watcher(target.app, budget_, &output, files ? &*files : nullptr);
+        run_watcher watcher(target.app, budget_, &output, files_ ? &*files_ : nullptr);
         outcome result = trial();
-        if (files) files->finish(!has_several_machines(target.app));
         return {std::move(result), watcher.has_halted()};
     }
 
@@ -138,10 +136,15 @@ class program_wrapper final : public run_wrapper {
         return {std::move(result), watcher.has_halted()};
     }
 
+    void deliver_files(const subject& target) override {
+        if (files_) files_->finish(!has_several_machines(target.app));
+    }
+
    private:
     std::optional<duration> budget_length_;
     bool is_live_ = false;
     std::optional<std::string> directory_;
+    std::optional<result_files> files_;
     std::optional<run_budget> budget_;  // from the first trial on
 };
 

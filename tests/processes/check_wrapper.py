@@ -142,6 +142,15 @@ class Files(Case):
         self.assertEqual(sorted(os.listdir("out")), ["_root", "build"])
         self.assertEqual(os.listdir("."), ["out"])
 
+    def test_no_run_of_the_program_sees_the_directory(self) -> None:
+        self.partita("run", "--twice", "--files=out", "--", "sh", "-c", "ls -A; touch .a; ! ls out")
+        self.assertEqual(self.tree("out"), [".a"])
+
+    def test_a_directory_that_cannot_be_made_is_refused_first(self) -> None:
+        pathlib.Path("a").touch()
+        self.assertEqual(self.partita("run", "--live", "--files=a/b", "--", "echo", "ran", code=2),
+                         "partita: a/b: Not a directory\n")
+
     def test_each_machine_of_a_cluster_has_its_last_files(self) -> None:
         file = self.cluster(
             "node db: sh -c 'if rm a; then touch b; else touch a; sync; fi; sleep 1d'")
