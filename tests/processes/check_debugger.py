@@ -87,7 +87,6 @@ class Native(DebuggerCase):
                              1)
 
 
-@unittest.skipUnless(shutil.which("go"), "needs go")
 class ThreadLocals(DebuggerCase):
     def test_each_thread_has_its_own_variables_in_each_file(self):
         write("late.cpp", "thread_local int late = 1;", 'extern "C" void set() { late = 9; }')
@@ -107,6 +106,7 @@ class ThreadLocals(DebuggerCase):
         self.assertIn("$1 = 7", self.gdb("print own"))
 
 
+@unittest.skipUnless(shutil.which("go"), "needs go")
 class Go(DebuggerCase):
     def test_gdb_stops_in_a_goroutine(self):
         self.prepare("go", "build", "-gcflags=-N -l", "-o", "counter",

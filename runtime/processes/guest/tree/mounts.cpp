@@ -179,7 +179,9 @@ struct statfs status_of(const file_system& system) {
         const unsigned long usable = total - total / images_divisor;
         return usable - std::min(usable, as<unsigned long>(used));
     };
-    const bool is_full = system.store(protocol::check_space{}) == -ENOSPC;
+    // Many programs ask during their start, which changes nothing and can still be shared.
+    if (system.is_durable()) send(protocol::check_space{});
+    const bool is_full = system.is_durable() && exchange_records_unnoticed() == -ENOSPC;
     status.f_bfree = status.f_bavail =
         is_full ? 0 : remaining(status.f_blocks, system.used_bytes / page_bytes);
     status.f_ffree = remaining(status.f_files, system.used_inodes);

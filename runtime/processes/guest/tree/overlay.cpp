@@ -73,6 +73,9 @@ class overlay final : public file_system {
         if (const auto it = substitutes->find(path); it != substitutes->end())
             return substituted_image(path, it->second);
         const std::string original = real_path(path);
+        // A relative path can lead from the working directory to the same file.
+        if (const auto it = substitutes->find(original); it != substitutes->end())
+            return substituted_image(original, it->second);
         if (is_link_to_home(path, original)) {
             inode_pointer link = make_image(path, image_attributes(S_IFLNK | ACCESSPERMS));
             link->link_target = protocol::working_directory;
