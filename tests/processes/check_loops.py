@@ -7,6 +7,7 @@ from cluster_case import ClusterCase, write
 
 PRELUDE = """#define _GNU_SOURCE
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -147,6 +148,14 @@ class Computations(LoopCase):
                           dprintf(2, "gap %ld\\n", gap);
                       }""")
         self.assertLessEqual(int(re.findall(r"gap (\d+)", self.trial("--set=logs=on"))[0]), 2)
+
+    def test_short_work_that_polls_has_only_short_pauses(self):
+        self.build("""int main(void) {
+                          const long begin = milliseconds();
+                          for (int item = 0; item < 1000; ++item) poll(0, 0, 0);
+                          return milliseconds() - begin > 100;
+                      }""")
+        self.trial()
 
 
 if __name__ == "__main__":

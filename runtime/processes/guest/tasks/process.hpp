@@ -101,7 +101,7 @@ struct polling_state {
         long steps_max = 0;
     } cycle;
     long clock_reads = 0;        ///< since its last pause
-    long clock_pauses = 0;       ///< for clock reads alone, since its last wait or progress
+    long work_pauses = 0;        ///< in what may be work, since its last wait or progress
     long weight = 0;             ///< of its recent calls that found nothing to do
     bool has_polled = false;     ///< since its last wait or pause
     long pause = millisecond;    ///< the length of its next pause

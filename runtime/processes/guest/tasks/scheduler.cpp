@@ -4,6 +4,7 @@
 
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
+#include "../host/machine.hpp"
 #include "gaps.hpp"
 
 namespace partita::guest {
@@ -21,9 +22,9 @@ constexpr long busy_disk_changes = 2048;
 constexpr long empty_poll_weight = 512;
 constexpr long polling_weight_max = 16 * empty_poll_weight;
 constexpr long pause_max = 64 * millisecond;
-/// Work may read the clock for each of its items. So the pauses for clock reads grow only after
-/// this many, which is most of a second.
-constexpr long short_clock_pauses = 96;
+/// Work may read the clock for each of its items, and an event loop polls between them. So the
+/// pauses of what may be work grow only after this many.
+constexpr long short_work_pauses = 96;
 
 struct scheduler_state {
     thread* current = nullptr;
@@ -49,7 +50,7 @@ void charge(thread& target, long time) {
 polling_state& polling_of(thread& target) {
     polling_state& polling = target.polling;
     if (std::exchange(polling.activity, scheduler->activity) != scheduler->activity) {
-        polling.weight = polling.clock_reads = polling.clock_pauses = 0;
+        polling.weight = polling.clock_reads = polling.work_pauses = 0;
         polling.pause = millisecond;
         polling.cycle = {};
     }
@@ -139,7 +140,7 @@ void wake(thread& target) {
 void suspend(thread& self) {
     self.state = thread::phase::waiting;
     if (!std::exchange(self.call.is_retry, true)) self.call.blocked_since = now();
-    self.polling.weight = self.polling.clock_reads = self.polling.clock_pauses = 0;
+    self.polling.weight = self.polling.clock_reads = self.polling.work_pauses = 0;
     self.polling.has_polled = false;
     self.polling.cycle = {};
     self.alarm.set(self.call.deadline, self.call.is_date);
@@ -218,7 +219,7 @@ void count_activity() {
 void count_own_progress() {
     if (scheduler->current == nullptr) return;
     polling_state& polling = scheduler->current->polling;
-    polling.weight = polling.clock_reads = polling.clock_pauses = 0;
+    polling.weight = polling.clock_reads = polling.work_pauses = 0;
 }
 
 void count_disk_change() { ++scheduler->disk_changes; }
@@ -244,17 +245,19 @@ void pause_if_polling(thread& self) {
     polling_state& polling = polling_of(self);
     if (polling.weight < polling_weight_max) return;
     const bool reads_clock = 2 * std::exchange(polling.clock_reads, 0) > polling_weight_max;
-    if (reads_clock) ++polling.clock_pauses;
-    const long clock_pause = (polling.clock_pauses - short_clock_pauses) * millisecond;
-    const long time = reads_clock ? std::clamp(clock_pause, millisecond, pause_max) : polling.pause;
-    if (reads_clock ? time > millisecond : time == pause_max)
+    // On a machine with peers, a loop of empty polls usually waits for one of them.
+    const bool may_work = reads_clock || (polling.has_polled && machine().hosts.size() <= 1);
+    if (may_work) ++polling.work_pauses;
+    const long work_pause = (polling.work_pauses - short_work_pauses) * millisecond;
+    const long time = may_work ? std::clamp(work_pause, millisecond, pause_max) : polling.pause;
+    if (may_work ? time > millisecond : time == pause_max)
         report_harmless("polling",
                         "polls without waiting, so it is paused for up to 64 ms at a time");
-    // After a pause, a loop of empty polls gets two more of them, and other loops start afresh.
-    polling.weight -=
-        std::exchange(polling.has_polled, false) ? 2 * empty_poll_weight : polling_weight_max;
+    // After a pause, a loop that waits gets two more empty polls, and other loops start afresh.
+    const bool waits = std::exchange(polling.has_polled, false) && (reads_clock || !may_work);
+    polling.weight -= waits ? 2 * empty_poll_weight : polling_weight_max;
     pause_for(self, time);
-    if (!reads_clock) polling.pause = std::min(2 * polling.pause, pause_max);
+    if (!may_work) polling.pause = std::min(2 * polling.pause, pause_max);
 }
 
 void pause_for(thread& self, long time) {
