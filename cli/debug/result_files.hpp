@@ -8,7 +8,8 @@
 namespace partita::cli {
 
 /// Copies the disks of a trial's machines into a directory. A machine can shut down several times,
-/// and only its last disk counts. Programs would also see the directory, and a trial must not depend on it. So the copies stay in a temporary folder until finish().
+/// and only its last disk counts. Programs would also see the directory, and a trial must not
+/// depend on it. So the copies stay in a temporary folder until finish().
 class result_files {
    public:
     /// Throws failure unless the directory is new or empty, and can be written.
