@@ -382,7 +382,7 @@ void leave_breakpoint(thread& self, greg_t* registers) {
 protocol::code_point code_point_at(long address) {
     const watched_point* const point = point_at(address).point;
     if (point == nullptr || spares(*point, this_thread())) return {};
-    return *point;
+    return static_cast<const protocol::code_point&>(*point);
 }
 
 }  // namespace partita::guest
