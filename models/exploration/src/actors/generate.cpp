@@ -88,6 +88,10 @@ schedule_generator::schedule_generator(const application& application,
     }
     if (plan.allows(fault_kind::custom)) custom_ = sample_custom_faults(application);
     actions_ = actions_of({plan_, application.rewrites, nodes_, custom_});
+    // program_generator places the kills that cut a write. Here they would crowd out other kills.
+    std::erase_if(actions_, [](const site_action& it) {
+        return it.kind == fault_kind::kill && it.form->place == site_place::writing;
+    });
     // The event that a message waits for is drawn later, with its site.
     for (const fault_kind kind : {fault_kind::order, fault_kind::reordering}) {
         if (!plan.reverses(kind)) continue;
