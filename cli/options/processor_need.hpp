@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include <partita/schedules/runner.hpp>
 #include <partita/trials/application.hpp>
 
 namespace partita::cli {
