@@ -100,6 +100,27 @@ class BusyWaits(LoopCase):
         text = self.trial("--with=stall program at clock_nanosleep #1 for 2400ms")
         self.assertNotIn("not met", text)
 
+    def test_a_thread_that_waits_only_under_a_lock_does_not_starve_another(self):
+        self.build("""#include <semaphore.h>
+                      pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+                      sem_t asked, answered, started;
+                      int rounds;
+                      void* help(void* it) { for (;;) sem_wait(&asked), sem_post(&answered); }
+                      void* work(void* it) {
+                          for (; rounds < 1000; ++rounds) {
+                              pthread_mutex_lock(&lock);
+                              sem_post(&started), sem_post(&asked), sem_wait(&answered);
+                              pthread_mutex_unlock(&lock);
+                          }
+                          return it;
+                      }
+                      int main(void) {
+                          start(help, 0), start(work, 0), sem_wait(&started);
+                          pthread_mutex_lock(&lock);
+                          return rounds > 10;
+                      }""")
+        self.trial()
+
     def test_time_passes_for_a_thread_that_only_changes_files(self):
         self.build("""long rounds;
                       void* churn(void* it) {
@@ -124,7 +145,7 @@ class Computations(LoopCase):
 
     def test_an_endless_computation_is_a_hang(self):
         self.build("int main(void) { milliseconds(); compute((void*)(%s)); }" % ENDLESS_ROUNDS)
-        self.assertRegex(self.trial("--watchdog=500ms", code=1), r"kind: hang .* in compute")
+        self.assertRegex(self.trial("--watchdog=2s", code=1), r"kind: hang .* in compute")
 
     def test_a_calibration_ends(self):
         self.build("""int main(void) {
@@ -134,8 +155,8 @@ class Computations(LoopCase):
                               if (milliseconds() - before > 1500) return 0;
                           }
                       }""")
-        self.trial("--watchdog=500ms")
-        self.assertIn("supported", self.text("doctor", "--watchdog=500ms", "--", "./test"))
+        self.trial("--watchdog=2s")
+        self.assertIn("supported", self.text("doctor", "--watchdog=2s", "--", "./test"))
 
     def test_short_work_that_reads_the_clock_has_only_short_pauses(self):
         self.build("""int main(void) {

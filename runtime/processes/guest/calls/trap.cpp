@@ -207,6 +207,7 @@ void count_entry(const thread& self) {
 
 void begin_call(thread& self) {
     self.call.is_active = true;
+    if (self.registers[REG_RAX] != SYS_futex) self.contention = {};
     if (machine().memory_bytes_max != 0) check_memory_use(self);
     visit_call(self, self.registers[REG_RAX], false);
 }

@@ -51,6 +51,23 @@ futex_waiter* first_waiter(const futex_key& key) {
     return it != futexes->end() && it->first == key ? it->second : nullptr;
 }
 
+/// A thread that releases a lock keeps running, so it can take the lock again before the waiter
+/// runs. If it only gives way while it holds the lock, the waiter starves; on Linux, a wake-up
+/// preempts. So the current thread yields to a waiter that has lost too often in a row.
+void prevent_starvation(thread& sleeper) {
+    constexpr long losses_max = 256;
+    // A holder that waits for a helper, such as a collector of garbage, may compute for long
+    // between two calls. No virtual time passes, so no timeout would end the starvation.
+    constexpr long standstill_losses = losses_max / 4;
+    if (sleeper.contention.word == 0 || current_thread() == nullptr) return;
+    thread& self = this_thread();
+    const long since = sleeper.call.blocked_since;
+    const bool has_waited = std::exchange(self.has_waited, false);
+    if (self.held_until > since) return;  // a stall is meant to make the waiter lose
+    if (sleeper.contention.losses >= losses_max) self.yields_after_call = true;
+    sleeper.contention.losses += has_waited && now() - since < millisecond ? standstill_losses : 1;
+}
+
 long wake_waiters(const futex_key& key, int count, unsigned bits = FUTEX_BITSET_MATCH_ANY) {
     long total = 0;
     for (auto it = futexes->lower_bound(key);
@@ -63,6 +80,7 @@ long wake_waiters(const futex_key& key, int count, unsigned bits = FUTEX_BITSET_
         it = futexes->erase(it);
         each.is_woken = true;
         wake(each.sleeper);
+        prevent_starvation(each.sleeper);
         // On Linux a stopped thread has left the queue, so it must not use up a wake-up.
         if (!each.sleeper.owner->is_stopped) ++total;
     }
@@ -185,7 +203,14 @@ long futex(user<unsigned> word, int operation, unsigned value, user<timespec> ti
     const int count = as<int>(value);
     const int other_count = as<int>(timeout.address);
     const futex_timeout date{timeout, true, true};
-    switch (operation & FUTEX_CMD_MASK) {
+    const int command = operation & FUTEX_CMD_MASK;
+    // The word of a lock that is held is not zero, unlike that of most conditions and semaphores.
+    const bool waits_for_lock =
+        (command == FUTEX_WAIT || command == FUTEX_WAIT_BITSET) && value != 0;
+    contention_state& contention = this_thread().contention;
+    if (!waits_for_lock || contention.word != word.address)
+        contention = {.word = waits_for_lock ? word.address : 0};
+    switch (command) {
         case FUTEX_WAIT:
             return wait_for_wake(word, key, value, FUTEX_BITSET_MATCH_ANY, {timeout, false});
         case FUTEX_WAIT_BITSET:

@@ -15,6 +15,7 @@ namespace partita::guest {
 struct watched_point : protocol::code_point {
     std::uint16_t visits_left = 0;  ///< of the survey
     bool is_resting = false;        ///< see spin_outcome::rests
+    bool is_muted = false;          ///< see mute_if_futile()
 };
 
 /// The points of one file, or those of all generated code.
@@ -38,7 +39,8 @@ struct breakpoint_state {
     std::map<std::pair<std::string, long>, watched_code> files;  ///< by path and size
     watched_code generated;
     std::vector<watched_point> received;
-    std::vector<watched_point*> resting;
+    std::vector<watched_point*> resting;  ///< or muted
+    long futile_visits = 0;               ///< since the last trap
     bool has_generated_loops = false;
 };
 constinit shared_state<breakpoint_state> breakpoints;
@@ -100,7 +102,8 @@ bool is_loop_site(const watched_point& point) {
 
 bool is_wanted(const watched_point& point) {
     if (is_loop_site(point)) return true;
-    return watching().has_threads && (is_surveyed(point) || has_choices(point.place));
+    return watching().has_threads && !point.is_muted &&
+           (is_surveyed(point) || has_choices(point.place));
 }
 
 void describe(watched_code& code, const std::string& path, long file_bytes) {
@@ -271,6 +274,17 @@ long count_point_visit(thread& self, watched_point& point, const watched_code& c
                  point.place, is_in_survey);
 }
 
+/// A thread that spins over a place where only other threads can stall would trap in each round,
+/// which hides its loop from the probe. So that place is ignored until the next trap.
+void mute_if_futile(const thread& self, watched_point& point) {
+    constexpr long futile_visits_max = 256;
+    if (!is_wanted(point) || is_loop_site(point) || is_surveyed(point) ||
+        may_stall_at(self, point.place) || ++breakpoints->futile_visits < futile_visits_max)
+        return;
+    point.is_muted = true;
+    breakpoints->resting.push_back(&point);
+}
+
 trap_outcome visit_breakpoint(thread& self, ucontext_t& context) {
     greg_t* const registers = context.uc_mcontext.gregs;
     const long address = registers[REG_RIP] - 1;
@@ -287,6 +301,7 @@ trap_outcome visit_breakpoint(thread& self, ucontext_t& context) {
         breakpoints->resting.push_back(point);
     }
     if (pending_stall == 0 && spin != spin_outcome::pauses) {
+        mute_if_futile(self, *point);
         step_over(address, *point, registers, false);
         return trap_outcome::continues;
     }
@@ -299,8 +314,15 @@ trap_outcome visit_breakpoint(thread& self, ucontext_t& context) {
 void end_rests() {
     if (breakpoints->resting.empty()) return;
     for (watched_point* const each : std::exchange(breakpoints->resting, {}))
-        each->is_resting = false;
+        each->is_resting = each->is_muted = false;
     ++watching().version;
+}
+
+/// Whether each site that rests would do so again at the thread's first visit.
+bool are_rests_lasting(const thread& self) {
+    return std::ranges::all_of(breakpoints->resting, [&](const watched_point* it) {
+        return !it->is_muted && spares(*it, self);
+    });
 }
 
 }  // namespace
@@ -324,12 +346,16 @@ void plant_breakpoints(thread& self) {
     const bool watches_code =
         settings.is_active && settings.has_threads && settings.mode.has_instructions != 0;
     if (self.number == 0 || (!watches_code && !settings.has_loops)) return;
-    end_rests();
+    breakpoints->futile_visits = 0;
     address_space& memory = *self.owner->memory;
+    // With a new version, a survey may move the points.
+    if (memory.breakpoint_version != settings.version || !are_rests_lasting(self)) end_rests();
     const bool is_current =
         std::exchange(memory.breakpoint_version, settings.version) == settings.version;
     // The code of a loop may have been generated since the last trap.
-    if (is_current && !breakpoints->has_generated_loops) return;
+    if (is_current && (!breakpoints->has_generated_loops ||
+                       std::ranges::none_of(breakpoints->generated.points, is_loop_site)))
+        return;
     for (const auto& [start, range] : memory.ranges()) {
         if (!has(range.protection, PROT_EXEC) || range.is_shared()) continue;
         if (!range.source) {

@@ -32,6 +32,8 @@ constexpr long long_probe_ticks = 10;
 constexpr long probe_interval_ticks = 25;
 /// A loop whose branches depend on its own work may be finite, so it gets this long to end.
 constexpr long working_ticks = 50;
+/// An additional long probe, so that one at `long_probe_ticks` can find the same loop again.
+constexpr long early_probe_ticks = 7;
 
 struct probe_step {
     std::array<greg_t, protocol::position_registers> registers{};
@@ -92,11 +94,25 @@ const probe_step& choose_site() {
 
 bool is_overdue() { return probe.silent_ticks * tick_interval >= machine().hang_time; }
 
+/// Generated code counts its rounds until another thread has compiled it, so a busy wait looks like
+/// work there. A pause also lets that thread run, so such a loop gets less time to end by itself.
+bool may_await_compiler(long address) {
+    const thread& self = this_thread();
+    const address_space& memory = *self.owner->memory;
+    const auto range = memory.find(address);
+    return range != memory.ranges().end() && !range->second.source &&
+           std::ranges::any_of(self.owner->threads, [&](const thread* other) {
+               return other != &self && other->state == thread::phase::runnable;
+           });
+}
+
 /// Returns the kind of site that a loop needs whose branches depend on its own work. Returns
 /// nothing if the loop gets more time, or if no site would help.
-std::optional<loop_kind> site_for_work(const protocol::code_point& point, bool can_pause) {
-    const bool is_long = probe.silent_ticks >= working_ticks;
+std::optional<loop_kind> site_for_work(const protocol::code_point& point, long address,
+                                       bool can_pause) {
     const bool is_new = point.loop_level == 0;
+    const bool is_long = probe.silent_ticks >=
+                         (is_new && may_await_compiler(address) ? long_probe_ticks : working_ticks);
     if (!is_new && point.loop == loop_kind::waits)
         return is_overdue() && can_pause ? std::optional(loop_kind::waits) : std::nullopt;
     if (point.loop == loop_kind::outlasts)
@@ -133,7 +149,7 @@ void judge_probe() {
         report_loop(site.registers,
                     {.counts = !is_cycle, .is_hang = !can_help, .is_waiting = is_cycle});
     }
-    const auto kind = site_for_work(point, can_help && is_same_loop);
+    const auto kind = site_for_work(point, site.address(), can_help && is_same_loop);
     if (!kind && !is_overdue()) return;
     report_loop(site.registers,
                 {.counts = 1, .is_hang = !kind, .site = kind.value_or(loop_kind::waits)});
@@ -226,7 +242,8 @@ void on_tick(ucontext_t& context) {
     if (ticks >= cycle_ticks) report_computing();
     const bool is_short = ticks == cycle_ticks || ticks == counting_ticks;
     const bool is_long =
-        ticks == long_probe_ticks || ticks % probe_interval_ticks == 0 || is_overdue();
+        ticks == long_probe_ticks || ticks % probe_interval_ticks == 0 || is_overdue() ||
+        (ticks == early_probe_ticks && may_await_compiler(context.uc_mcontext.gregs[REG_RIP]));
     if ((!is_short && !is_long) || has(context.uc_mcontext.gregs[REG_EFL], trap_flag)) return;
     probe.steps_max = is_long ? long_probe_steps : short_probe_steps;
     probe.steps = probe.string_steps = 0;

@@ -33,7 +33,11 @@ constinit shared_state<loop_history> loops_so_far;
 
 /// Returns whether the thread has been in this state before.
 bool repeats_state(spin_state& spin, std::uint64_t state) {
+    // The search doubles its stride for each new state, and a thread that takes a spin lock in each
+    // round has a new one each time. The first visits stay the same, for the ordinals of stalls.
+    constexpr long restart_steps = 256;
     if (state == spin.marked_state) {
+        if (spin.steps_max >= restart_steps) spin.steps_max = 2 * (spin.steps + 1);
         spin.steps = 0;
         return true;
     }

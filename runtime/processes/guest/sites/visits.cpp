@@ -104,6 +104,14 @@ bool has_choices(std::uint32_t place) {
     return place != 0 && place < visits->places.size() && !visits->places[place].choices.empty();
 }
 
+bool may_stall_at(const thread& self, std::uint32_t place) {
+    if (!has_choices(place)) return false;
+    const auto& choices = visits->places[place].choices;
+    const auto own = choices.lower_bound({self.number, 0});
+    return visits->settings.mode.asks != 0 || choices.begin()->first == 0 ||
+           (own != choices.end() && own->first == self.number);
+}
+
 bool has_survey_visits() { return visits->surveyed.back() < protocol::survey_visits_max; }
 
 long visit(thread& self, protocol::point_visit report, std::uint32_t place, bool is_surveyed) {

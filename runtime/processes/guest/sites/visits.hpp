@@ -32,6 +32,8 @@ void number_thread(thread&, bool begins_program = false);
 
 /// Whether a chosen visit of the place, which may be 0, is still to come.
 bool has_choices(std::uint32_t place);
+/// Whether one of those visits may be made by this thread.
+bool may_stall_at(const thread&, std::uint32_t place);
 /// Whether a survey may report another visit of an instruction.
 bool has_survey_visits();
 

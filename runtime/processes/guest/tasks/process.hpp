@@ -135,6 +135,12 @@ struct spin_state {
     } turn;
 };
 
+/// A thread whose last calls were all waits for one lock; see memory/futex.cpp.
+struct contention_state {
+    long word = 0;  ///< the address of the lock's futex
+    long losses = 0;
+};
+
 /// A thread that has stopped at a breakpoint.
 struct breakpoint_stop {
     long address = 0;  ///< 0: it has not
@@ -178,7 +184,9 @@ struct thread {
     bool has_started = false;  ///< it has passed the site of its start
     breakpoint_stop stop;
     spin_state spin;
+    contention_state contention;
     bool yields_after_call = false;
+    bool has_waited = false;  ///< in a call, since it last woke a thread that waited for a lock
 
     signal_set mask = 0;
     signal_set awaited = 0;  ///< by sigtimedwait

@@ -139,6 +139,7 @@ void wake(thread& target) {
 
 void suspend(thread& self) {
     self.state = thread::phase::waiting;
+    self.has_waited = true;
     if (!std::exchange(self.call.is_retry, true)) self.call.blocked_since = now();
     self.polling.weight = self.polling.clock_reads = self.polling.work_pauses = 0;
     self.polling.has_polled = false;

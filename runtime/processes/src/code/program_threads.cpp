@@ -242,9 +242,9 @@ void program_threads::end_at_loop(context& self, const protocol::loop_found& rep
     const int level = is_repeated ? earlier->level + 1 : 1;
     if (report.is_hang == 0 && !place.empty() && level <= protocol::loop_levels) {
         const bool counted = earlier != program_.loops.end() && earlier->counts;
-        // All code of an interpreter passes the same instructions, and its registers always change.
-        const bool may_be_shared = report.site != protocol::loop_kind::waits ||
-                                   (report.counts != 0 && place.starts_with(generated_prefix));
+        // All code of an interpreter passes the same instructions, which may be generated.
+        const bool may_be_shared =
+            report.site != protocol::loop_kind::waits || place.starts_with(generated_prefix);
         std::uint32_t first_thread = may_be_shared ? report.thread : 0;
         if (earlier != program_.loops.end())
             first_thread = std::min<std::uint32_t>(first_thread, earlier->first_thread);
