@@ -34,11 +34,22 @@ int is_overbooked(void) {
     return seats != 0;
 }
 """
+HANDLERS = """#include <setjmp.h>
+#include <signal.h>
+#include <stdlib.h>
+sigjmp_buf start;
+void give_up(int number) { abort(); }
+void recover(int number) { siglongjmp(start, 1); }
+void fault(void (*handler)(int)) {
+    signal(SIGSEGV, handler);
+    if (sigsetjmp(start, 1) == 0) *(volatile int*)0 = 1;
+}
+"""
 
 
 class DelayCase(ClusterCase):
-    def build(self, body):
-        write("test.c", PRELUDE + "int main(void) { %s }" % body)
+    def build(self, body, definitions=""):
+        write("test.c", PRELUDE + definitions + "int main(void) { %s }" % body)
         subprocess.run(["gcc", "-g", "-pthread", "test.c", "-o", "test"], check=True)
 
     def search(self, *options, code, trials=200):
@@ -102,6 +113,14 @@ class Delays(DelayCase):
             with self.subTest(statement=statement):
                 self.build("if (is_late(200000)) { %s; }" % statement)
                 self.assertGreaterEqual(self.search(code=1)["delay_min_us"], 200000)
+
+    def test_a_bad_access_fails_at_any_delay_unless_its_handler_recovers(self):
+        for statement, code in (("fault(give_up)", 1),
+                                ("if (fork() == 0) fault(give_up); wait(0); return 1", 1),
+                                ("fault(recover); abort()", 0)):
+            with self.subTest(statement=statement):
+                self.build("if (is_late(200000)) { %s; }" % statement, HANDLERS)
+                self.assertEqual(len(self.search(code=code)["sensitive_to_time"]), 1 - code)
 
     def test_a_given_stall_fails_at_any_delay(self):
         self.build("return is_late(200000);")

@@ -46,6 +46,13 @@ int main(void) {
     pthread_create(&other, NULL, run, NULL);
     return pthread_join(other, NULL);
 }"""
+OVERFLOW = "int main(int count, char** words) { volatile int sum = count + 0x7fffffff; }"
+FAILING_CHILD = """int main(void) {
+    int* volatile value = malloc(sizeof(int));
+    free(value);
+    if (fork() == 0) return *value;
+    wait(NULL);
+}"""
 
 
 class SanitizerCase(ClusterCase):
@@ -81,6 +88,19 @@ class Findings:
         self.assertIn("ThreadSanitizer: data race in main (a.c:7)", text)
         self.assertIn("ThreadSanitizer: data race in add (a.c:2)", text)
 
+    def test_undefined_behaviour_fails_unless_the_options_allow_it(self):
+        for sanitizers in "undefined", "address,undefined":
+            with self.subTest(sanitizers):
+                self.build(sanitizers, OVERFLOW)
+                self.assertIn("signed integer overflow", self.text("run", "--", "./a", code=1))
+                self.partita("run", "--env=UBSAN_OPTIONS=halt_on_error=0", "--", "./a")
+
+    def test_a_finding_in_a_child_violates_the_property_children(self):
+        self.build("address", FAILING_CHILD)
+        self.assertIn("failed: AddressSanitizer: heap-use-after-free in main (a.c:4)",
+                      self.text("run", "--", "./a", code=1))
+        self.partita("run", "--set=children=off", "--", "./a")
+
     def test_the_thread_of_a_sanitizer_does_not_hide_a_deadlock(self):
         self.build("thread", FORGOTTEN_WAITER)
         self.assertIn("program is deadlocked", self.text("run", "--", "./a", code=1))
@@ -88,6 +108,18 @@ class Findings:
 
 class Gcc(Findings, SanitizerCase):
     compiler = "gcc"
+
+    def test_a_finding_counts_if_its_report_arrives_late(self):
+        self.build("undefined", OVERFLOW)
+        script = "./a 2>report; cat report"
+        self.assertIn("property: children", self.text("run", "--", "sh", "-c", script, code=1))
+        server = self.cluster(f"node: sh -c '{script}; sleep infinity'")
+        self.assertIn("property: children", self.text("run", server, "--with=sleep 1", code=1))
+
+    def test_an_exit_code_or_a_quoted_report_alone_is_no_finding(self):
+        self.build("address", "int main(void) { return 1; }")
+        for script in "./a; true", "/bin/false; echo 'a.c:1:2: runtime error: division by zero'":
+            self.partita("run", "--", "sh", "-c", script)
 
     def test_a_runtime_can_be_linked_in(self):
         self.build("thread", CORRECT, "-static-libtsan", "-no-pie")

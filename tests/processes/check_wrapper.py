@@ -66,6 +66,16 @@ int main() {
         self.assertTrue(text.startswith("before\nafter\nverdict: holds"), text)
 
 
+class Input(Case):
+    def test_standard_input_is_empty(self) -> None:
+        text = self.partita("run", "--live", "--", "wc", "-c")
+        self.assertTrue(text.startswith("0\nverdict: holds"), text)
+
+    def test_an_argument_with_a_line_break_is_refused(self) -> None:
+        self.assertIn("expected arguments without line breaks",
+                      self.partita("run", "--", "sh", "-c", "echo a\necho b", code=2))
+
+
 class Stopping(Case):
     def assert_threads(self, text: str) -> None:
         self.assertRegex(in_one_line(text),
@@ -85,6 +95,35 @@ class Stopping(Case):
                 self.assertIn("because: program: stopped early: interrupted;", text)
                 self.assert_threads(text)
                 self.assertEqual(pathlib.Path(f"{number}/report.xml").read_text(), "so far")
+
+    def interrupted(self, *command: str) -> str:
+        """The result of a command that is interrupted after its first byte of output."""
+        with subprocess.Popen([PARTITA, "run", "--live", "--watchdog=1h", "--", *command],
+                              stdout=subprocess.PIPE, text=True) as run:
+            assert run.stdout is not None
+            run.stdout.read(1)
+            run.send_signal(signal.SIGINT)
+            return in_one_line(run.stdout.read().partition("verdict:")[2])
+
+    def test_a_thread_that_has_not_had_its_turn_is_ready(self) -> None:
+        pathlib.Path("busy.cpp").write_text("""
+#include <pthread.h>
+#include <unistd.h>
+void* idle(void*) { return nullptr; }
+int main() {
+    static char lines[1 << 20];
+    for (char& each : lines) each = '\\n';
+    pthread_t thread;
+    pthread_create(&thread, nullptr, idle, nullptr);
+    (void)!write(1, lines, sizeof lines);
+    for (volatile unsigned long number = 1;;) number = number * 3 + 1;
+}""")
+        subprocess.run(["c++", "-pthread", "busy.cpp", "-o", "busy"], check=True)
+        self.assertRegex(self.interrupted("./busy"),
+                         r"thread 1 \(busy\) runs.*; thread 2 \(busy\) is ready to run")
+
+    def test_a_flood_of_output_does_not_hide_the_thread(self) -> None:
+        self.assertIn("thread 1 (yes) runs", self.interrupted("yes", "y" * 1000))
 
     def test_the_budget_reports_the_output_so_far(self) -> None:
         # A busy computer may not have started the program within a short budget.

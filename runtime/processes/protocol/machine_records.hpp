@@ -144,6 +144,7 @@ struct job_ended {
     std::uint32_t job = 0;
     std::int32_t status = 0;          ///< of its first process, as from wait()
     std::uint32_t left_children = 0;  ///< how many processes outlived it and were killed
+    std::int32_t handled_fault = 0;   ///< SIGSEGV or SIGBUS, if it ended within the handler
 };
 
 /// A process other than the first of its job died of SIGSEGV or a similar signal. Data: its name.
@@ -151,6 +152,15 @@ struct process_crashed {
     static constexpr record_kind kind = machine_record(14);
     std::int32_t process = 0;
     std::int32_t signal = 0;
+    std::int32_t handled_fault = 0;  ///< as in `job_ended`
+};
+
+/// A process with a sanitizer, other than the first of its job, exited with a code other than 0.
+/// Data: its name.
+struct sanitized_exit {
+    static constexpr record_kind kind = machine_record(46);
+    std::uint32_t job = 0;
+    std::int32_t process = 0;
 };
 
 /// A program used something that is not simulated. Data: the name of the program, the name of the

@@ -175,6 +175,7 @@ struct thread_wait {
     std::uint32_t holder = 0;  ///< the thread that holds the mutex for which it waits, or 0
     std::uint32_t has_timeout = 0;
     std::uint32_t awaits_input = 0;  ///< something outside the program can end the wait
+    std::uint64_t awaits_turn = 0;   ///< it could run, but another thread does
 };
 
 /// The preceding `thread_wait` records form a cycle of mutexes.

@@ -16,6 +16,9 @@ namespace {
 /// `command` is quoted as in a shell.
 result<std::vector<cluster_line>> lines_of_one_program(const std::string& command) {
     const auto lines = shell_words(command, "command");
+    if (!lines && command.find('\n') != std::string::npos)
+        return fail(error_code::bad_input,
+                    "command: expected arguments without line breaks; put a script into a file");
     if (!lines) return tl::unexpected(lines.error());
     if (lines->size() != 1)
         return fail(error_code::bad_input, "command: expected a program and its arguments");
@@ -83,7 +86,12 @@ result<cluster_layout> cluster_file::build(const word_list& values) const {
     if (is_one_program_) {
         return lines_of_one_program(values.front())
             .and_then(
-                [this](const std::vector<cluster_line>& it) { return build_layout(it, path_); });
+                [this](const std::vector<cluster_line>& it) { return build_layout(it, path_); })
+            .map([](cluster_layout it) {
+                // Nothing writes to it, so a program that reads it would wait indefinitely.
+                for (cluster_host& each : it.hosts) each.program.has_input = false;
+                return it;
+            });
     }
     auto layout = build_layout(with_parameter_values(lines_, defaults_, values), path_);
     if (layout && layout->nodes_with(host_role::server).empty())

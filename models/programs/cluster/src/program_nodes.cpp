@@ -114,6 +114,9 @@ application with_programs(application app) {
             .tells<program_deadlock>([](const program_deadlock&) { return "is deadlocked"; })
             .tells<child_crash>([](const child_crash& it) {
                 return "loses a child: " + it.program + " was killed by " + it.signal;
+            })
+            .tells<child_finding>([](const child_finding& it) {
+                return "loses a child: " + it.program + " fails with a finding of its sanitizer";
             });
     app.told.insert(app.told.end(), formats.told.begin(), formats.told.end());
     app.excuse = [](const trace& events, const violation& failure) {

@@ -50,20 +50,31 @@ std::optional<finding> check_exits(const cluster_layout& cluster, const evidence
         });
     // A shell or a runner of tests turns the crash of its child into an exit code.
     if (exit && exit->failure && !facts.settings.is("children", "off")) {
-        for (const auto& each : facts.trace.notes<child_crash>())
-            exit->failure->child_signals.push_back(each.value.signal);
+        std::vector<std::string>& signals = exit->failure->child_signals;
+        for (const traced_event& each : facts.trace.events()) {
+            const auto child = note_in<child_crash>(facts.trace, each);
+            if (!child) continue;
+            signals.push_back(child->signal);
+            if (const program_failure* const failure = facts.trace.failure_at(each))
+                signals.insert(signals.end(), failure->child_signals.begin(),
+                               failure->child_signals.end());
+        }
     }
     return exit;
 }
 
 std::optional<finding> check_children(const name_map& hosts, const evidence& facts) {
-    return first_finding<child_crash>(facts.trace, [&](const auto& event,
-                                                       const child_crash& child) {
-        return finding{"child crashed",
-                       child.program + " (process " + std::to_string(child.process) + ") on " +
-                           host_name(hosts, event.node) + " was killed by " + child.signal +
-                           description_of(facts.trace, event, "") +
-                           "; if that is intended, as in a death test, pass --set children=off"};
+    const auto explain = [&](const traced_event& event, const auto& child, const std::string& end) {
+        return child.program + " (process " + std::to_string(child.process) + ") on " +
+               host_name(hosts, event.node) + " " + end + description_of(facts.trace, event, "") +
+               "; if that is intended, as in a death test, pass --set children=off";
+    };
+    auto crash = first_finding<child_crash>(facts.trace, [&](const auto& event, const auto& child) {
+        return finding{"child crashed", explain(event, child, "was killed by " + child.signal)};
+    });
+    if (crash) return crash;
+    return first_finding<child_finding>(facts.trace, [&](const auto& event, const auto& child) {
+        return finding{"child failed", explain(event, child, "failed")};
     });
 }
 
@@ -135,7 +146,7 @@ std::vector<property> cluster_properties(const std::shared_ptr<const cluster_fil
          [hosts](const evidence& facts) { return check_deadlocks(hosts, facts); }},
         {"exits", "no server exits, and clients exit with code 0",
          [file](const evidence& facts) { return check_exits(file->usual_layout(), facts); }},
-        {"children", "no child process dies of SIGSEGV, SIGABRT or a similar signal",
+        {"children", "no child process dies of SIGSEGV, a similar signal or a sanitizer",
          [hosts](const evidence& facts) { return check_children(hosts, facts); },
          unless_off("children")}};
     const cluster_layout& cluster = file->usual_layout();

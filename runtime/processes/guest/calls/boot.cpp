@@ -39,8 +39,11 @@ class job_stream final : public description {
         const long time_ms = now() / millisecond;
         if (std::exchange(burst_start_, time_ms) != time_ms) burst_bytes_ = 0;
         burst_bytes_ += bytes.size();
-        if (burst_bytes_ > burst_bytes_max)
+        if (burst_bytes_ > burst_bytes_max) {
+            // A program can print this much before a tick notices an earlier request to halt.
+            if (is_halt_requested()) halt_with_waits();
             reach_limit("output limit: a program printed 64 MiB without waiting");
+        }
         if (!bytes.empty()) {
             copy_output(header_.stream, bytes);
             send(header_, bytes);

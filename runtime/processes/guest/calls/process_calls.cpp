@@ -38,6 +38,7 @@ process& copy_process(process& parent, unsigned long flags) {
     // Linux 5.10 accepts a number that is no signal, and then sends nothing.
     child.exit_signal = (flags & CSIGNAL) <= signal_max ? as<int>(flags & CSIGNAL) : 0;
     child.is_dumpable = parent.is_dumpable;
+    child.has_sanitizer = parent.has_sanitizer;
     child.oom_score_adjustment = parent.oom_score_adjustment;
     child.settings = parent.settings;
     child.persona = parent.persona;

@@ -223,8 +223,12 @@ long build_stack(address_space& memory, const program_image& image) {
 
 long map_program(thread& self, program_image& image) {
     address_space& memory = *self.owner->memory;
-    if (const sanitizer* const runtime = find_sanitizer(
-            *image.program.content->content, image.program.segments, image.request.environment)) {
+    const real_file& executable = *image.program.content->content;
+    self.owner->has_sanitizer = checks_undefined_behaviour(executable, image.program.segments);
+    if (self.owner->has_sanitizer) halt_at_undefined_behaviour(image.request.environment);
+    if (const sanitizer* const runtime =
+            find_sanitizer(executable, image.program.segments, image.request.environment)) {
+        self.owner->has_sanitizer = true;
         memory.set_layout(sanitizer_layout);
         memory.has_sanitizer_thread = runtime->has_own_thread;
         add_sanitizer_options(*runtime, image.request.environment);
@@ -238,6 +242,7 @@ long map_program(thread& self, program_image& image) {
     self.registers[REG_RSP] = build_stack(memory, image);
     self.vector_registers = *first_vector_registers;
     self.thread_pointer = 0;
+    self.handled_fault = 0;
     return 0;
 }
 

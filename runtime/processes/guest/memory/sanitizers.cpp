@@ -22,11 +22,19 @@ constexpr sanitizer known_sanitizers[] = {
     {{"libclang_rt.msan", "__msan_init"}, "MSAN_OPTIONS", false},
     {{"liblsan.so", "libclang_rt.lsan"}, "LSAN_OPTIONS", true}};
 
+// By default it prints a finding and lets the program exit with 0.
+constexpr sanitizer undefined_sanitizer{.names = {"libubsan.so", "__ubsan_handle_"},
+                                        .variable = "UBSAN_OPTIONS",
+                                        .default_option = "halt_on_error=1"};
+
+bool is_named_in(const sanitizer& runtime, std::string_view text) {
+    return std::ranges::any_of(runtime.names,
+                               [&](std::string_view it) { return text.find(it) != text.npos; });
+}
+
 const sanitizer* sanitizer_by_name(std::string_view text) {
     for (const sanitizer& each : known_sanitizers) {
-        for (const std::string_view name : each.names) {
-            if (text.find(name) != text.npos) return &each;
-        }
+        if (is_named_in(each, text)) return &each;
     }
     return nullptr;
 }
@@ -133,6 +141,18 @@ void add_sanitizer_options(const sanitizer& runtime, std::vector<std::string>& e
     std::string& entry = variable_entry(environment, "LSAN_OPTIONS");
     if (!entry.ends_with(without_leaks)) entry += without_leaks;
     report_harmless("leak check", "runs without the leak check of its sanitizer");
+}
+
+bool checks_undefined_behaviour(const real_file& executable, std::span<const Elf64_Phdr> segments) {
+    const auto recognize = [](std::string_view text) {
+        return is_named_in(undefined_sanitizer, text) ? &undefined_sanitizer : nullptr;
+    };
+    const dynamic_section dynamic = read_dynamic_section(executable, segments);
+    return search_file(executable, dynamic.names_offset, dynamic.names_bytes, recognize) != nullptr;
+}
+
+void halt_at_undefined_behaviour(std::vector<std::string>& environment) {
+    add_sanitizer_options(undefined_sanitizer, environment);
 }
 
 /// It sleeps in a loop with all signals blocked, by a call that the C library no longer uses.

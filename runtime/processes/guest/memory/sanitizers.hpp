@@ -11,7 +11,7 @@
 #include "../base/real_file.hpp"
 #include "../tasks/process.hpp"
 
-// Programs with the runtime of AddressSanitizer, ThreadSanitizer, MemorySanitizer or LeakSanitizer.
+// Programs with the runtime of a sanitizer.
 namespace partita::guest {
 
 struct sanitizer {
@@ -24,12 +24,18 @@ struct sanitizer {
 };
 
 /// Returns the sanitizer that the executable contains or needs, or that the variables preload.
-/// Returns null if there is none.
+/// Returns null if there is none, or only UndefinedBehaviorSanitizer, which claims no addresses.
 const sanitizer* find_sanitizer(const real_file& executable, std::span<const Elf64_Phdr> segments,
                                 const std::vector<std::string>& environment);
 
 /// Adds the options that it needs in a simulation.
 void add_sanitizer_options(const sanitizer&, std::vector<std::string>& environment);
+
+/// Whether the executable contains or needs the runtime of UndefinedBehaviorSanitizer.
+bool checks_undefined_behaviour(const real_file& executable, std::span<const Elf64_Phdr> segments);
+
+/// Makes that sanitizer end the program at a finding, unless the variables have another choice.
+void halt_at_undefined_behaviour(std::vector<std::string>& environment);
 
 /// Whether it is the thread that ThreadSanitizer adds, which ends no wait of the program.
 bool is_thread_of_sanitizer(const thread&);

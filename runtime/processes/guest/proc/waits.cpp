@@ -138,7 +138,9 @@ void report_wait(const thread& sleeper) {
                                .holder = holder == nullptr ? 0 : holder->number,
                                .has_timeout = !is_blocked || call.deadline != never ||
                                               has_timer(*sleeper.owner),
-                               .awaits_input = is_blocked && !awaits_own_program(sleeper)},
+                               .awaits_input = is_blocked && !awaits_own_program(sleeper),
+                               .awaits_turn = sleeper.state == thread::phase::runnable &&
+                                              &sleeper != current_thread()},
          data);
 }
 

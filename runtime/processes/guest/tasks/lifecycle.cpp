@@ -95,15 +95,20 @@ bool is_crash(int status) {
            signal == SIGABRT;
 }
 
-void leave_job(const process& member) {
+void leave_job(const process& member, int handled_fault) {
     job_state& job = (*jobs)[member.job];
     const int status = *member.status;
     --job.processes;
     if (member.id == job.first) {
-        job.end = {member.job, status, job.processes};
+        job.end = {.job = member.job,
+                   .status = status,
+                   .left_children = job.processes,
+                   .handled_fault = handled_fault};
         signal_job(member.job, SIGKILL, true);
     } else if (is_crash(status)) {
-        send(protocol::process_crashed{member.id, WTERMSIG(status)}, member.name);
+        send(protocol::process_crashed{member.id, WTERMSIG(status), handled_fault}, member.name);
+    } else if (member.has_sanitizer && WIFEXITED(status) && status != 0) {
+        send(protocol::sanitized_exit{member.job, member.id}, member.name);
     }
     if (job.processes != 0) return;
     send(job.end);
@@ -150,6 +155,8 @@ void exit_process(int status) {
     death_hook(status);
     thread& self = this_thread();
     process& owner = *self.owner;
+    // Another process or a fault may kill it while a handler runs that would have recovered.
+    const int handled_fault = WIFEXITED(status) || is_crash(status) ? self.handled_fault : 0;
     end_other_threads();
     end_thread(self);
     self.call.descriptors.clear();
@@ -166,7 +173,7 @@ void exit_process(int status) {
     give_children_away(owner);
     if (controls_group_of(find_process(owner.parent), owner)) hang_up_if_orphaned(owner.group);
     owner.own_changes.wake();
-    leave_job(owner);
+    leave_job(owner, handled_fault);
     announce_exit(owner);
 }
 

@@ -189,6 +189,8 @@ struct thread {
     bool has_waited = false;  ///< in a call, since it last woke a thread that waited for a lock
 
     signal_set mask = 0;
+    /// SIGSEGV or SIGBUS while the handler of such a fault runs, and otherwise 0.
+    int handled_fault = 0;
     signal_set awaited = 0;  ///< by sigtimedwait
     /// Whether it looks at the signals of its process. As on Linux, a sender selects one thread.
     bool takes_shared_signals = false;
@@ -234,6 +236,7 @@ struct process {
     unsigned persona = 0;          ///< of personality()
     std::map<int, long> settings;  ///< by option of prctl: values that are only read back
     bool has_executed = false;     ///< has called execve since its fork
+    bool has_sanitizer = false;
 
     bool is_stopped = false;
     int first_thread_status = 0;    ///< its status if the other threads exit one by one

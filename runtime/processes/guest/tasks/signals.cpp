@@ -231,6 +231,9 @@ void set_mask(signal_set mask) {
     thread& self = this_thread();
     const signal_set newly_blocked = mask & ~self.mask;
     self.mask = mask & ~unblockable;
+    // A handler that recovers unblocks its signal, by its return or by a jump.
+    if (self.handled_fault != 0 && !has(mask, signal_bit(self.handled_fault)))
+        self.handled_fault = 0;
     if (self.takes_shared_signals)
         choose_receivers(*self.owner, self.owner->pending.set & newly_blocked);
     self.takes_shared_signals = true;
@@ -266,6 +269,8 @@ void deliver_fault(thread& self, const siginfo_t& details) {
     const int signal = details.si_signo;
     if (!has_handler(*self.owner, signal) || has(self.mask, signal_bit(signal)))
         return exit_process(signal);
+    // The delivery resets this unless it blocks the signal; a jump would go unnoticed otherwise.
+    if (signal == SIGSEGV || signal == SIGBUS) self.handled_fault = signal;
     deliver_signal(self, details);
 }
 

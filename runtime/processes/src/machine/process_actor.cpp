@@ -23,6 +23,7 @@
 #include "launch.hpp"
 #include "machine_warnings.hpp"
 #include "network/program_network.hpp"
+#include "output/child_notes.hpp"
 #include "output/job_output.hpp"
 #include "output/program_reports.hpp"
 #include "output/source_lines.hpp"
@@ -104,7 +105,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (program_job_ != 0) return;
         ending_ = ending::none;
         program_job_ = last_job_ + 1;
-        start_job(self, program_.command, {.is_workload = true});
+        job_options options{.is_workload = true};
+        if (!program_.has_input) options.input = "";
+        start_job(self, program_.command, options);
     }
 
     job_id start_job(context& self, const std::vector<std::string>& command,
@@ -367,8 +370,10 @@ class process_actor::session final : public machine_port, public inspected_machi
         process_->send(run_record(self));
         for (;;) {
             const protocol::record next = receive_record();
-            if (next.is<protocol::idle>())
+            if (next.is<protocol::idle>()) {
+                for (auto& [job, output] : jobs_) detail::note_child_finding(self, output, files_);
                 return set_timer(self, next.as<protocol::idle>().deadline);
+            }
             apply(self, next);
         }
     }
@@ -435,26 +440,20 @@ class process_actor::session final : public machine_port, public inspected_machi
         } else if (next.is<protocol::gap>()) {
             note_gap(self, next);
         } else if (next.is<protocol::process_crashed>()) {
-            const auto [id, signal] = next.as<protocol::process_crashed>();
-            if (!is_kill_pending_)
-                note_child_crash(self, {std::string(next.data), id, detail::signal_name(signal)});
+            if (is_kill_pending_) return;
+            detail::note_child_crash(self, next, printing_, threads_->last_crash(),
+                                     node_->real_clock().now(), files_);
+        } else if (next.is<protocol::sanitized_exit>()) {
+            const auto [job, id] = next.as<protocol::sanitized_exit>();
+            if (is_kill_pending_ && job == program_job_) return;
+            jobs_.at(job).add_sanitized_exit({std::string(next.data), id});
+            detail::note_child_finding(self, jobs_.at(job), files_);
         } else {
             detail::cannot_simulate(
                 next.is<protocol::limit_reached>()
                     ? std::string(next.data)
                     : "defect of Partita: the guest kernel sent an unknown record");
         }
-    }
-
-    /// A process that aborts has just printed why, so its job is the one that has printed last.
-    void note_child_crash(context& self, const child_crash& child) {
-        const detail::job_output silent;
-        const detail::job_output& job = printing_ != nullptr ? *printing_ : silent;
-        auto failure = std::make_shared<program_failure>(
-            job.failure_of_child(child, threads_->last_crash(), node_->real_clock().now()));
-        detail::add_statements(*failure, files_);
-        self.note(child);
-        attach_failure(self, std::move(failure));
     }
 
     void note_gap(context& self, const protocol::record& next) {
@@ -492,6 +491,8 @@ class process_actor::session final : public machine_port, public inspected_machi
             printing_->finish(record, threads_->last_crash(), node_->real_clock().now(),
                               line_sink_of(self, record.job));
         printing_ = nullptr;
+        // Otherwise the end has the finding, which may be that of the first process.
+        if (end.status == 0) detail::note_child_finding(self, job.mapped(), files_);
         detail::add_statements(end.failure, files_);
         workload_jobs_.erase(record.job);
         if (record.job == inspecting_job) return command_.on_end(end);

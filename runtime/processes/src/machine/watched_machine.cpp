@@ -30,12 +30,14 @@ bool is_last_record(const protocol::record& next) {
 }
 
 /// `thread 2 (worker) waits in read on a pipe`.
-std::string halted_thread_text(thread_wait thread) {
+std::string halted_thread_text(thread_wait thread, bool awaits_turn) {
     // Only the threads of the node's program have numbers.
     if (thread.thread != 0)
         thread.program = "thread " + std::to_string(thread.thread) + " (" + thread.name + ")";
     // It need not be in a loop, as it would be after a bound of virtual time.
-    if (thread.call.empty()) return thread.program + " runs" + stack_text(thread.stack);
+    if (thread.call.empty())
+        return thread.program + (awaits_turn ? " is ready to run" : " runs") +
+               stack_text(thread.stack);
     return waits_text({thread});
 }
 
@@ -77,13 +79,12 @@ void watched_machine::halt_if_requested() {
     std::string text = "stopped early: " + *reason;
     for (watched_machine* const each : watched_machines()) {
         const std::string place = watched_machines().size() == 1 ? "" : "on " + each->name() + ", ";
-        for (const thread_wait& thread : each->halt())
-            text += "; " + place + halted_thread_text(thread);
+        for (const std::string& thread : each->halt()) text += "; " + place + thread;
     }
     cannot_simulate(text);
 }
 
-std::vector<thread_wait> watched_machine::halt() {
+std::vector<std::string> watched_machine::halt() {
     if (!parts_.guest) return {};
     conversation& guest = *parts_.guest;
     guest.send(protocol::halt_machine{});
@@ -95,9 +96,15 @@ std::vector<thread_wait> watched_machine::halt() {
     }
     // The records of a waiting thread have no reply.
     const auto no_reply = [](std::string_view) {};
-    for (auto next = guest.receive(); !next.is<protocol::machine_halted>(); next = guest.receive())
+    std::vector<std::string> texts;
+    for (auto next = guest.receive(); !next.is<protocol::machine_halted>();
+         next = guest.receive()) {
         parts_.threads.apply(parts_.self, next, parts_.clock.read(), no_reply);
-    return parts_.threads.take_waits();
+        if (!next.is<protocol::thread_wait>()) continue;
+        texts.push_back(halted_thread_text(parts_.threads.take_waits().back(),
+                                           next.as<protocol::thread_wait>().awaits_turn != 0));
+    }
+    return texts;
 }
 
 std::string watched_machine::name() const {

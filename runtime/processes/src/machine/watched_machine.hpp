@@ -41,7 +41,8 @@ class watched_machine {
     void halt_if_requested();
     /// Returns false unless the record is a copy of output.
     bool pass_output(const protocol::record&);
-    [[nodiscard]] std::vector<thread_wait> halt();
+    /// Returns a description of each thread.
+    [[nodiscard]] std::vector<std::string> halt();
     [[nodiscard]] std::string name() const;
 
     machine_watcher& watcher_;

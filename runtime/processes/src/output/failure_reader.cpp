@@ -113,6 +113,7 @@ report_splitter::report_sink failure_reader::sink_of(std::size_t stream) {
             report.last == state.splitter.line_count() ? state.last : state.previous;
         update_watch(stream, report);
         error_list errors = report.errors();
+        if (report.format->is_of_sanitizer) finding_ = errors;
         if (report.format->weight != report_weight::logged) {
             for (reported_error& each : errors) keep(std::move(each), report.format->weight, end);
         } else if (!errors.empty() && end.number > logged_end_.number) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <partita/processes/process_actor.hpp>
 
@@ -26,6 +27,9 @@ class failure_reader {
     /// The failure that the last line shows. It receives the errors of the report that contains or
     /// follows the line, until the next call.
     [[nodiscard]] std::shared_ptr<const program_failure> watch_last_line();
+
+    /// The errors of the last complete report of a sanitizer, once. Empty if there is none.
+    [[nodiscard]] error_list take_finding() { return std::exchange(finding_, {}); }
 
    private:
     /// When something was printed, and how many lines of both streams had been by then.
@@ -71,6 +75,7 @@ class failure_reader {
     std::uint64_t omitted_digest_ = 0;
     error_list logged_;  // of the last such report
     position logged_end_;
+    error_list finding_;
     std::deque<kept_line> alarms_;  // the last lines that speak of a failure
     std::optional<watched_line> watch_;
 };

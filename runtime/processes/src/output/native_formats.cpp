@@ -437,10 +437,18 @@ constexpr std::array native_rows{
                  read_libuv_assertion},
     error_format{"terminate", report_weight::fatal, begins_terminate, continues_terminate,
                  read_terminate},
-    error_format{"sanitizer", report_weight::lasting, begins_sanitizer, continues_sanitizer,
-                 read_sanitizer},
-    error_format{"undefined behaviour", report_weight::fatal, begins_undefined, nullptr,
-                 read_undefined},
+    error_format{.name = "sanitizer",
+                 .weight = report_weight::lasting,
+                 .begins = begins_sanitizer,
+                 .continues = continues_sanitizer,
+                 .read = read_sanitizer,
+                 .is_of_sanitizer = true},
+    error_format{.name = "undefined behaviour",
+                 .weight = report_weight::fatal,
+                 .begins = begins_undefined,
+                 .continues = nullptr,
+                 .read = read_undefined,
+                 .is_of_sanitizer = true},
 };
 
 }  // namespace

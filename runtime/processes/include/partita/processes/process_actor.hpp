@@ -53,6 +53,7 @@ struct program {
     /// directories_for() selects for `command`.
     std::optional<std::string> search_path{};
     std::uint64_t memory_bytes_max = 0;  ///< see memory_excess; 0: no limit
+    bool has_input = true;  ///< for write_input(); otherwise its standard input is empty
 };
 
 /// Programs get a fixed PATH. Returns the directories of the user's PATH that must precede it, so
@@ -87,6 +88,13 @@ struct child_crash {
     std::string signal;  ///< `SIGSEGV`
 };
 PARTITA_MESSAGE(child_crash, program, process, signal)
+
+/// A note: a sanitizer has reported a finding, and a child process with a sanitizer has failed.
+struct child_finding {
+    std::string program;
+    std::int32_t process = 0;
+};
+PARTITA_MESSAGE(child_finding, program, process)
 
 /// A note: the first process of the program exited with 0 and left children, as a daemon does. They
 /// have been killed.
