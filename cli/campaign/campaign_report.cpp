@@ -44,6 +44,7 @@ struct search_sums {
     std::uint64_t failing = 0;
     std::uint64_t inconclusive = 0;
     std::string bound{};
+    std::string sensitive{};        ///< the notes of complete units that list failures, as lines
     std::vector<open_unit> open{};  ///< incomplete units
 };
 PARTITA_PARTIAL_MESSAGE(search_sums, search, units, done, trials, failing, inconclusive, open)
@@ -67,7 +68,13 @@ std::vector<search_sums> sums_of(const campaign_results& all) {
             sums.trials += each.trials;
             sums.failing += each.failing;
             sums.inconclusive += each.inconclusive;
-            if (each.end == unit_end::complete && !each.note.empty()) sums.bound = each.note;
+            // A bound is a phrase that all units share. A listed failure is whole lines, which are
+            // not indented, so that its here-document can be copied.
+            if (each.end == unit_end::complete && each.note.ends_with('\n')) {
+                sums.sensitive += "    " + each.command + ":\n" + each.note;
+            } else if (each.end == unit_end::complete && !each.note.empty()) {
+                sums.bound = each.note;
+            }
             if (each.end != unit_end::complete) sums.open.push_back({each});
         }
         first += search.units;
@@ -170,7 +177,7 @@ std::string progress_in_words(const campaign_results& all) {
                              " failing";
         if (sums.inconclusive != 0) counts += ", " + grouped(sums.inconclusive) + " inconclusive";
         if (!sums.bound.empty()) counts += "; " + sums.bound;
-        text += sums.search + "\n" + hanging("", counts, 4);
+        text += sums.search + "\n" + hanging("", counts, 4) + legible_lines(sums.sensitive);
         for (const campaign_unit& each : sums.open)
             text += "    " + each.command + ": " + indented_lines(each.note) + "\n";
     }

@@ -12,6 +12,7 @@
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/delays.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/workers/interruptions.hpp>
 
 #include <cli/options/input_files.hpp>
@@ -73,8 +74,8 @@ std::string command_of(const campaign_line& line, const std::vector<std::string>
 
 // ---- the three kinds of searches ---------------------------------------------------------------
 
-unit_outcome run_unit(const session&, const random_search& search, const unit_position& position,
-                      const isolation_options& isolation) {
+unit_outcome run_unit(const session& invocation, const random_search& search,
+                      const unit_position& position, const isolation_options& isolation) {
     const std::uint64_t seed = search.first_seed + position.index;
     const application& app = search.target.app;
     explore_options options;
@@ -100,10 +101,14 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
     result.unit.inconclusive = summary.outcome.inconclusive;
     result.unit.digest = summary.outcome.digest;
     result.unit.failing = summary.outcome.found ? 1 : 0;
-    if (!summary.sensitive_to_time.empty()) {
-        const duration delay = delay_of(summary.sensitive_to_time.front().least.smallest);
-        result.unit.note =
-            "sensitive to time: seed " + std::to_string(seed) + " " + format_least_delay(delay);
+    for (const sensitive_failure& each : summary.sensitive_to_time) {
+        const schedule& failing = each.least.smallest;
+        result.unit.note += "sensitive to time: seed " + std::to_string(seed) + " " +
+                            format_least_delay(delay_of(failing)) +
+                            "\nbecause: " + each.least.report.violation.value().explanation +
+                            "\nreplay: " +
+                            run_document(invocation, with_host_names(app.host_names, failing),
+                                         search.target.property);
     }
     if (const auto& shrunk = summary.smallest; !shrunk) {
         // A campaign has no budget of time.

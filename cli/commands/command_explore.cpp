@@ -329,11 +329,12 @@ std::string format_sensitive(const explore_report& report) {
     const std::string threshold = delay_text(report.args.delay_max.value_or(delay_max_usual));
     std::string text;
     for (const sensitive_report& each : *report.sensitive_to_time) {
-        text += "\n" +
-                wrapped("sensitive to time: " + format_least_delay(delay_of(each.schedule)) +
-                        ", which is above " + threshold + " (--delay-max)") +
-                wrapped("because: " + legible(each.violation.value_or_null.value().explanation)) +
-                "replay: " + each.replay;
+        text +=
+            "\n" +
+            wrapped("sensitive to time: " + format_least_delay(delay_of(each.schedule)) +
+                    ", which is above " + threshold + " (--delay-max)") +
+            wrapped("because: " + legible_lines(each.violation.value_or_null.value().explanation)) +
+            "replay: " + each.replay;
     }
     return text;
 }

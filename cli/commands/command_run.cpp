@@ -1,3 +1,4 @@
+#include <partita/text/duration.hpp>
 #include <partita/trials/scenario.hpp>
 
 #include <cli/options/files.hpp>
@@ -205,8 +206,12 @@ int run_command(const session& invocation, const run_arguments& args) {
     if (hint) print(wrapped(*hint));
     print(page);
     if (leak) print(in_words(*leak));
-    if (!compares && code != exit_code::holds)
-        print(run_line(invocation, target, target.base, leak ? "--twice" : "--trace"));
+    if (compares || code == exit_code::holds) return code;
+    subject repeated = target;
+    if (args.workers.watchdog && !repeated.words.empty())
+        repeated.words.insert(repeated.words.end(),
+                              {"--watchdog", to_text(*args.workers.watchdog)});
+    print(run_line(invocation, repeated, target.base, leak ? "--twice" : "--trace"));
     return code;
 }
 

@@ -100,8 +100,8 @@ class isolated_search {
         if (request_.options.found) request_.options.found(failing, report);
     }
 
-    /// Returns whether the search continues after the failure. The measure of a delay counts as a
-    /// part of the search, so that a budget also bounds a test with many timeouts.
+    /// Returns whether the search continues after the failure. The measure of a delay uses up the
+    /// budget, but runs to its end after it, because an unmeasured failure may be a race.
     bool examine(const schedule& failing, const trial_report& report) {
         is_examined_ = true;
         screened_.reset();

@@ -72,14 +72,51 @@ bool delay_screen::count_if_listed(const schedule& failing, const trial_report& 
     return true;
 }
 
+namespace {
+
+/// Like with_least_delay(), but changes to any other failure that needs less delay, because a long
+/// stall can hide a race behind a timeout. Also tries the threshold, which a bisection may skip.
+shrink_outcome with_least_delay_of_any(const schedule& failing, const trial_report& report,
+                                       duration delay_max, runner& trials) {
+    constexpr std::size_t changes_max = 4;
+    shrink_outcome least = with_least_delay(failing, report, trials);
+    for (std::size_t change = 0; change < changes_max; ++change) {
+        const duration delay = delay_of(least.smallest);
+        if (!least.minimal || !least.report.violation || delay <= delay_max ||
+            fails_at_any_delay(*least.report.violation))
+            break;
+        // The measure has two significant digits, so this is below the next shorter length.
+        const duration shorter = delay - delay / 10;
+        bool has_changed = false;
+        for (const duration total : {delay_max, shorter}) {
+            const schedule candidate = with_delay_within(least.smallest, total);
+            if (delay_of(candidate) >= delay) continue;
+            const trial_report other = trials.run_one({&candidate, {}, wanted::verdict});
+            ++least.trials;
+            if (other.verdict != verdict::violated || !other.violation) continue;
+            const auto earlier_trials = least.trials;
+            least = with_least_delay(with_named_events(candidate, other), other, trials);
+            least.trials += earlier_trials;
+            has_changed = true;
+            break;
+        }
+        if (!has_changed) break;
+    }
+    return least;
+}
+
+}  // namespace
+
 std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
                                                    const trial_report& report, runner& trials) {
-    shrink_outcome least = with_least_delay(failing, report, trials);
+    shrink_outcome least = with_least_delay_of_any(failing, report, delay_max_, trials);
     if (!least.minimal && !allows(delay_of(least.smallest))) throw interrupted{};
     // The search examines a failure that does not repeat.
     if (!least.report.violation) return shrink_outcome{failing, report, least.trials, false};
     const duration delay = delay_of(least.smallest);
-    if (allows(delay) || is_chance_failure(least, trials)) return least;
+    if (allows(delay) || fails_at_any_delay(*least.report.violation) ||
+        is_chance_failure(least, trials))
+        return least;
     sensitive_failure* const entry = entry_for(least.report);
     if (entry == nullptr) {
         listed_.push_back({std::move(least)});

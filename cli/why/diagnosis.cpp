@@ -278,7 +278,7 @@ diagnosis first_run_of(why_subject input) {
     if (shows_uncontrolled(subject.app, subject.schedule))
         why.subject.notices.push_back("Not controlled: " + subject.app.uncontrolled);
     if (why.result.violation)
-        why.because = clipped(legible(why.result.violation->explanation), 2'000);
+        why.because = clipped(legible_lines(why.result.violation->explanation), 2'000);
     return why;
 }
 

@@ -122,6 +122,32 @@ class Delays(DelayCase):
                 self.build("if (is_late(200000)) { %s; }" % statement, HANDLERS)
                 self.assertEqual(len(self.search(code=code)["sensitive_to_time"]), 1 - code)
 
+    def test_a_fixed_program_is_not_blamed_for_its_timeout(self):
+        self.build("return is_late(3000);")
+        self.search(code=1)
+        self.build("return is_late(100000);")
+        self.text("regress")
+
+    def test_a_timeout_does_not_hide_another_failure_with_less_delay(self):
+        self.build("is_late(0); is_ready = 0; pthread_t thread;"
+                   "pthread_create(&thread, 0, prepare, 0); usleep(10000);"
+                   "const int raced = !is_ready; usleep(30000); return is_ready ? raced : 3;")
+        self.assertLess(self.search("--kinds=stall:1s", code=1)["delay_min_us"], 25000)
+
+    def test_the_threshold_itself_is_tried(self):
+        self.build("return is_late(100500);")
+        self.search("--delay-max=105ms", code=1)
+
+    def test_a_campaign_lists_the_sensitive_failure_of_each_seed(self):
+        self.build("return is_late(200000);")
+        write("two.campaign", "explore program --set command=./test --trials 100 --seeds 1..2")
+        self.assertRegex(self.text("campaign", "run", "two.campaign", "--jobs=1"),
+                         "seed 1 fails .* because: .* replay: .* seed 2 fails .* replay: ")
+
+    def test_a_replay_keeps_the_watchdog(self):
+        self.assertRegex(self.text("run", "--watchdog=1h", "--", "false", code=1),
+                         "replay: .* --watchdog ")
+
     def test_a_given_stall_fails_at_any_delay(self):
         self.build("return is_late(200000);")
         self.search("--with=stall program thread 2 at start #1 for 1s", code=1)

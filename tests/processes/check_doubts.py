@@ -46,6 +46,10 @@ class Gaps(ClusterCase):
     def test_a_gap_is_not_survived_if_the_undisturbed_trial_fails(self) -> None:
         self.run_restart(self.server(GAP + "; sys.exit(1)", "pass"), code=4)
 
+    def test_a_failure_without_a_fault_is_not_compared_with_other_settings(self) -> None:
+        script = f"import ctypes, os; {GAP}; exit(os.cpu_count() > 1)"
+        self.text("run", "--set=processor-count=4", "--", "python3", "-c", script, code=4)
+
 
 class Refusals(ClusterCase):
     def test_a_failure_after_io_uring_was_refused_says_so(self) -> None:

@@ -103,9 +103,15 @@ exploration run(const hunt& target, const zoo_arguments& args) {
     explore_options options;
     options.seed = args.seed;
     options.trials_max = args.trials_max();
-    return explore_isolated(
+    exploration result = explore_isolated(
         {target.family->application, base.application, plan, options, true, args.progress},
         isolation_of(args.workers));
+    // A search goes on after a bound, but a variant that reaches one is not silent.
+    const auto& first = result.outcome.first_inconclusive;
+    if (!result.smallest && first && first->second.violation &&
+        first->second.violation->property == "bounds")
+        result.smallest = shrink_outcome{first->first, first->second, 0, false};
+    return result;
 }
 
 // ---- one search per bug ------------------------------------------------------------------------
@@ -171,7 +177,7 @@ struct zoo_report {
     std::size_t found = 0;
     std::size_t false_alarms = 0;
     std::size_t leaks = 0;      ///< searches that detected nondeterminism
-    std::size_t cut_short = 0;  ///< searches of correct variants that a bound ended
+    std::size_t cut_short = 0;  ///< searches of correct variants that reached a bound
     double median_shrink_ratio = 0;
     bool interrupted = interruptions::came() != 0;
     std::vector<hunt_report> bugs{};

@@ -5,6 +5,7 @@
 // The nodes of Maelstrom have slow trials, but are no machines: they have no kills, stalls or
 // command `sleep`.
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -99,8 +100,8 @@ class program_reductions final : public reductions {
                 .moves_among_events = true};
     }
 
-    bool redraw_faults(replay_outcome& replay, const violation& expected, runner& trials,
-                       work_budget& budget) const override {
+    bool redraw_faults(const application& app, replay_outcome& replay, const violation& expected,
+                       runner& trials, work_budget& budget) const override {
         const std::size_t stalls = stall_count(replay.replayed);
         if (stalls == 0) return true;
         const bool has_other_faults = stalls != fault_count(replay.replayed);
@@ -108,7 +109,12 @@ class program_reductions final : public reductions {
         // An edit can change both the places and the message of a race that it does not fix. So any
         // failure of this kind counts, and the replay then fails differently.
         const violation of_same_kind{expected.property, expected.kind, expected.explanation};
-        nearby_stalls found = search_stalls_within(part, replay.replayed, of_same_kind, trials, {});
+        // A longer delay would make a fixed program miss its timeouts.
+        const duration delay_max = is_judged_by_delay(app)
+                                       ? std::max(delay_of(replay.replayed), delay_max_usual)
+                                       : duration::max();
+        nearby_stalls found =
+            search_stalls_within(part, replay.replayed, of_same_kind, trials, {}, delay_max);
         budget.charge(part);
         if (found.failing) {
             replay.fit = replay_fit::repaired;

@@ -26,11 +26,11 @@ schedule without_its_faults(schedule input) {
     return input;
 }
 
-/// The first trial of a search that could have drawn this schedule.
+/// The first trial of a search that could have drawn this schedule. It keeps the number of
+/// processors, which the user may have set, and which can decide whether a program survives a gap.
 schedule first_of_search(const application& app, const schedule& input) {
     auto parameters = input.application.parameters;
-    for (const char* const varied : {"seed", "latency", "processor-count", "start-bytes"})
-        parameters.erase(varied);
+    for (const char* const varied : {"seed", "latency", "start-bytes"}) parameters.erase(varied);
     return undisturbed(app, std::move(parameters));
 }
 
@@ -42,6 +42,8 @@ std::string gap_text(const program_gap& gap) {
 
 std::optional<violation> despite_gaps(const application& app, const failure_after_gap& trial,
                                       const std::function<outcome(const schedule&)>& run_trial) {
+    // Without a fault, this is an undisturbed trial that does not survive the gap.
+    if (!trial.has_deviations && fault_count(trial.input) == 0) return std::nullopt;
     std::set<gap_identity> suspects;
     std::vector<std::string> uses;
     for (const traced_event& each : trial.events.events()) {
@@ -57,7 +59,6 @@ std::optional<violation> despite_gaps(const application& app, const failure_afte
         references.push_back(std::move(own));
     for (const schedule& each : references) {
         if (suspects.empty()) break;
-        if (!trial.has_deviations && each == trial.input) continue;
         const outcome reference = run_trial(each);
         if (reference.verdict != verdict::holds) continue;
         for (const auto& note : reference.trace.notes<program_gap>())

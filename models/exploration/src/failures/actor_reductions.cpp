@@ -47,7 +47,8 @@ class actor_reductions final : public reductions {
         return {.neighbours = neighbours, .repairs_max = replay_options{}.trials_max};
     }
 
-    bool redraw_faults(replay_outcome&, const violation&, runner&, work_budget&) const override {
+    bool redraw_faults(const application&, replay_outcome&, const violation&, runner&,
+                       work_budget&) const override {
         return true;
     }
 

@@ -135,7 +135,7 @@ class failure_search {
         // The name and number of a request may now belong to another packet, which fails otherwise.
         if (fails_differently
                 ? !names_request(app_, result.replayed)
-                : !reductions_.redraw_faults(result, stored_.violation, trials_, budget))
+                : !reductions_.redraw_faults(app_, result, stored_.violation, trials_, budget))
             return;
         const traced_trial traced = [this](const schedule& it) { return run_traced(it); };
         stored_failure moved = stored_;

@@ -42,7 +42,8 @@ class reductions {
                                                   const schedule& stored) const = 0;
     /// Replaces the faults that cannot be followed through an edit by newly drawn ones, and updates
     /// the replay. Returns whether other faults remain to be moved.
-    [[nodiscard]] virtual bool redraw_faults(replay_outcome&, const violation& expected, runner&,
+    [[nodiscard]] virtual bool redraw_faults(const application&, replay_outcome&,
+                                             const violation& expected, runner&,
                                              work_budget&) const = 0;
     /// Returns the time that a command lets pass, if it does nothing else.
     [[nodiscard]] virtual std::optional<duration> idle_time_of(const application&,

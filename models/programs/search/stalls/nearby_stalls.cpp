@@ -8,6 +8,7 @@
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/trials/delays.hpp>
 
 #include "place_table.hpp"
 
@@ -117,7 +118,7 @@ class nearby_stall_search {
 
 nearby_stalls search_stalls_within(work_budget& budget, const schedule& input,
                                    const violation& expected, runner& trials,
-                                   const nearby_stall_options& options) {
+                                   const nearby_stall_options& options, duration delay_max) {
     constexpr std::size_t trials_at_once = 4;
     nearby_stall_search search(input, trials, options.seed);
     nearby_stalls found{.failing = {}, .has_places = search.has_places()};
@@ -126,7 +127,7 @@ nearby_stalls search_stalls_within(work_budget& budget, const schedule& input,
         std::vector<trial_request> requests;
         requests.reserve(batch.size());
         for (schedule& each : batch) {
-            each = search.draw(options);
+            each = with_delay_within(search.draw(options), delay_max);
             requests.push_back({&each, {}, wanted::verdict});
         }
         found.trials += batch.size();
