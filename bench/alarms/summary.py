@@ -10,7 +10,7 @@ from searches import Failure, Result
 from suites import FOLDER, Test
 
 FALSE_PERCENT_MAX = 5
-THRESHOLDS_MS = (1, 2, 5, 10, 25, 50, 100, 250, 1_000, 10_000)
+THRESHOLDS_MS = (1, 2, 5, 10, 15, 25, 50, 100, 250, 1_000, 10_000)
 # The worst comes first.
 LABELS = ("false", "unlabelled", "real")
 

@@ -132,7 +132,7 @@ class Delays(DelayCase):
         self.build("is_late(0); is_ready = 0; pthread_t thread;"
                    "pthread_create(&thread, 0, prepare, 0); usleep(10000);"
                    "const int raced = !is_ready; usleep(30000); return is_ready ? raced : 3;")
-        self.assertLess(self.search("--kinds=stall:1s", code=1)["delay_min_us"], 25000)
+        self.assertLess(self.search("--kinds=stall:1s", code=1)["delay_min_us"], 15000)
 
     def test_the_threshold_itself_is_tried(self):
         self.build("return is_late(100500);")

@@ -49,7 +49,8 @@ struct program_failure {
     std::vector<std::string> lines{};
     /// The sum of digest_of_error() over the errors for which `errors` had no room.
     std::uint64_t omitted_digest = 0;
-    /// Those that have killed child processes before the end. They are no part of the identity.
+    /// Signals that have killed child processes before the end, or the bad access whose
+    /// handler has ended this one. They are no part of the identity.
     std::vector<std::string> child_signals{};
     bool operator==(const program_failure&) const = default;
 };

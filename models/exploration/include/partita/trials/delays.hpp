@@ -12,9 +12,9 @@
 /// enough delay, so the least delay that a failure needs tells a race from a missed deadline.
 namespace partita {
 
-/// The default of `--delay-max`. A race must outlast at most a time slice of its runtime: 5 ms in
-/// CPython, and up to 20 ms in Go. The timeouts of tests seldom begin below 50 ms.
-inline constexpr duration delay_max_usual = std::chrono::milliseconds(25);
+/// The default of `--delay-max`. A race must outlast the time slices of its runtime: two of 5 ms in
+/// CPython, or one of 10 ms in Go. Many tests have a timeout of 20 ms.
+inline constexpr duration delay_max_usual = std::chrono::milliseconds(15);
 
 /// Delays are measured in this unit. Computing takes no time, so it suffices for most races.
 inline constexpr duration delay_unit = std::chrono::microseconds(1);
