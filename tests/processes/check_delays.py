@@ -140,7 +140,7 @@ class Delays(DelayCase):
 
     def test_a_campaign_lists_the_sensitive_failure_of_each_seed(self):
         self.build("return is_late(200000);")
-        write("two.campaign", "explore program --set command=./test --trials 100 --seeds 1..2")
+        write("two.campaign", "explore program --set command=./test --trials 200 --seeds 1..2")
         self.assertRegex(self.text("campaign", "run", "two.campaign", "--jobs=1"),
                          "seed 1 fails .* because: .* replay: .* seed 2 fails .* replay: ")
 
