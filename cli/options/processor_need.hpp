@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include <partita/schedules/runner.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/run.hpp>
 
 namespace partita::cli {
 
