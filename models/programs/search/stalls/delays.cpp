@@ -205,11 +205,8 @@ shrink_outcome with_least_delay(const schedule& failing, const trial_report& rep
 }
 
 bool is_chance_failure(const shrink_outcome& failure, runner& trials) {
-    // One lucky trial would excuse a timeout that is missed only sometimes. But a race can come up
-    // again by chance, the more so as these trials resemble one that shows it.
+    // One lucky trial would excuse a timeout that is missed only sometimes.
     constexpr std::int64_t factor_max = 24;
-    constexpr std::size_t repetitions_max = 2;
-    std::size_t repetitions = 0;
     if (stall_count(failure.smallest) <= detail::measured_stalls_max) return false;
     for (std::int64_t factor = factor_max; factor > 1; --factor) {
         schedule longer = failure.smallest;
@@ -218,8 +215,7 @@ bool is_chance_failure(const shrink_outcome& failure, runner& trials) {
             each.arguments.back() =
                 to_text(factor * std::min(detail::stall_length(each), drawn_delay_max));
         }
-        if (trials.run_one({&longer, {}, wanted::verdict}).verdict != verdict::holds) ++repetitions;
-        if (repetitions > repetitions_max) return false;
+        if (trials.run_one({&longer, {}, wanted::verdict}).verdict != verdict::holds) return false;
     }
     return true;
 }

@@ -51,7 +51,7 @@ inline constexpr duration drawn_delay_max = std::chrono::seconds(20);
 
 /// Whether a result of with_least_delay() says nothing about the delay that the failure needs. In a
 /// program with many timers, every stall changes all that follows, so none can be removed. If the
-/// trial mostly holds with stalls that are many times as long, it misses no timeout.
+/// trial also holds with stalls that are many times as long, it misses no timeout.
 [[nodiscard]] bool is_chance_failure(const shrink_outcome&, runner&);
 
 /// Two operations whose order a stall changes, each as a stall just before it.
