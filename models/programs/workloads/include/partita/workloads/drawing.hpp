@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <partita/runtime/random_source.hpp>
+#include <partita/schedules/schedule.hpp>
+#include <partita/workloads/table.hpp>
+
+/// The steps of a generated workload: calls, and the waits between them.
+namespace partita::workloads {
+
+/// What a cluster file lets the steps use.
+struct repertoire {
+    const workloads::workload* workload = nullptr;
+    std::vector<std::string> functions{};  ///< with all that the workload requires
+    std::uint32_t clients = 1;
+    /// The names for `server=`, the default first. Empty if the choice has no effect.
+    std::vector<std::string> servers{};
+    std::uint64_t size_max = 0;  ///< 0 if `size=` has no effect
+};
+
+/// The steps of the undisturbed schedule. They use each function, client and server.
+[[nodiscard]] std::vector<step> usual_steps(const repertoire&);
+/// Draws the mix, number, size and timing of the calls, and then the calls.
+[[nodiscard]] std::vector<step> draw_steps(const repertoire&, random_source&);
+
+}  // namespace partita::workloads

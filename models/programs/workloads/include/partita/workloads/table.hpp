@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <partita/checkers/check.hpp>
+#include <partita/trials/arguments.hpp>
+
+/// The workloads that Partita generates. To add one, write a file in `src/rows`, and name it in
+/// `src/rows.hpp` and `src/table.cpp`.
+namespace partita::workloads {
+
+struct call;
+
+enum class argument_kind : std::uint8_t {
+    number,
+    key,     ///< a number that names the object; the `key` of the history
+    unique,  ///< a number that the checker requires to differ from all others of this kind
+    other,   ///< a number that is drawn to differ from the preceding argument
+    /// All remaining words: `r KEY` and `VERB KEY VALUE`, whose values are unique.
+    micro_operations,
+};
+
+struct argument {
+    std::string name;  ///< of the placeholder `${name}`, and of the member of a request
+    argument_kind kind = argument_kind::number;
+    argument_generator values{};
+    std::string verb{};  ///< of the micro-operations that write
+};
+
+/// What the reply to an operation means; see result_of().
+enum class reply_form : std::uint8_t {
+    none,    ///< ignored
+    flag,    ///< `false` and 0 are a definite refusal; any other reply is a success
+    value,   ///< one value, or nothing if the key or the queue has none
+    number,  ///< nothing is 0
+    list,    ///< nothing is the empty list
+};
+
+struct operation {
+    std::string function;
+    std::vector<argument> arguments{};
+    /// If it fails, an update has an unknown outcome, and a read has had no effect.
+    bool is_update = true;
+    bool is_required = true;  ///< a cluster file must say how to carry it out
+    reply_form reply = reply_form::none;
+    std::uint32_t weight = 1;   ///< its usual share of the operations
+    std::string recorded_as{};  ///< the function in the history, if it is another one
+
+    /// `cas FROM TO`
+    [[nodiscard]] std::string usage() const;
+};
+
+struct workload {
+    std::string name;
+    std::string summary;
+    std::vector<operation> operations;  ///< the first is a required update
+    std::string model;                  ///< of its history_checker
+    std::string consistency;            ///< the default
+    /// The function of a read without arguments that must precede all updates. May be empty.
+    std::string first_read{};
+    /// Returns what to call after the faults, given all earlier calls. These are required
+    /// operations, and not empty.
+    std::vector<call> (*final_calls)(const workload&, const std::vector<call>& earlier) = nullptr;
+    /// The last final call is repeated until its result is null.
+    bool repeats_until_empty = false;
+
+    /// Returns null if there is none.
+    [[nodiscard]] const operation* find(std::string_view function) const;
+    /// Requires: it exists.
+    [[nodiscard]] const operation& at(std::string_view function) const;
+    [[nodiscard]] const history_checker& checker() const;
+};
+
+[[nodiscard]] const std::vector<workload>& table();
+/// Returns null if there is none.
+[[nodiscard]] const workload* find_workload(std::string_view name);
+
+/// `txn`: one to four micro-operations on three keys, which read or use `verb`.
+[[nodiscard]] operation transaction(const std::string& verb);
+
+/// Draws all arguments of the operation, without regard to their kinds.
+[[nodiscard]] argument_generator generator_of(const operation&);
+
+}  // namespace partita::workloads

@@ -1,0 +1,163 @@
+#include <partita/workloads/drawing.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <rapidcheck/Gen.h>
+#include <rapidcheck/Random.h>
+#include <rapidcheck/gen/Numeric.h>
+#include <rapidcheck/gen/Select.h>
+
+#include <partita/text/assert.hpp>
+#include <partita/trials/sampling.hpp>
+#include <partita/workloads/call.hpp>
+
+namespace partita::workloads {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::uint64_t sample(const rc::Gen<std::uint64_t>& generator, random_source& random) {
+    return generator(rc::Random(random.next()), rc::kNominalSize).value();
+}
+
+/// Both limits are included.
+rc::Gen<std::uint64_t> from_to(std::uint64_t low, std::uint64_t high) {
+    return rc::gen::inRange(low, high + 1);
+}
+
+/// Pairs of a weight and a value.
+rc::Gen<std::uint64_t> weighted(
+    std::initializer_list<std::pair<std::size_t, std::uint64_t>> choices) {
+    return rc::gen::weightedElement<std::uint64_t>(choices);
+}
+
+/// Turns calls into steps, and gives them their arguments.
+class step_writer {
+   public:
+    step_writer(const repertoire& offer, random_source& random) : offer_(offer), random_(random) {
+        if (offer.workload->first_read.empty()) return;
+        // The time for a client to start and to finish that read.
+        constexpr duration first_read_time = 1s;
+        add({&offer.workload->at(offer.workload->first_read)}, 0, first_read_time);
+    }
+
+    /// `server` is an index of repertoire::servers.
+    void add(call request, std::size_t server, duration gap) {
+        for (const argument& each : request.operation->arguments) {
+            const std::vector<std::string> words = draw_argument(each, request.arguments);
+            request.arguments.insert(request.arguments.end(), words.begin(), words.end());
+        }
+        for (const std::size_t index : unique_arguments(request))
+            request.arguments[index] = std::to_string(++last_unique_);
+        if (server != 0) request.server = offer_.servers.at(server);
+        steps_.emplace_back(command_of(request));
+        if (gap > 0ms) steps_.emplace_back(wait_step{gap});
+    }
+
+    [[nodiscard]] std::vector<step> take() { return std::move(steps_); }
+
+   private:
+    std::vector<std::string> draw_argument(const argument& definition,
+                                           const std::vector<std::string>& earlier) {
+        constexpr int attempts_max = 64;
+        for (int attempt = 1;; ++attempt) {
+            std::vector<std::string> words = detail::draw_arguments(definition.values, random_);
+            if (definition.kind != argument_kind::other || words.back() != earlier.back() ||
+                attempt == attempts_max)
+                return words;
+        }
+    }
+
+    const repertoire& offer_;
+    random_source& random_;
+    std::vector<step> steps_;
+    std::uint64_t last_unique_ = 0;
+};
+
+/// Each operation as often as its weight, in rounds, so that the first round has all of them.
+std::vector<const operation*> in_rounds(const repertoire& offer,
+                                        const std::vector<std::uint64_t>& factors) {
+    std::vector<const operation*> all;
+    for (std::uint64_t round = 0;; ++round) {
+        const std::size_t before = all.size();
+        for (std::size_t index = 0; index < factors.size(); ++index) {
+            const operation& each = offer.workload->operations[index];
+            if (round < each.weight * factors[index] &&
+                std::ranges::count(offer.functions, each.function) != 0)
+                all.push_back(&each);
+        }
+        if (all.size() == before) break;
+    }
+    PARTITA_ASSERT(!all.empty());
+    return all;
+}
+
+/// Leaving an operation out, or letting it dominate, reaches states that an even mix does not, such
+/// as a long queue. The first one always stays, because the others need what it writes.
+std::vector<const operation*> draw_mix(const repertoire& offer, random_source& random) {
+    std::vector<std::uint64_t> factors{sample(weighted({{3, 1}, {1, 4}}), random)};
+    while (factors.size() < offer.workload->operations.size())
+        factors.push_back(sample(weighted({{1, 0}, {2, 1}, {1, 4}}), random));
+    return in_rounds(offer, factors);
+}
+
+}  // namespace
+
+std::vector<step> usual_steps(const repertoire& offer) {
+    // Ten seconds, in which a cluster can elect a leader and still have work.
+    constexpr std::size_t calls = 20;
+    constexpr duration gap = 500ms;
+    // Together these cross the borders of pages, and stay cheap.
+    constexpr std::uint64_t size_step = 500;
+    random_source random(0);
+    step_writer steps(offer, random);
+    const std::vector<const operation*> mix =
+        in_rounds(offer, std::vector<std::uint64_t>(offer.workload->operations.size(), 1));
+    const std::size_t servers = std::max<std::size_t>(offer.servers.size(), 1);
+    for (std::size_t index = 0; index < std::max(calls, servers); ++index) {
+        // With a shift in each round, no function stays with one client or server.
+        const std::size_t turn = index + index / mix.size();
+        const operation* const next = mix[index % mix.size()];
+        steps.add({.operation = next,
+                   .client = static_cast<std::uint32_t>(1 + turn % offer.clients),
+                   .size = next->is_update ? std::min(index * size_step, offer.size_max) : 0},
+                  index % servers, gap);
+    }
+    return steps.take();
+}
+
+std::vector<step> draw_steps(const repertoire& offer, random_source& random) {
+    const std::vector<const operation*> mix = draw_mix(offer, random);
+    // Short workloads are cheap; long ones reach checkpoints and compactions.
+    const std::uint64_t calls_max = sample(weighted({{3, 8}, {4, 24}, {1, 96}}), random);
+    const std::uint64_t calls = sample(from_to(calls_max / 3, calls_max), random);
+    // Without gaps the clients overlap; with long ones, the timers of servers expire between calls.
+    const std::uint64_t gap_ms_max =
+        sample(weighted({{1, 0}, {1, 10}, {2, 200}, {3, 1'000}, {1, 3'000}}), random);
+    const std::uint64_t size_max = std::min(
+        offer.size_max,
+        sample(weighted({{3, 0}, {2, 500}, {2, 10'000}, {1, 100'000}, {1, 1'000'000}}), random));
+    const std::uint64_t clients = sample(from_to(1, offer.clients), random);
+    const std::uint64_t server_last = std::max<std::size_t>(offer.servers.size(), 1) - 1;
+    // A client that stays with its server sees one side of a partition.
+    const bool keeps_server = sample(from_to(0, 1), random) == 1;
+    const std::uint64_t first_server = sample(from_to(0, server_last), random);
+
+    step_writer steps(offer, random);
+    for (std::uint64_t index = 0; index < calls; ++index) {
+        // A workload without a successful update would show nothing.
+        call request{index == 0 ? mix.front() : mix[sample(from_to(0, mix.size() - 1), random)]};
+        request.client = static_cast<std::uint32_t>(sample(from_to(1, clients), random));
+        if (request.operation->is_update) request.size = sample(from_to(0, size_max), random);
+        const std::uint64_t server = keeps_server
+                                         ? (first_server + request.client) % (server_last + 1)
+                                         : sample(from_to(0, server_last), random);
+        const auto gap_ms = static_cast<std::int64_t>(sample(from_to(0, gap_ms_max), random));
+        steps.add(std::move(request), server, 1ms * gap_ms);
+    }
+    return steps.take();
+}
+
+}  // namespace partita::workloads

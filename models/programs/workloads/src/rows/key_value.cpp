@@ -1,0 +1,42 @@
+// A map. Its keys are few, so that updates and deletes replace earlier values.
+
+#include <set>
+
+#include "rows.hpp"
+
+namespace partita::workloads {
+namespace {
+
+std::vector<call> get_each_key(const workload& row, const std::vector<call>& earlier) {
+    std::set<std::string> keys;
+    for (const call& each : earlier) keys.insert(each.arguments.front());
+    if (keys.empty()) keys.insert("0");
+    std::vector<call> calls;
+    calls.reserve(keys.size());
+    for (const std::string& key : keys) calls.push_back({&row.at("get"), {key}});
+    return calls;
+}
+
+}  // namespace
+
+workload key_value_row() {
+    const argument key{"key", argument_kind::key, one_integer(0, 7)};
+    return {.name = "kv",
+            .summary = "puts, gets and deletes the values of keys",
+            .operations = {{.function = "put", .arguments = {key, unique_value()}, .weight = 3},
+                           {.function = "get",
+                            .arguments = {key},
+                            .is_update = false,
+                            .reply = reply_form::value,
+                            .weight = 2},
+                           // For the checker, a key that has no value holds null.
+                           {.function = "delete",
+                            .arguments = {key},
+                            .is_required = false,
+                            .recorded_as = "put"}},
+            .model = "kv",
+            .consistency = "linearizable",
+            .final_calls = get_each_key};
+}
+
+}  // namespace partita::workloads
