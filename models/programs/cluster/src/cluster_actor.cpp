@@ -5,11 +5,14 @@
 #include <deque>
 #include <utility>
 
+#include <partita/checkers/history_codec.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
 #include "command_group.hpp"
+#include "workload/adapter_server.hpp"
+#include "workload/workload_clients.hpp"
 
 namespace partita::detail {
 namespace {
@@ -30,11 +33,10 @@ bool has_crashed(const program_end& end) {
     return std::ranges::count(signals, end.failure.signal) != 0;
 }
 
-template <described Request>
-Request content_of(const envelope& message) {
-    Request content{};
-    (void)decode(message.payload, content);
-    return content;
+/// Whether a history could have this line.
+bool is_history_event(std::string_view line) {
+    const auto operations = parse_history(line, "", {.form = form_of(line)});
+    return operations && !operations->empty();
 }
 
 /// First the threads that wait on a descriptor, then those that wait without a timer.
@@ -58,15 +60,30 @@ class cluster_actor final : public process_actor {
    public:
     explicit cluster_actor(cluster_actor_options options)
         : process_actor(options.host.program), options_(std::move(options)) {
-        if (!host().is_group) return;
-        group_.emplace(host(),
-                       command_group::machine{
-                           [this] { return next_job(); },
-                           [this](context& self, const word_list& command, const job_options& job) {
-                               boot_once(self);
-                               start_job(self, command, job);
-                           },
-                           [this](context& self, job_id job) { kill_job(self, job); }});
+        const auto next = [this] { return next_job(); };
+        const auto start = [this](context& self, const word_list& command, const job_options& job) {
+            boot_once(self);
+            start_job(self, command, job);
+        };
+        const auto kill = [this](context& self, job_id job) { kill_job(self, job); };
+        const auto write = [this](context& self, job_id job, std::string_view bytes) {
+            write_job_input(self, job, bytes);
+        };
+        const auto inspect = [this](context& self, job_id job) { return inspect_job(self, job); };
+        const cluster_workload* const workload = options_.workload.get();
+        if (host().has_final_jobs()) {
+            group_.emplace(host(), command_group::machine{next, start, kill});
+        } else if (workload != nullptr && host().serves_operations) {
+            server_.emplace(*workload, host().address.name,
+                            [this](context& self, std::string_view it) { write_input(self, it); });
+        } else if (workload != nullptr && workload->host.node == host().address.node) {
+            clients_.emplace(*workload, workload_clients::machine{.next_job = next,
+                                                                  .start = start,
+                                                                  .write = write,
+                                                                  .kill = kill,
+                                                                  .inspect = inspect,
+                                                                  .print = print_line});
+        }
     }
 
     void on_start(context& self) override {
@@ -82,6 +99,9 @@ class cluster_actor final : public process_actor {
     }
 
     handling on_envelope(context& self, const envelope& message) override {
+        if ((clients_ && clients_->receive(self, message)) ||
+            (server_ && server_->receive(self, message)))
+            return handling::handled;
         const message_type& type = *message.type;
         if (type == message_type_of<start_client>) {
             if (std::exchange(is_requested_, true)) return handling::handled;
@@ -105,7 +125,8 @@ class cluster_actor final : public process_actor {
         } else if (type == message_type_of<run_checker>) {
             begin_checker(self, content_of<run_checker>(message));
         } else if (type == message_type_of<inspect_waits>) {
-            note_waits(self, group_ ? inspect_job(self, group_->oldest()) : inspect_program(self));
+            const job_id job = group_ ? group_->oldest() : 0;
+            note_waits(self, job != 0 ? inspect_job(self, job) : inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
             sync_disk(self);
         } else if (type == message_type_of<probe_timeout>) {
@@ -134,8 +155,9 @@ class cluster_actor final : public process_actor {
     }
 
     void start(context& self) {
-        if (group_) return group_->start_clients(self);
-        if (host().role == host_role::server) self.note(program_start{host().address.name});
+        if (host().is_group) return group_->start_clients(self);
+        if (clients_) return;
+        if (host().role == host_role::server) on_restart(self);
         boot_once(self);
         start_program(self);
     }
@@ -193,6 +215,7 @@ class cluster_actor final : public process_actor {
 
     void on_job_exit(context& self, job_id job, const program_end& end) override {
         if (group_ && group_->owns(job)) return group_->on_exit(self, job, end);
+        if (clients_ && clients_->owns(job)) return clients_->on_exit(self, job, end);
         if (checker_) {
             const program_end whole = with_last_output(end);
             const std::string command = checker_->description;
@@ -239,6 +262,10 @@ class cluster_actor final : public process_actor {
         constexpr std::size_t line_bytes_max = 200;
         check_line(self, line);
         if (options_.logs) self.note(program_output{std::string(line)});
+        if (clients_ && clients_->owns(job)) {
+            if (stream == output_stream::standard_output) clients_->on_output(self, job, line);
+            return;
+        }
         // The description of the job's end has the last lines of standard error.
         if (stream != output_stream::standard_output || line.empty()) return;
         last_output_.push_back(without_controls(line, line_bytes_max));
@@ -260,20 +287,24 @@ class cluster_actor final : public process_actor {
     void on_line(context& self, output_stream stream, std::string_view line) override {
         check_line(self, line);
         if (host().role != host_role::server && options_.prints_history &&
-            stream == output_stream::standard_output) {
+            stream == output_stream::standard_output &&
+            (!host().may_print_logs || is_history_event(line))) {
             self.note(history_line{std::string(line)});
         } else if (options_.logs) {
             self.note(program_output{std::string(line)});
         }
+        if (server_) server_->on_line(self, stream, line, !is_program_running());
     }
 
     void on_end(context& self, const program_end& end) override {
         note_exit(self, end, end.status != 0 || host().role == host_role::server);
+        if (server_) server_->on_end(self, end);
     }
 
     void on_killed(context& self, const program_end& end) override {
         self.note(program_killed{end.description});
         if (has_crashed(end) || host().is_faulty) note_exit(self, end, has_crashed(end));
+        if (server_) server_->on_end(self, end);
     }
 
     void note_exit(context& self, const program_end& end, bool is_failure) {
@@ -282,14 +313,27 @@ class cluster_actor final : public process_actor {
         if (is_failure) attach_failure(self, end, name, name);
     }
 
-    void on_restart(context& self) override { self.note(program_start{host().address.name}); }
+    /// Also precedes the first start of a server.
+    void on_restart(context& self) override {
+        self.note(program_start{host().address.name});
+        is_listening_ = false;
+        if (server_) server_->on_start();
+    }
+
+    void on_listen(context& self) override {
+        if (host().awaits_connections && !std::exchange(is_listening_, true))
+            self.note(server_listens{});
+    }
 
     cluster_actor_options options_;
     std::optional<command_group> group_;
+    std::optional<workload_clients> clients_;
+    std::optional<adapter_server> server_;
     std::optional<checker_verdict> checker_;  // of the last one that has started
     bool has_run_finals_ = false;
     bool has_forbidden_line_ = false;
     bool is_booted_ = false;
+    bool is_listening_ = false;
     bool is_requested_ = false;  // start_client has arrived
     bool is_probing_ = false;
     std::size_t command_ = 0;  // the index in commands() of the current job

@@ -16,6 +16,13 @@ inline constexpr std::string_view cluster_actor_name = "process";
 /// Virtual time for one `setup` command, and for a server to become ready.
 inline constexpr std::chrono::minutes setup_time_max{5};
 
+template <described Request>
+[[nodiscard]] Request content_of(const envelope& message) {
+    Request content{};
+    (void)decode(message.payload, content);
+    return content;
+}
+
 // Requests.
 
 /// Starts a client that is waiting, or the `setup:` commands.
@@ -43,7 +50,7 @@ struct start_command {
     std::uint64_t seed = 0;
 };
 PARTITA_MESSAGE(start_command, name, seed)
-/// No start_command follows. program_exit follows when the commands have ended.
+/// No start_command or start_operation follows. program_exit follows when all have ended.
 struct finish_commands {};
 PARTITA_MESSAGE(finish_commands)
 /// Runs one of the user's checkers; checker_verdict follows.
@@ -116,6 +123,7 @@ PARTITA_MESSAGE(job_failure, description)
 struct cluster_actor_options {
     cluster_host host;
     std::optional<history_check> check{};  ///< to note; only on the first client
+    std::shared_ptr<const cluster_workload> workload{};
     bool is_first_start = true;
     bool waits_for_setup = false;  ///< a client starts only at start_client
     bool logs = false;

@@ -9,6 +9,7 @@
 #include "cluster_keywords.hpp"
 #include "cluster_mistakes.hpp"
 #include "layout_builder.hpp"
+#include "workload/workload_phases.hpp"
 
 namespace partita::detail {
 namespace {
@@ -90,16 +91,11 @@ result<cluster_layout> cluster_file::build(const word_list& values) const {
             .map([](cluster_layout it) {
                 // Nothing writes to it, so a program that reads it would wait indefinitely.
                 for (cluster_host& each : it.hosts) each.program.has_input = false;
+                it.is_one_program = true;
                 return it;
             });
     }
-    auto layout = build_layout(with_parameter_values(lines_, defaults_, values), path_);
-    if (layout && layout->nodes_with(host_role::server).empty())
-        return fail(error_code::bad_input,
-                    path_ +
-                        ": expected a line `node NAME: COMMAND`; if clients need no server, add "
-                        "`node idle: sleep infinity`");
-    return layout;
+    return build_layout(with_parameter_values(lines_, defaults_, values), path_);
 }
 
 const result<cluster_layout>& cluster_file::layout(const settings& parameters) const {
@@ -115,6 +111,12 @@ const result<cluster_layout>& cluster_file::layout(const settings& parameters) c
         if (host != nullptr && host->tests.commands != usual_.template_host()->tests.commands)
             return fail(error_code::bad_input,
                         path_ + ": the commands of a template cannot depend on a parameter");
+        if (it.workload && !has_same_steps(*it.workload, *usual_.workload)) {
+            return fail(error_code::bad_input,
+                        path_ +
+                            ": the name, clients, servers and functions of a workload cannot "
+                            "depend on a parameter");
+        }
         it.search_path = search_path_in(search_path).value_or(it.search_path);
         for (cluster_host& each : it.hosts) each.program.search_path = it.search_path;
         for (auto& [line, target] : it.requirements) target.search_path = it.search_path;

@@ -14,6 +14,7 @@
 
 #include "layout_builder.hpp"
 #include "program_assertions.hpp"
+#include "workload/workload_lines.hpp"
 
 namespace partita::detail {
 namespace {
@@ -107,7 +108,10 @@ result<void> apply_client(layout_builder& builder, const cluster_line& line) {
 }
 
 result<void> apply_final(layout_builder& builder, const cluster_line& line) {
-    return add_client(builder, line, host_role::final_client);
+    if (!builder.is_faulty(line.name)) return add_client(builder, line, host_role::final_client);
+    // The `client` line adds the machine, and may follow this one.
+    builder.add_command(line, line.name, line.words, &cluster_host::final_clients);
+    return {};
 }
 
 result<void> apply_template(layout_builder& builder, const cluster_line& line) {
@@ -129,8 +133,10 @@ result<void> apply_template(layout_builder& builder, const cluster_line& line) {
 // ---- phases and checks -------------------------------------------------------------------------
 
 result<void> apply_setup(layout_builder& builder, const cluster_line& line) {
+    // Another machine could not reach the files of a store that has no server.
+    const std::string& name = line.name.empty() ? builder.unnamed_store : line.name;
     const result<std::string> host =
-        line.name.empty() ? builder.helper_host(host_role::setup, "setup") : line.name;
+        name.empty() ? builder.helper_host(host_role::setup, "setup") : name;
     if (!host) return tl::unexpected(host.error());
     builder.layout.has_setup = true;
     builder.add_command(line, *host, line.words, &cluster_host::setup);
@@ -255,6 +261,9 @@ constexpr auto keyword_table = [] {
         {"client", named, "COMMAND", command, many, machines, apply_client},
         {"final", named, "COMMAND", command, many, machines, apply_final},
         {"template", named, "DIRECTORY", words, many, machines, apply_template},
+        {"workload", unnamed, "NAME [OPTION ...]", words, single, workload, apply_workload},
+        {"op", named, "COMMAND", command, single, operations, apply_op, "FUNCTION"},
+        {"adapter", named, "COMMAND", command, many, machines, apply_adapter},
         {"faulty", unnamed, "NAME ...", words, many, roles, apply_faulty},
         {"setup", named, "COMMAND", command, many, phases, apply_setup},
         {"ready", named, "COMMAND", command, many, phases, apply_ready},
@@ -275,7 +284,8 @@ constexpr auto keyword_table = [] {
 }  // namespace
 
 std::string cluster_keyword::usage() const {
-    return std::string(word) + (takes_name ? " [NAME]: " : ": ") + std::string(values);
+    return std::string(word) + (takes_name ? " " + std::string(name) : "") + ": " +
+           std::string(values);
 }
 
 std::span<const cluster_keyword> cluster_keywords() { return keyword_table; }

@@ -29,6 +29,8 @@ enum class keyword_stage : std::uint8_t {
     defaults,  ///< of parameters; these lines cannot use one
     roles,     ///< what decides how a machine is numbered
     machines,
+    workload,    ///< adds machines, according to the others
+    operations,  ///< need the workload
     phases,    ///< the machine of `setup:` follows the others, whose addresses do not depend on it
     checks,    ///< and so does the machine of the checkers
     settings,  ///< lines for all machines precede those for one, which override them
@@ -43,6 +45,7 @@ struct cluster_keyword {
     keyword_stage stage;
     /// The error needs no file and line. In the stage `settings`, the named machine exists.
     result<void> (*apply)(layout_builder&, const cluster_line&);
+    std::string_view name = "[NAME]";  ///< its form, for messages
 
     /// `client [NAME]: COMMAND`.
     [[nodiscard]] std::string usage() const;

@@ -5,6 +5,8 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/quote.hpp>
 
+#include "workload/cluster_workload.hpp"
+
 namespace partita::detail {
 
 result<duration> recovery_bound(const std::string& value) {
@@ -37,10 +39,14 @@ const cluster_host* cluster_layout::template_host() const {
     return host == hosts.end() ? nullptr : &*host;
 }
 
+std::optional<node_id> cluster_layout::stepped_client() const {
+    if (workload) return workload->host.node;
+    const cluster_host* const tests = template_host();
+    return tests == nullptr ? std::nullopt : std::optional(tests->address.node);
+}
+
 std::size_t cluster_layout::node_count() const {
-    return static_cast<std::size_t>(std::ranges::count_if(hosts, [](const cluster_host& it) {
-        return it.role == host_role::server || it.is_faulty;
-    }));
+    return static_cast<std::size_t>(std::ranges::count_if(hosts, &cluster_host::is_node));
 }
 
 }  // namespace partita::detail

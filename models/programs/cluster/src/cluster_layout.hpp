@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,9 +26,11 @@ inline constexpr std::string_view usual_recovery_bound = "10m";
 
 using word_list = std::vector<std::string>;
 
+struct cluster_workload;
+
 /// `setup` is the machine that runs the `setup:` lines. `checker` runs the user's own checkers.
-/// Neither has a program.
-enum class host_role { server, client, final_client, setup, checker };
+/// `idle` is the one node that every trial needs, if the file has none. These have no program.
+enum class host_role { server, client, final_client, setup, checker, idle };
 
 /// One machine.
 struct cluster_host {
@@ -42,7 +46,17 @@ struct cluster_host {
     std::vector<word_list> clients{};
     std::vector<word_list> final_clients{};
     test_template tests{};
+    // These three are set only next to a generated workload.
+    bool serves_operations = false;   ///< its program is an adapter, or runs the commands
+    bool awaits_connections = false;  ///< it is ready when it listens, because it has no probes
+    bool may_print_logs = false;      ///< only those of its lines that are events are history
 
+    /// Whether it is one of `n1`, `n2`, ..., which can have faults.
+    [[nodiscard]] bool is_node() const {
+        return role == host_role::server || role == host_role::idle || is_faulty;
+    }
+    /// Whether start_final_clients starts them, rather than start_client.
+    [[nodiscard]] bool has_final_jobs() const { return is_group || !final_clients.empty(); }
     [[nodiscard]] bool has_final_clients() const {
         return role == host_role::final_client || !final_clients.empty() || tests.has_last();
     }
@@ -53,10 +67,12 @@ struct cluster_layout {
     std::vector<cluster_host> hosts;  ///< in the order of their addresses
     std::vector<cluster_check> checks;
     declared_faults faults;
-    bool has_setup = false;            ///< the file has a `setup`, `ready` or `template` line
+    std::shared_ptr<const cluster_workload> workload;  ///< null without a line `workload`
+    bool has_setup = false;  ///< the file has a `setup`, `ready`, `template` or `workload` line
     bool awaits_announcement = false;  ///< `ready: announced`
     bool limits_memory = false;
-    std::string search_path;  ///< see program::search_path
+    bool is_one_program = false;  ///< there is no file; see cluster_file::of_one_program()
+    std::string search_path;      ///< see program::search_path
     /// Every command and user of the file, with the number of its line.
     std::vector<std::pair<std::size_t, program>> requirements;
 
@@ -64,7 +80,9 @@ struct cluster_layout {
     [[nodiscard]] std::vector<node_id> final_nodes() const;
     /// The machine of the `template` line, or null.
     [[nodiscard]] const cluster_host* template_host() const;
-    /// The servers and the faulty clients.
+    /// The machine to which steps hand work: that of the template or of the workload.
+    [[nodiscard]] std::optional<node_id> stepped_client() const;
+    /// See cluster_host::is_node().
     [[nodiscard]] std::size_t node_count() const;
 };
 

@@ -70,7 +70,9 @@ mistake shell_operator_in(const cluster_line& line) {
 }
 
 /// A `$` is passed on as it is, unless it begins `${NAME}` of an earlier `param` line.
-mistake expansion_in(const spelled_word& word, const parameter_names& parameters) {
+/// `has_placeholders`: the keyword checks such names itself.
+mistake expansion_in(const spelled_word& word, const parameter_names& parameters,
+                     bool has_placeholders) {
     const std::string_view text = word.unquoted;
     const auto found = [&] { return "found " + shown(word.spelling); };
     if (!substitution_in(word).empty())
@@ -81,7 +83,8 @@ mistake expansion_in(const spelled_word& word, const parameter_names& parameters
         const std::string name(leading_variable(rest.substr(has_brace ? 1 : 0)));
         if (!has_brace && parameters.contains(name))
             return found() + ": write `${" + name + "}` for the parameter, or quote it";
-        if (has_brace && !(parameters.contains(name) && rest.starts_with("{" + name + "}"))) {
+        const bool is_declared = has_placeholders || parameters.contains(name);
+        if (has_brace && !(is_declared && rest.starts_with("{" + name + "}"))) {
             return found() +
                    ", expected `${NAME}` of a `param` line above; use `sh -c '...'` for a " +
                    "variable of the shell, or quote it";
@@ -190,8 +193,9 @@ mistake mistake_in(const cluster_line& line, const parameter_names& parameters) 
     if (mistake found = shell_operator_in(line)) return found;
     // The value of a parameter may be meant for a shell, as in `sh -c '${SCRIPT}'`.
     if (line.keyword->stage == keyword_stage::defaults) return std::nullopt;
+    const bool has_placeholders = line.keyword->stage == keyword_stage::operations;
     for (const spelled_word& each : line.spelled) {
-        if (mistake found = expansion_in(each, parameters)) return found;
+        if (mistake found = expansion_in(each, parameters, has_placeholders)) return found;
     }
     return std::nullopt;
 }

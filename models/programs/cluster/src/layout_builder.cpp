@@ -11,6 +11,7 @@
 #include <partita/text/quote.hpp>
 
 #include "cluster_keywords.hpp"
+#include "workload/workload_lines.hpp"
 
 namespace partita::detail {
 namespace {
@@ -68,8 +69,9 @@ result<cluster_host*> layout_builder::add_host(host_role role, const std::string
         return fail(error_code::bad_input, "more than " + counted(cluster_hosts_max, "program"));
     const std::size_t servers = layout.nodes_with(host_role::server).size();
     const std::size_t outsiders = layout.hosts.size() - layout.node_count();
-    const node_id id(role == host_role::server ? "n" + std::to_string(servers + 1)
-                                               : "c" + std::to_string(outsiders + 1));
+    const bool is_node = role == host_role::server || role == host_role::idle;
+    const node_id id(is_node ? "n" + std::to_string(servers + 1)
+                             : "c" + std::to_string(outsiders + 1));
     const std::string host_name = name.empty() ? id.name() : name;
     if (!is_host_name(host_name)) {
         return fail(error_code::bad_input,
@@ -130,6 +132,18 @@ void layout_builder::add_command(const cluster_line& line, const std::string& ho
         {.line = line.number, .host = host, .words = std::move(command), .list = list});
 }
 
+result<void> layout_builder::ensure_node() {
+    // finish_workload() has the better message for an adapter without a workload.
+    if (layout.node_count() != 0 || workload) return {};
+    if (layout.nodes_with(host_role::client).empty() && layout.final_nodes().empty()) {
+        return fail(error_code::bad_input,
+                    path_ + ": expected a line `node NAME: COMMAND` or `client: COMMAND`");
+    }
+    // Other faults would meet no program, and a report would count them all the same.
+    if (layout.faults.kinds.empty()) layout.faults.kinds = "stall";
+    return add_host(host_role::idle, unless_taken("idle")).map([](const cluster_host*) {});
+}
+
 result<cluster_layout> layout_builder::finish() && {
     for (const auto& [name, line] : faulty_) {
         if (const cluster_host* const host = find(name); host == nullptr || !host->is_faulty) {
@@ -138,6 +152,7 @@ result<cluster_layout> layout_builder::finish() && {
                 "found " + shown(name) + ", expected the NAME of a line `client NAME: COMMAND`");
         }
     }
+    if (auto status = ensure_node(); !status) return tl::unexpected(status.error());
     std::ranges::stable_sort(commands_, {}, &host_command::line);
     for (const host_command& each : commands_) {
         cluster_host* const host = find(each.host);
@@ -146,13 +161,15 @@ result<cluster_layout> layout_builder::finish() && {
         if (each.list != nullptr) (host->*each.list).push_back(each.words);
         layout.requirements.emplace_back(each.line, host->program).second.command = each.words;
     }
+    if (auto status = finish_workload(*this); !status) return tl::unexpected(status.error());
     std::vector<word_list> commands;
     commands.reserve(layout.requirements.size());
     for (const auto& [line, target] : layout.requirements) commands.push_back(target.command);
     layout.search_path = directories_for(commands, directory());
     for (cluster_host& host : layout.hosts) {
         // The only client of a machine is its program, and not a job.
-        if (!host.is_group) host.clients = host.final_clients = {};
+        if (!host.is_group) host.clients.clear();
+        if (!host.is_group && !host.is_faulty) host.final_clients.clear();
         host.program.search_path = layout.search_path;
         for (const cluster_host& each : layout.hosts) host.program.hosts.push_back(each.address);
     }

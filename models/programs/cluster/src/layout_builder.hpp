@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -20,6 +21,8 @@ namespace partita::detail {
 [[nodiscard]] result<cluster_layout> build_layout(std::vector<cluster_line>,
                                                   const std::string& path);
 
+struct workload_draft;
+
 /// What the function of a keyword works on. It names and numbers the machines.
 class layout_builder {
    public:
@@ -29,6 +32,9 @@ class layout_builder {
 
     cluster_defaults defaults;
     cluster_layout layout;
+    std::shared_ptr<workload_draft> workload;  ///< null until a line of a workload needs it
+    /// The server that a workload has added because the file has none; otherwise empty.
+    std::string unnamed_store;
 
     [[nodiscard]] const std::string& path() const { return path_; }
     /// The working directory of the programs.
@@ -67,6 +73,9 @@ class layout_builder {
         word_list words;
         command_list list = nullptr;
     };
+
+    /// Adds an idle node if the file has only clients without faults.
+    [[nodiscard]] result<void> ensure_node();
 
     std::string path_;
     std::map<std::string, std::size_t> faulty_;  // with the lines that name them

@@ -11,6 +11,7 @@
 
 #include "cluster_control.hpp"
 #include "noted_failures.hpp"
+#include "workload/cluster_workload.hpp"
 
 namespace partita::detail {
 namespace {
@@ -20,11 +21,10 @@ bool is_failed_exit(const trace& log, const traced_event& event) {
     return end && end->is_failure;
 }
 
-/// Waits until each node has made a Note; an empty node_id stands for any node. Throws
-/// bound_reached at a failed job or a failed program.
+/// Waits until each node has made a Note, and returns whether they have; an empty node_id stands
+/// for any node. Throws bound_reached at a failed job or a failed program.
 template <described Note>
-void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<node_id> nodes,
-                 std::string_view failure = setup_failed) {
+bool await_notes(live_trial& trial, std::vector<node_id> nodes, duration time_max) {
     note_cursor notes(trial);
     bool has_failed = false;
     const auto is_over = [&] {
@@ -37,8 +37,32 @@ void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<n
         });
         return nodes.empty() || has_failed;
     };
-    if (!trial.control()->run_until(is_over, time_for_jobs(cluster)) || has_failed)
-        throw bound_reached{has_failed ? setup_failed : failure};
+    const bool has_ended = trial.control()->run_until(is_over, time_max);
+    if (has_failed) throw bound_reached{setup_failed};
+    return has_ended;
+}
+
+template <described Note>
+void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<node_id> nodes,
+                 std::string_view failure = setup_failed) {
+    if (!await_notes<Note>(trial, std::move(nodes), time_for_jobs(cluster)))
+        throw bound_reached{failure};
+}
+
+/// For the servers of a workload that have no `ready` line.
+void await_connections(live_trial& trial, const cluster_layout& cluster) {
+    // A node may be a worker that never listens, so this bound is no failure.
+    constexpr duration listen_time_max = std::chrono::seconds(30);
+    const auto is_unprobed = [](const cluster_host& it) {
+        return it.role == host_role::server && it.probes.empty();
+    };
+    if (std::ranges::none_of(cluster.hosts, is_unprobed)) return;
+    const auto listeners =
+        nodes_where(cluster, [](const cluster_host& it) { return it.awaits_connections; });
+    (void)await_notes<server_listens>(trial, listeners, listen_time_max);
+    // Servers often listen before they have opened their data, and an adapter gives no sign at all.
+    trial.take("wait 1s");
+    (void)await_notes<server_listens>(trial, {node_id{}}, duration{0});  // throws after an exit
 }
 
 }  // namespace
@@ -48,6 +72,7 @@ void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const sett
                                 return it.role != host_role::setup && !it.setup.empty();
                             }));
     await_setup<server_ready>(trial, cluster, nodes_where(cluster, has_probes));
+    if (cluster.workload) await_connections(trial, cluster);
     request<start_client>(trial, cluster.nodes_with(host_role::setup));
     await_setup<setup_done>(trial, cluster, cluster.nodes_with(host_role::setup));
     if (cluster.awaits_announcement) {
@@ -61,10 +86,12 @@ void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const sett
         request(trial, {tests}, start_command{parameters.value(first_command_parameter)});
         await_setup<command_end>(trial, cluster, {tests}, "the first_ command did not end");
     }
+    const auto nodes = nodes_where(cluster, [](const cluster_host& it) { return it.is_node(); });
     const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
     request<sync_files>(trial, servers);
     trial.take("wait 1ms");  // lets the actors handle the request
-    act_on(trial, servers.front(), [](fiber_context& self) { self.note(setup_end{}); });
+    act_on(trial, (servers.empty() ? nodes : servers).front(),
+           [](fiber_context& self) { self.note(setup_end{}); });
     request<start_client>(trial, cluster.nodes_with(host_role::client));
 }
 

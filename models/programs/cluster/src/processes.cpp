@@ -27,6 +27,8 @@
 #include "property_parts.hpp"
 #include "recovery.hpp"
 #include "verdicts.hpp"
+#include "workload/cluster_workload.hpp"
+#include "workload/workload_phases.hpp"
 #include "workload_time.hpp"
 
 namespace partita {
@@ -65,16 +67,17 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
     const auto first_client = std::ranges::find_if(
         cluster.hosts, [](const cluster_host& it) { return it.role != host_role::server; });
     for (const cluster_host& each : cluster.hosts) {
-        if (each.address.node != here.id()) continue;
+        if (each.address.node != here.id() || each.role == host_role::idle) continue;
         const bool notes_checker = first_client != cluster.hosts.end() && &each == &*first_client &&
                                    here.incarnation() == 1;
         cluster_actor_options options{
             .host = each,
             .check = notes_checker ? check_to_note(cluster) : std::nullopt,
+            .workload = cluster.workload,
             .is_first_start = here.incarnation() == 1,
             .waits_for_setup = cluster.has_setup,
             .logs = parameters.is("logs", "on"),
-            .prints_history = !cluster.nodes_with(host_role::server).empty() &&
+            .prints_history = !cluster.is_one_program &&
                               (each.tests.commands.empty() || !cluster.checks.empty())};
         apply_settings(parameters, options.host.program);
         here.spawn_behaviour(cluster_actor_name, make_cluster_actor(std::move(options)));
@@ -84,12 +87,12 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
 std::vector<node_id> client_nodes(const cluster_layout& cluster) {
     std::vector<node_id> nodes;
     for (const cluster_host& each : cluster.hosts) {
-        if (each.role != host_role::server && !each.is_faulty) nodes.push_back(each.address.node);
+        if (!each.is_node()) nodes.push_back(each.address.node);
     }
-    // The first one runs the commands, so that a step starts a test command without delay.
-    if (const cluster_host* const tests = cluster.template_host())
+    // The first one runs the commands, so that a step reaches its client without delay.
+    if (const auto stepped = cluster.stepped_client())
         std::stable_partition(nodes.begin(), nodes.end(),
-                              [&](node_id it) { return it == tests->address.node; });
+                              [&](node_id it) { return it == *stepped; });
     if (nodes.empty()) nodes.emplace_back("c1");
     return nodes;
 }
@@ -104,8 +107,12 @@ command_definition final_command(const shared_file& file) {
     const auto start_finals = [file](fiber_context& self, const command&) {
         for (const cluster_host& each : file->usual_layout().hosts) {
             const auto actor = actor_id::named(each.address.node, cluster_actor_name);
-            if (each.has_final_clients() && each.is_group) self.send(actor, start_final_clients{});
-            if (each.has_final_clients() && !each.is_group) self.send(actor, start_client{});
+            if (!each.has_final_clients()) continue;
+            if (each.has_final_jobs()) {
+                self.send(actor, start_final_clients{});
+            } else {
+                self.send(actor, start_client{});
+            }
         }
         return response::ok();
     };
@@ -233,6 +240,7 @@ application runnable_cluster(const shared_file& file) {
                           file->parameters().end());
     app.host_names = host_names_of(usual);
     if (const cluster_host* const host = usual.template_host()) add_template(app, host->tests);
+    if (usual.workload) add_workload(app, *usual.workload);
     // All other functions get only settings that have passed this one, so their layout is valid.
     app.check_settings = [file](const settings& it) { return check_cluster(*file, it); };
     for (property& each : app.properties) {

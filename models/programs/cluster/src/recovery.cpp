@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 
 #include <partita/checkers/operation_counts.hpp>
 #include <partita/processes/assertions.hpp>
@@ -16,6 +17,8 @@
 #include "cluster_control.hpp"
 #include "noted_failures.hpp"
 #include "program_assertions.hpp"
+#include "workload/cluster_workload.hpp"
+#include "workload/workload_phases.hpp"
 
 namespace partita::detail {
 namespace {
@@ -81,13 +84,17 @@ class recovery {
             end_faults();
             control_.allow_deviations(true);
         }
-        if (const cluster_host* const tests = cluster_.template_host()) {
+        if (const auto stepped = cluster_.stepped_client()) {
             trial_.take("wait 1ms");  // lets the last step reach the machine
-            request<finish_commands>(trial_, {tests->address.node});
+            request<finish_commands>(trial_, {*stepped});
         }
-        if (!wait_for_clients(cluster_.nodes_with(host_role::client), control_.now())) return;
+        if (!wait_for_clients(cluster_.nodes_with(host_role::client), 0)) return;
         const std::vector<node_id> finals = cluster_.final_nodes();
-        if (finals.empty() && std::ranges::none_of(cluster_.hosts, has_probes)) return;
+        const cluster_workload* const workload = cluster_.workload.get();
+        if (workload != nullptr) refuse_bad_answers(trial_.trace(), trial_.is_disturbed());
+        if (workload == nullptr && finals.empty() &&
+            std::ranges::none_of(cluster_.hosts, has_probes))
+            return;
         control_.allow_deviations(false);
         if (trial_.is_disturbed()) {
             end_faults();
@@ -95,7 +102,26 @@ class recovery {
             if (!wait_for_servers()) return;
             wait(wait_for_round_time(control_.now().time_since_epoch()));
         }
+        if (workload != nullptr && !run_final_calls(*workload)) return;
         if (!finals.empty()) run_final_clients(finals);
+    }
+
+    /// Returns whether they have succeeded. The clients repeat them.
+    bool run_final_calls(const cluster_workload& workload) {
+        const node_id host = workload.host.node;
+        wait(workload.settle_time);
+        const std::size_t events_before = trial_.trace().size();
+        request(trial_, {host}, start_final_calls{bound_});
+        if (!wait_for_clients({host}, events_before)) return false;
+        refuse_bad_answers(trial_.trace(), trial_.is_disturbed());
+        const auto failures = trial_.trace().notes<final_call_failure>();
+        if (failures.empty()) return true;
+        const final_call_failure& last = failures.front().value;
+        return give_up(host, {"final client is not served",
+                              "the final `" + last.call + "` did not succeed " + bound_text() +
+                                  ", in " + counted(last.attempts, "attempt") + "; in the last, " +
+                                  last.reason + deaf_servers_text(cluster_, trial_.trace()),
+                              trial_.is_disturbed()});
     }
 
     /// They run on a simulated machine, so that they too depend on nothing but the trial.
@@ -170,8 +196,10 @@ class recovery {
 
     // ---- clients ----
 
-    /// Returns whether all have exited. The bound counts from `start`, or from the last fault.
-    bool wait_for_clients(std::vector<node_id> running, time_point start) {
+    /// Returns whether all have exited after this many events. The bound counts from now, or from
+    /// the last fault.
+    bool wait_for_clients(std::vector<node_id> running, std::size_t events_before) {
+        const time_point start = control_.now();
         const time_point limit = later(start, bounds_per_wait_max * bound_);
         std::size_t deviations_ended = control_.deviations_met();
         int fault_seconds = 0;
@@ -186,7 +214,8 @@ class recovery {
                 if (assertion && assertion->is_violated() && is_checked(*assertion))
                     is_decided_ = true;
                 const auto end = note_in<program_exit>(log, event);
-                if (end) std::erase(running, event.node);
+                // The client of a faulty machine may have ended again since the last wait.
+                if (end && event.id.value > events_before) std::erase(running, event.node);
                 if (end && end->is_failure && failed_exit_.empty())
                     failed_exit_ = description_of(log, event, end->description);
             });
@@ -207,7 +236,11 @@ class recovery {
             }
             const bool is_due =
                 control_.now() >= later(std::max(start, control_.last_fault()), bound_);
-            if (is_due || control_.now() >= limit) return blame_clients(running, is_due);
+            if (!is_due && control_.now() < limit) continue;
+            // The clients of a generated workload always exit, because each call has a timeout.
+            std::vector<node_id> written = running;
+            if (cluster_.workload) std::erase(written, cluster_.workload->host.node);
+            if (!written.empty()) return blame_clients(written, is_due);
         }
     }
 
@@ -244,7 +277,7 @@ class recovery {
         }
         if (waits.has_timeout && std::ranges::any_of(operations_of(client, 1), has_succeeded))
             hint = "; if its workload is that long, raise `recovers`";
-        if (waits.has_timeout && hint.empty() && cluster_.nodes_with(host_role::server).empty())
+        if (waits.has_timeout && hint.empty() && cluster_.is_one_program)
             hint = "; if it needs that long, raise the bound with --set recovers=DURATION";
         if (running.size() > 1) {
             text += " (still running: " +
@@ -265,8 +298,12 @@ class recovery {
         const std::vector<node_id> servers = cluster_.nodes_with(host_role::server);
         std::vector<node_id> probing;
         std::optional<std::pair<node_id, std::string>> failure;
+        std::map<node_id, bool> is_listening;  // of those that have listened at some time
         note_cursor notes(trial_);
         const auto read = [&](const trace& log, const traced_event& event) {
+            if (note_in<server_listens>(log, event)) is_listening[event.node] = true;
+            if (note_in<program_start>(log, event) && is_listening.contains(event.node))
+                is_listening[event.node] = false;
             if (note_in<program_start>(log, event)) std::erase(exited_, event.node);
             if (note_in<program_exit>(log, event) && std::ranges::count(servers, event.node) != 0)
                 exited_.push_back(event.node);
@@ -279,12 +316,29 @@ class recovery {
             const node* const host = control_.find(id);
             return host != nullptr && host->machine() != nullptr && host->machine()->is_running();
         };
+        // A final client may run on the machine of a faulty client.
+        const auto is_up = [&](node_id id) { return control_.find(id) != nullptr; };
+        const std::vector<node_id> finals = cluster_.final_nodes();
         const auto all_run = [&] {
             notes.advance(read);
-            return !exited_.empty() || std::ranges::all_of(servers, is_running);
+            return !exited_.empty() ||
+                   (std::ranges::all_of(servers, is_running) && std::ranges::all_of(finals, is_up));
         };
         if (!control_.run_until(all_run, time_for_jobs(cluster_)))
             throw bound_reached{"a server did not start again"};
+        const auto deaf_server = [&] {
+            return std::ranges::find_if(is_listening, [](const auto& it) { return !it.second; });
+        };
+        const auto all_listen = [&] {
+            notes.advance(read);
+            return !exited_.empty() || deaf_server() == is_listening.end();
+        };
+        if (!control_.run_until(all_listen, bound_)) {
+            const node_id server = deaf_server()->first;
+            return give_up(server,
+                           {"server is not ready",
+                            name_of(server) + " did not accept connections " + bound_text()});
+        }
         if (!exited_.empty()) return true;
         probing = nodes_where(cluster_, has_probes);
         request(trial_, probing, start_probes{bound_});
@@ -309,9 +363,10 @@ class recovery {
         const time_point start = control_.now();
         time_point run_start = start;
         std::size_t first_line = trial_.trace().notes<history_line>().size() + 1;
+        const std::size_t events_before = trial_.trace().size();
         trial_.take("final");
         duration pause = std::chrono::seconds(1);
-        for (std::size_t attempts = 1; wait_for_clients(finals, control_.now()); ++attempts) {
+        for (std::size_t attempts = 1; wait_for_clients(finals, events_before); ++attempts) {
             std::erase_if(finals,
                           [&](node_id it) { return was_served(it, first_line, run_start); });
             if (finals.empty() || !failed_exit_.empty()) return;

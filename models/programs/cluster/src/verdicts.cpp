@@ -18,6 +18,7 @@
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "recovery.hpp"
+#include "workload/workload_phases.hpp"
 
 namespace partita::detail {
 namespace {
@@ -43,9 +44,9 @@ std::optional<finding> check_exits(const cluster_layout& cluster, const evidence
         facts.trace, [&](const auto& event, const program_exit& end) -> std::optional<finding> {
             if (!end.is_failure) return std::nullopt;
             const bool is_server = std::ranges::count(servers, event.node) != 0;
-            return finding{servers.empty() ? "program failed"
-                           : is_server     ? "server exited"
-                                           : "client failed",
+            return finding{cluster.is_one_program ? "program failed"
+                           : is_server            ? "server exited"
+                                                  : "client failed",
                            description_of(facts.trace, event, end.description)};
         });
     // A shell or a runner of tests turns the crash of its child into an exit code.
@@ -121,16 +122,19 @@ std::optional<finding> check_recovery(const evidence& facts) {
 
 property history_property(const std::shared_ptr<const cluster_file>& file, const name_map& hosts,
                           const std::string& name) {
-    return {name, "what the clients print passes the file's check", [=](const evidence& facts) {
-                // A name selects the assertion that has it too.
-                if (const auto assertion = one_assertion(name, hosts)) {
-                    if (auto failure = assertion->check(facts)) return failure;
-                }
-                // incomplete_trial() has the better reason why little was printed.
-                const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
-                return check_histories(file->layout(facts.settings)->checks, name, hosts, facts,
-                                       is_cut_short);
-            }};
+    return {
+        name, "what the clients print passes the file's check", [=](const evidence& facts) {
+            // A name selects the assertion that has it too.
+            if (const auto assertion = one_assertion(name, hosts)) {
+                if (auto failure = assertion->check(facts)) return failure;
+            }
+            if (auto failure = name == "history" ? unexpected_result_in(facts.trace) : std::nullopt)
+                return failure;
+            // incomplete_trial() has the better reason why little was printed.
+            const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
+            return check_histories(file->layout(facts.settings)->checks, name, hosts, facts,
+                                   is_cut_short);
+        }};
 }
 
 }  // namespace
@@ -188,6 +192,8 @@ std::optional<violation> incomplete_trial(const cluster_layout& cluster, const e
                          failure->explanation};
     }
     if (is_disturbed || facts.trace.notes<history_check>().empty()) return std::nullopt;
+    if (auto reason = cluster.workload ? without_updates(cluster, facts.trace) : std::nullopt)
+        return reason;
     client_history operations;
     for (printed_operation& each : operations_under(cluster.checks, facts.trace)) {
         // Without a model, any operation that succeeds can be an update.

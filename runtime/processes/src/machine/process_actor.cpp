@@ -130,9 +130,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (disk_) disk_->sync_all();
     }
 
-    void write_input(context& self, std::string_view bytes) {
-        if (program_job_ == 0) return;
-        request_input(program_job_, bytes);
+    void write_input(context& self, job_id job, std::string_view bytes) {
+        if (!jobs_.contains(job)) return;
+        request_input(job, bytes);
         run(self);
     }
 
@@ -381,7 +381,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     void apply(context& self, const protocol::record& next) {
         switch (next.kind.subject) {
             case protocol::subject::network:
-                return network_->apply(self, next);
+                return apply_to_network(self, next);
             case protocol::subject::disk:
                 return apply_to_disk(self, next);
             case protocol::subject::threads:
@@ -396,6 +396,13 @@ class process_actor::session final : public machine_port, public inspected_machi
                 is_stopped_ = false;
                 return process_->send(protocol::reply{});
         }
+    }
+
+    void apply_to_network(context& self, const protocol::record& next) {
+        network_->apply(self, next);
+        if (next.is<protocol::tcp_listen>() && next.as<protocol::tcp_listen>().queue_max != 0 &&
+            is_running())
+            owner_.on_listen(self);
     }
 
     void apply_to_disk(context& self, const protocol::record& request) {
@@ -580,6 +587,17 @@ job_id process_actor::start_job(context& self, const std::vector<std::string>& c
 job_id process_actor::next_job() const { return session_->next_job(); }
 void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
 void process_actor::sync_disk(context&) { session_->sync_disk(); }
+
+void process_actor::print_line(context& self, std::string_view line) {
+    const trial_resources* const resources = detail::context_access::node_of(self).resources();
+    if (resources != nullptr && resources->output != nullptr)
+        resources->output->on_line(self.node(), line, true);
+}
+
+bool process_actor::is_program_running() const {
+    return static_cast<const machine_port&>(*session_).is_running();
+}
+
 program_status process_actor::inspect_program(context& self) {
     return session_->inspect_job(self, session_->program_job());
 }
@@ -593,7 +611,11 @@ std::shared_ptr<const program_failure> process_actor::failure_of_line() {
 }
 
 void process_actor::write_input(context& self, std::string_view bytes) {
-    session_->write_input(self, bytes);
+    session_->write_input(self, session_->program_job(), bytes);
+}
+
+void process_actor::write_job_input(context& self, job_id job, std::string_view bytes) {
+    session_->write_input(self, job, bytes);
 }
 
 }  // namespace partita

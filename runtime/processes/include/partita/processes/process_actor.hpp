@@ -195,7 +195,15 @@ class process_actor : public behaviour {
     void sync_disk(context&);
     /// Appends to the program's standard input. Has no effect unless the program is running.
     void write_input(context&, std::string_view bytes);
+    /// The same for a job that has no job_options::input.
+    void write_job_input(context&, job_id, std::string_view bytes);
 
+    /// Adds a line to the output of the machine, as if its workload had printed it. No function
+    /// below receives it. Needs no boot().
+    static void print_line(context&, std::string_view line);
+
+    /// False as soon as a fault begins to end the program.
+    [[nodiscard]] bool is_program_running() const;
     /// Has no threads unless the program is running. Call from on_envelope().
     [[nodiscard]] program_status inspect_program(context&);
     [[nodiscard]] program_status inspect_job(context&, job_id);
@@ -218,6 +226,9 @@ class process_actor : public behaviour {
     virtual void on_restart(context&) {}
     virtual void on_job_line(context&, job_id, output_stream, std::string_view /*line*/) {}
     virtual void on_job_exit(context&, job_id, const program_end&) {}
+    /// While the program runs, a TCP port that other nodes can reach accepts connections. May be
+    /// called more than once for a port.
+    virtual void on_listen(context&) {}
 
    private:
     class session;

@@ -1,0 +1,113 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <partita/runtime/describe.hpp>
+#include <partita/workloads/drawing.hpp>
+#include <partita/workloads/table.hpp>
+
+#include "cluster_layout.hpp"
+
+/// The generated workload of a cluster file, and the messages and notes of the machines that carry
+/// it out; see docs/generated-workloads.md.
+namespace partita::detail {
+
+inline constexpr std::uint32_t workload_clients_max = 99;
+
+/// Where the operations run.
+enum class operation_place : std::uint8_t {
+    client,   ///< commands and adapters run on the machine of the clients
+    adapter,  ///< the servers that get requests are adapters
+    shell,    ///< the only server is a shell that runs the commands
+};
+
+/// What the lines `workload`, `op` and `adapter` describe.
+struct cluster_workload {
+    /// What a search draws from. A written schedule may use more clients and any of `servers`.
+    workloads::repertoire repertoire;
+    const history_checker* checker = nullptr;
+    network_host host;                          ///< the machine of the clients
+    std::vector<network_host> servers;          ///< the default first; never empty
+    std::map<std::string, word_list> commands;  ///< by function; the others go to an adapter
+    word_list adapter;                          ///< of which each client starts one; may be empty
+    operation_place place = operation_place::client;
+    duration timeout = std::chrono::seconds(5);
+    duration settle_time{0};          ///< before the final calls
+    std::int64_t process_offset = 0;  ///< keeps its processes apart from those of `client` lines
+
+    [[nodiscard]] const workloads::workload& row() const { return *repertoire.workload; }
+};
+
+// Requests to the machine of the clients.
+
+/// A workloads::call that has passed all checks.
+struct start_operation {
+    std::string function;
+    std::vector<std::string> arguments;
+    std::uint32_t client = 1;
+    std::string server;
+    std::uint64_t size = 0;
+};
+PARTITA_MESSAGE(start_operation, function, arguments, client, server, size)
+/// program_exit follows when all final calls have succeeded, or after a final_call_failure.
+struct start_final_calls {
+    duration time_max{0};  ///< for the attempts of one call
+};
+PARTITA_MESSAGE(start_final_calls, time_max)
+
+// Between that machine and a server that is an adapter or a shell.
+
+struct op_request {
+    std::uint64_t serial = 0;
+    std::string line;
+};
+PARTITA_MESSAGE(op_request, serial, line)
+/// What the adapter has answered, or what a command has printed before it exited with 0.
+struct op_reply {
+    std::uint64_t serial = 0;
+    std::string text;
+};
+PARTITA_MESSAGE(op_reply, serial, text)
+struct op_error {
+    std::uint64_t serial = 0;
+    bool has_begun = true;  ///< false: the program has not seen the request
+    std::string reason;
+};
+PARTITA_MESSAGE(op_error, serial, has_begun, reason)
+
+// Notes.
+
+/// The program accepts connections. Noted once after each start.
+struct server_listens {};
+PARTITA_MESSAGE(server_listens)
+/// Why an operation has failed or has an unknown outcome.
+struct operation_error {
+    std::string description;
+    bool is_silent_adapter = false;  ///< it has timed out in an adapter
+};
+PARTITA_MESSAGE(operation_error, description, is_silent_adapter)
+/// The first answer of any adapter.
+struct adapter_answer {};
+PARTITA_MESSAGE(adapter_answer)
+/// An adapter has broken the protocol, which is bad input.
+struct adapter_mistake {
+    std::string description;
+};
+PARTITA_MESSAGE(adapter_mistake, description)
+/// An operation has succeeded with a result that its workload cannot have.
+struct unexpected_result {
+    std::string description;
+};
+PARTITA_MESSAGE(unexpected_result, description)
+struct final_call_failure {
+    std::string call;
+    std::uint64_t attempts = 0;
+    std::string reason;  ///< of the last attempt
+};
+PARTITA_MESSAGE(final_call_failure, call, attempts, reason)
+
+}  // namespace partita::detail

@@ -1,0 +1,299 @@
+#include "workload_clients.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <partita/text/duration.hpp>
+
+#include "adapter_server.hpp"
+#include "cluster_actor.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// After the steps, a client gives up its backlog rather than wait for each call of it.
+constexpr int late_timeouts_max = 3;
+// The pause between the attempts of a final call doubles, because each may start a program.
+constexpr std::chrono::milliseconds final_pause_min{250};
+constexpr std::uint64_t final_pause_doublings_max = 7;
+
+struct operation_timeout {
+    std::uint64_t serial = 0;
+};
+PARTITA_MESSAGE(operation_timeout, serial)
+struct next_operation {
+    std::uint32_t client = 0;
+};
+PARTITA_MESSAGE(next_operation, client)
+
+operation_answer error_answer(std::string reason, response_kind outcome = response_kind::unknown) {
+    return {.outcome = outcome, .reason = std::move(reason)};
+}
+
+}  // namespace
+
+bool workload_clients::receive(context& self, const envelope& message) {
+    const message_type& type = *message.type;
+    if (type == message_type_of<start_operation>) {
+        add(self, content_of<start_operation>(message));
+    } else if (type == message_type_of<next_operation>) {
+        client& caller = clients_.at(content_of<next_operation>(message).client);
+        caller.is_pausing = false;
+        begin_next(self, caller);
+    } else if (type == message_type_of<operation_timeout>) {
+        if (client* const caller = caller_of(content_of<operation_timeout>(message).serial))
+            on_timeout(self, *caller);
+    } else if (type == message_type_of<op_reply>) {
+        const auto reply = content_of<op_reply>(message);
+        on_adapter_answer(self);  // even a late one shows that it flushes its output
+        if (client* const caller = caller_of(reply.serial)) on_reply(self, *caller, reply.text);
+    } else if (type == message_type_of<op_error>) {
+        const auto error = content_of<op_error>(message);
+        const auto outcome = error.has_begun ? response_kind::unknown : response_kind::fail;
+        if (client* const caller = caller_of(error.serial))
+            complete(self, *caller, error_answer(error.reason, outcome));
+    } else if (type == message_type_of<finish_commands>) {
+        notes_exit_ = true;
+    } else if (type == message_type_of<start_final_calls>) {
+        begin_final_calls(self, content_of<start_final_calls>(message).time_max);
+    } else {
+        return false;
+    }
+    exit_if_idle(self);
+    return true;
+}
+
+// ---- beginning calls ----
+
+void workload_clients::add(context& self, const start_operation& step) {
+    earlier_.push_back({.operation = &workload_.row().at(step.function),
+                        .arguments = step.arguments,
+                        .client = step.client,
+                        .server = step.server,
+                        .size = step.size});
+    client& caller = clients_[step.client];
+    caller.waiting.push_back(earlier_.back());
+    begin_next(self, caller);
+}
+
+void workload_clients::begin_final_calls(context& self, duration time_max) {
+    const workloads::workload& row = workload_.row();
+    // A queue that returns more elements than it was given has failed its check.
+    final_ = {.time_max = time_max,
+              .since = self.now(),
+              .repeats_left = row.repeats_until_empty ? earlier_.size() : 0};
+    notes_exit_ = true;
+    client& caller = clients_[1];
+    for (workloads::call& each : row.final_calls(row, earlier_))
+        caller.waiting.push_back(std::move(each));
+    begin_next(self, caller);
+}
+
+void workload_clients::begin_next(context& self, client& caller) {
+    if (is_stopped_) caller.waiting.clear();
+    if (caller.open || caller.is_pausing || caller.waiting.empty()) return;
+    workloads::call request = std::move(caller.waiting.front());
+    caller.waiting.pop_front();
+    if (final_) request.server = workload_.servers[final_->server].name;
+    if (request.server.empty()) request.server = workload_.servers.front().name;
+    const std::uint64_t serial = ++serials_;
+    const bool is_command = workload_.commands.contains(request.operation->function);
+    caller.open = {.request = std::move(request),
+                   .serial = serial,
+                   .timer = self.send_after(workload_.timeout, operation_timeout{serial}),
+                   .is_command = is_command};
+    record_event(self, workloads::invocation_line(caller.open->request, process_of(caller)));
+    hand_over(self, caller);
+}
+
+/// A job may print and exit before its start returns, and so complete the call.
+void workload_clients::hand_over(context& self, client& caller) {
+    open_call& open = *caller.open;
+    const workloads::call& request = open.request;
+    const auto send = [&](std::string line) {
+        const auto server =
+            std::ranges::find(workload_.servers, request.server, &network_host::name);
+        self.send(self.peer(server->node), op_request{open.serial, std::move(line)});
+    };
+    const auto new_job = [&] { return owners_.emplace(jobs_.next_job(), &caller).first->first; };
+    if (open.is_command) {
+        const word_list command =
+            command_for(request, workload_.commands.at(request.operation->function));
+        if (workload_.place == operation_place::shell) return send(line_for_shell(command));
+        open.job = new_job();
+        return jobs_.start(self, command, {.input = ""});
+    }
+    const std::string line = request_for(request);
+    if (workload_.place == operation_place::adapter) return send(line);
+    const bool is_running = caller.adapter != 0;
+    if (!is_running) caller.adapter = new_job();
+    const job_id adapter = open.job = caller.adapter;
+    if (!is_running) jobs_.start(self, workload_.adapter, {});
+    jobs_.write(self, adapter, line + "\n");
+}
+
+// ---- ending calls ----
+
+workload_clients::client* workload_clients::caller_of(std::uint64_t serial) {
+    for (auto& [number, each] : clients_) {
+        if (each.open && each.open->serial == serial) return &each;
+    }
+    return nullptr;
+}
+
+void workload_clients::on_output(context& self, job_id job, std::string_view line) {
+    client* const caller = owners_.at(job);
+    if (caller == nullptr || line.find_first_not_of(" \t") == line.npos) return;
+    if (!caller->open || caller->open->job != job) {
+        self.note(adapter_mistake{unrequested_line(workload_.host.name, line)});
+        is_stopped_ = true;
+    } else if (caller->open->is_command) {
+        caller->open->output.append(line).push_back('\n');
+    } else {
+        on_adapter_answer(self);
+        on_reply(self, *caller, line);
+    }
+}
+
+void workload_clients::on_exit(context& self, job_id job, const program_end& end) {
+    client* const caller = owners_.extract(job).mapped();
+    if (caller == nullptr) return;
+    if (caller->adapter == job) caller->adapter = 0;
+    if (!caller->open || caller->open->job != job) return;
+    if (!caller->open->is_command) {
+        complete(self, *caller, error_answer("the adapter " + end.description));
+    } else if (end.status != 0) {
+        complete(self, *caller, error_answer("the command " + end.description));
+    } else {
+        on_reply(self, *caller, std::exchange(caller->open->output, {}));
+    }
+}
+
+void workload_clients::on_timeout(context& self, client& caller) {
+    const job_id job = caller.open->job;
+    const bool is_command = caller.open->is_command;
+    std::string reason = (is_command ? "the command did not exit" : "the adapter did not answer") +
+                         std::string(" within ") + to_text(workload_.timeout);
+    if (job != 0) {
+        // Its late answer would be taken for that of the next call.
+        owners_.at(job) = nullptr;
+        if (caller.adapter == job) caller.adapter = 0;
+        const program_status status = jobs_.inspect(self, job);
+        reason += ": " + waits_text(status.threads) + status.last_errors;
+        jobs_.kill(self, job);
+    }
+    const int timeouts = notes_exit_ && !final_ ? caller.late_timeouts + 1 : 0;
+    complete(self, caller, error_answer(reason), !is_command);
+    caller.late_timeouts = timeouts;
+    if (timeouts == late_timeouts_max) caller.waiting.clear();
+}
+
+void workload_clients::on_adapter_answer(context& self) {
+    if (!std::exchange(has_adapter_answered_, true)) self.note(adapter_answer{});
+}
+
+void workload_clients::on_reply(context& self, client& caller, std::string_view text) {
+    const open_call& open = *caller.open;
+    const workloads::call& request = open.request;
+    const auto describe = [&](const error& problem) {
+        return (open.is_command
+                    ? "the command of `" + call_text(request) + "` exited with 0 and printed "
+                    : "the adapter answered `" + call_text(request) + "` with ") +
+               (text.empty() ? "nothing" : quoted_output(text)) + ": " + problem.message;
+    };
+    const result<operation_answer> answer = open.is_command
+                                                ? operation_answer{.value = value_of_output(text)}
+                                                : parse_answer(request, text);
+    if (answer && answer->outcome != response_kind::ok) return complete(self, caller, *answer);
+    const result<void> status = answer.and_then([&](const operation_answer& it) {
+        return check_result(workload_.row(), request, workloads::result_of(request, it.value));
+    });
+    if (status) return complete(self, caller, *answer);
+    const std::string description = describe(status.error());
+    if (answer) {
+        self.note(unexpected_result{description});
+    } else {
+        self.note(adapter_mistake{description});
+    }
+    is_stopped_ = true;
+    complete(self, caller, error_answer(description));
+}
+
+void workload_clients::complete(context& self, client& caller, const operation_answer& answer,
+                                bool is_silent_adapter) {
+    const workloads::call& request = caller.open->request;
+    response_kind outcome = answer.outcome;
+    if (outcome == response_kind::unknown && !workloads::is_update(request))
+        outcome = response_kind::fail;
+    const history_value value = workloads::result_of(request, answer.value);
+    record_event(self, workloads::response_line(request, process_of(caller), outcome, value));
+    if (outcome != response_kind::ok) {
+        const std::string description = "`" + call_text(request) + "`: " + answer.reason;
+        jobs_.print(self, description);
+        self.note(operation_error{description, is_silent_adapter});
+    }
+    if (outcome == response_kind::unknown) ++caller.unknown_outcomes;
+    self.cancel(caller.open->timer);
+    const workloads::call ended = std::exchange(caller.open, std::nullopt)->request;
+    caller.late_timeouts = 0;
+    // Even a pause of 0 lets an adapter finish first, in case it exits or prints a second line.
+    caller.is_pausing = true;
+    const duration pause =
+        final_ ? continue_final_calls(self, caller, ended, answer, value) : duration{0};
+    self.send_after(pause, next_operation{ended.client});
+}
+
+duration workload_clients::continue_final_calls(context& self, client& caller,
+                                                workloads::call request,
+                                                const operation_answer& answer,
+                                                const history_value& value) {
+    final_phase& phase = *final_;
+    if (answer.outcome == response_kind::ok) {
+        phase.since = self.now();
+        phase.attempts = 0;
+        if (caller.waiting.empty() && !value.nothing() && phase.repeats_left > 0) {
+            --phase.repeats_left;
+            caller.waiting.push_back(std::move(request));
+        }
+        return duration{0};
+    }
+    const duration time_left = later(phase.since, phase.time_max) - self.now();
+    const std::uint64_t round = phase.attempts++ / workload_.servers.size();
+    if (is_stopped_) return duration{0};
+    if (time_left <= duration{0}) {
+        self.note(final_call_failure{call_text(request), phase.attempts, answer.reason});
+        caller.waiting.clear();
+        return duration{0};
+    }
+    // It may keep a connection that a fault has broken.
+    if (const job_id adapter = std::exchange(caller.adapter, 0)) {
+        owners_.at(adapter) = nullptr;
+        jobs_.kill(self, adapter);
+    }
+    phase.server = (phase.server + 1) % workload_.servers.size();
+    caller.waiting.push_front(std::move(request));
+    return std::min<duration>(final_pause_min * (1 << std::min(round, final_pause_doublings_max)),
+                              time_left);
+}
+
+/// The line also appears wherever that of a written client would, such as in `partita logs`.
+void workload_clients::record_event(context& self, const std::string& line) const {
+    jobs_.print(self, line);
+    self.note(history_line{line});
+}
+
+void workload_clients::exit_if_idle(context& self) {
+    const auto is_busy = [](const auto& it) { return it.second.open || it.second.is_pausing; };
+    if (!notes_exit_ || std::ranges::any_of(clients_, is_busy)) return;
+    notes_exit_ = false;
+    final_.reset();
+    self.note(program_exit{false, workload_.host.name + " has ended all its operations"});
+}
+
+/// Client 2 is the processes 2, 102, 202, ... Requires: it has an open call.
+std::int64_t workload_clients::process_of(const client& caller) const {
+    return workload_.process_offset + caller.open->request.client +
+           caller.unknown_outcomes * (workload_clients_max + 1);
+}
+
+}  // namespace partita::detail

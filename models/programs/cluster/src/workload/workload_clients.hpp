@@ -1,0 +1,99 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster_workload.hpp"
+#include "operation_texts.hpp"
+
+namespace partita::detail {
+
+/// The clients of a generated workload, which share a machine. Each carries out its calls in order,
+/// one at a time, and notes them as lines of the history. For the rest of a trial they are one
+/// client, which exits after finish_commands, and again after start_final_calls.
+class workload_clients {
+   public:
+    /// What the clients need of their process_actor.
+    struct machine {
+        std::function<job_id()> next_job;
+        std::function<void(context&, const word_list& command, const job_options&)> start;
+        std::function<void(context&, job_id, std::string_view bytes)> write;
+        std::function<void(context&, job_id)> kill;
+        std::function<program_status(context&, job_id)> inspect;
+        std::function<void(context&, std::string_view line)> print;
+    };
+
+    /// The workload must outlive this.
+    workload_clients(const cluster_workload& workload, machine jobs)
+        : workload_(workload), jobs_(std::move(jobs)) {}
+
+    /// Returns false for a message that is not for them.
+    [[nodiscard]] bool receive(context&, const envelope&);
+
+    [[nodiscard]] bool owns(job_id job) const { return owners_.contains(job); }
+    // These require owns().
+    void on_output(context&, job_id, std::string_view line);
+    void on_exit(context&, job_id, const program_end&);
+
+   private:
+    struct open_call {
+        workloads::call request;
+        std::uint64_t serial = 0;
+        timer_id timer{};
+        bool is_command = false;
+        job_id job = 0;  ///< the command or the adapter; 0 if a server has the request
+        std::string output{};
+    };
+    struct client {
+        std::deque<workloads::call> waiting;
+        std::optional<open_call> open;
+        std::int64_t unknown_outcomes = 0;  ///< each begins a new process of the history
+        job_id adapter = 0;                 ///< 0 unless it is running
+        bool is_pausing = false;            ///< a timer will begin its next call
+        int late_timeouts = 0;              ///< in a row, since the steps have ended
+    };
+    /// The state of the final calls, which the first client makes.
+    struct final_phase {
+        duration time_max{0};
+        time_point since;  ///< the first attempt of this call
+        std::uint64_t attempts = 0;
+        std::size_t server = 0;
+        std::size_t repeats_left = 0;
+    };
+
+    void add(context&, const start_operation&);
+    void begin_final_calls(context&, duration time_max);
+    void begin_next(context&, client&);
+    void hand_over(context&, client&);
+
+    [[nodiscard]] client* caller_of(std::uint64_t serial);
+    void on_timeout(context&, client&);
+    void on_reply(context&, client&, std::string_view text);
+    void on_adapter_answer(context&);
+    /// Requires: the client has an open call.
+    void complete(context&, client&, const operation_answer&, bool is_silent_adapter = false);
+    /// Returns the pause before the next call.
+    [[nodiscard]] duration continue_final_calls(context&, client&, workloads::call,
+                                                const operation_answer&, const history_value&);
+    void record_event(context&, const std::string& line) const;
+    void exit_if_idle(context&);
+    [[nodiscard]] std::int64_t process_of(const client&) const;
+
+    const cluster_workload& workload_;
+    machine jobs_;
+    std::map<std::uint32_t, client> clients_;
+    std::map<job_id, client*> owners_;      // of all jobs that have not ended; null: abandoned
+    std::vector<workloads::call> earlier_;  // all calls of steps
+    std::optional<final_phase> final_;
+    std::uint64_t serials_ = 0;
+    bool has_adapter_answered_ = false;
+    bool is_stopped_ = false;  // by a reply that decides the trial
+    bool notes_exit_ = false;  // when all clients are idle
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,349 @@
+#include "workload_lines.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include <partita/text/duration.hpp>
+#include <partita/text/encoding.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+
+#include "adapter_server.hpp"
+#include "cluster_workload.hpp"
+#include "layout_builder.hpp"
+#include "operation_texts.hpp"
+
+namespace partita::detail {
+
+/// What the lines have said so far.
+struct workload_draft {
+    cluster_workload workload;
+    std::optional<cluster_line> adapter_line;  ///< the first one
+    word_list adapter_servers;
+    std::size_t line = 0;  ///< of `workload`; 0: there is none
+    std::optional<duration> settle_time;
+};
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint32_t workload_clients_usual = 3;
+
+auto refuse_workload(std::string message) {
+    return fail(error_code::bad_input, std::move(message));
+}
+
+workload_draft& draft_of(layout_builder& builder) {
+    if (!builder.workload) builder.workload = std::make_shared<workload_draft>();
+    return *builder.workload;
+}
+
+bool uses_placeholder(const word_list& command, const std::string& name) {
+    return std::ranges::any_of(command, [&](const std::string& it) {
+        return it.find("${" + name + "}") != std::string::npos;
+    });
+}
+
+result<const workloads::operation*> operation_named(const workloads::workload& row,
+                                                    const std::string& function) {
+    if (const workloads::operation* const match = row.find(function)) return match;
+    return refuse_workload("found " + shown(function) + ", expected a function of the workload " +
+                           row.name + ": " +
+                           joined_names(row.operations, &workloads::operation::function));
+}
+
+// ---- the line `workload` ----
+
+result<void> set_consistency(cluster_workload& workload, const std::string& level) {
+    word_list levels;
+    for (const history_checker& each : history_checkers()) {
+        if (each.model != workload.row().model) continue;
+        levels.push_back(each.consistency);
+        if (each.consistency != lower_case(level)) continue;
+        workload.checker = &each;
+        return {};
+    }
+    return refuse_workload("found " + shown(level) +
+                           ", expected an option or a consistency level: " + joined(levels, ", "));
+}
+
+result<void> set_servers(layout_builder& builder, const word_list& names) {
+    workload_draft& draft = *builder.workload;
+    std::vector<network_host> servers;
+    for (const std::string& each : names) {
+        const auto server = std::ranges::find(draft.workload.servers, each, &network_host::name);
+        if (server == draft.workload.servers.end()) {
+            return refuse_workload("servers: found " + shown(each) + ", expected one of " +
+                                   joined_names(draft.workload.servers, &network_host::name));
+        }
+        servers.push_back(*server);
+    }
+    draft.workload.servers = std::move(servers);
+    return {};
+}
+
+result<void> set_workload_option(layout_builder& builder, const std::string& name,
+                                 std::string value) {
+    workload_draft& draft = *builder.workload;
+    workloads::repertoire& repertoire = draft.workload.repertoire;
+    const auto refuse = [&, word = name + "=" + value](const std::string& expected) {
+        return refuse_workload("found " + shown(word) + ", expected " + expected);
+    };
+    const auto time = parse_duration(value);
+    std::ranges::replace(value, ',', ' ');
+    const word_list items = words_in(lower_case(value));
+    if (name == "clients") {
+        repertoire.clients =
+            parse_number<std::uint32_t>(value, 1, workload_clients_max).value_or(0);
+        if (repertoire.clients == 0) return refuse("1 to " + std::to_string(workload_clients_max));
+    } else if (name == "timeout") {
+        if (!time || *time < 1ms || *time > 10min) return refuse("a duration from 1ms to 10m");
+        draft.workload.timeout = *time;
+    } else if (name == "settle") {
+        if (!time || *time > 1h) return refuse("a duration from 0s to 1h");
+        draft.settle_time = *time;
+    } else if (name == "servers" && !items.empty()) {
+        return set_servers(builder, items);
+    } else if (name == "functions" && !items.empty()) {
+        for (const std::string& each : items) {
+            const auto match = operation_named(draft.workload.row(), each);
+            if (!match) return tl::unexpected(match.error());
+        }
+        repertoire.functions = items;
+    } else {
+        return refuse("clients=N, timeout=DURATION, settle=DURATION, servers=A,B or functions=F,G");
+    }
+    return {};
+}
+
+result<void> set_workload_options(layout_builder& builder, const word_list& words) {
+    std::set<std::string> names;
+    for (auto word = words.begin() + 1; word != words.end(); ++word) {
+        const std::size_t sign = word->find('=');
+        const std::string name = sign == std::string::npos ? "" : lower_case(word->substr(0, sign));
+        if (!names.insert(name).second)
+            return refuse_workload("found " + shown(*word) + ", expected each option once");
+        auto status = name.empty() ? set_consistency(builder.workload->workload, *word)
+                                   : set_workload_option(builder, name, word->substr(sign + 1));
+        if (!status) return status;
+    }
+    return {};
+}
+
+/// Without a server, the store is in the adapter or in the files of the commands. Their machine
+/// must then be the one that has faults.
+result<void> add_store(layout_builder& builder) {
+    workload_draft& draft = *builder.workload;
+    const auto& adapter = draft.adapter_line;
+    draft.workload.place = adapter ? operation_place::adapter : operation_place::shell;
+    return builder
+        .add_host(host_role::server, builder.unless_taken("store"),
+                  adapter ? adapter->words : command_shell())
+        .map([&](const cluster_host* host) {
+            builder.unnamed_store = draft.adapter_servers.emplace_back(host->address.name);
+            if (adapter) builder.add_command(*adapter, host->address.name, adapter->words);
+        });
+}
+
+result<void> add_workload_hosts(layout_builder& builder) {
+    workload_draft& draft = *builder.workload;
+    cluster_workload& workload = draft.workload;
+    if (builder.layout.nodes_with(host_role::server).empty()) {
+        if (auto status = add_store(builder); !status) return status;
+    }
+    for (cluster_host& each : builder.layout.hosts) {
+        if (each.role != host_role::server) continue;
+        each.serves_operations = std::ranges::count(draft.adapter_servers, each.address.name) != 0;
+        if (each.serves_operations || draft.adapter_servers.empty())
+            workload.servers.push_back(each.address);
+    }
+    return builder.add_host(host_role::client, builder.unless_taken("workload"))
+        .map([&](const cluster_host* host) {
+            workload.host = host->address;
+            if (!draft.adapter_line || !draft.adapter_servers.empty()) return;
+            workload.adapter = draft.adapter_line->words;
+            builder.add_command(*draft.adapter_line, host->address.name, workload.adapter);
+        });
+}
+
+// ---- the line `op` ----
+
+/// Inside quotes, `${NAME}` may be meant for a shell. Parameters have been replaced in `words`.
+result<void> check_placeholders(const cluster_line& line, const workloads::operation& definition) {
+    const word_list names = placeholders_of(definition);
+    const auto placeholder = [](const std::string& it) { return "${" + it + "}"; };
+    for (const spelled_word& word : line.spelled) {
+        const std::string_view text = word.unquoted;
+        for (auto sign = text.find("${"); sign != text.npos; sign = text.find("${", sign + 1)) {
+            const std::string name(leading_variable(text.substr(sign + 2)));
+            if (std::ranges::count(names, name) != 0 || !uses_placeholder(line.words, name))
+                continue;
+            return refuse_workload("found " + shown(placeholder(name)) +
+                                   ", expected a parameter or one of " +
+                                   joined_names(names, placeholder));
+        }
+    }
+    for (const workloads::argument& each : definition.arguments) {
+        if (uses_placeholder(line.words, each.name)) continue;
+        return refuse_workload("expected " + placeholder(each.name) + " in the command of `" +
+                               definition.usage() + "`");
+    }
+    return {};
+}
+
+// ---- the whole ----
+
+result<void> complete_functions(workload_draft& draft) {
+    cluster_workload& workload = draft.workload;
+    const word_list selected = std::exchange(workload.repertoire.functions, {});
+    for (const workloads::operation& each : workload.row().operations) {
+        const std::string& function = each.function;
+        const bool is_selected = std::ranges::count(selected, function) != 0;
+        const bool is_available = draft.adapter_line || workload.commands.contains(function);
+        if (!is_available && (each.is_required || is_selected)) {
+            return refuse_workload("the workload " + workload.row().name + " needs a line `op " +
+                                   function + ": COMMAND`, or `adapter: COMMAND`");
+        }
+        if (each.is_required && !selected.empty() && !is_selected)
+            return refuse_workload("functions: the workload needs " + function);
+        if (is_available && (selected.empty() || is_selected))
+            workload.repertoire.functions.push_back(function);
+    }
+    return {};
+}
+
+/// A search should not vary what has no effect. An adapter may use all that it receives.
+void complete_repertoire(workload_draft& draft) {
+    constexpr std::uint64_t size_max = 1'000'000;
+    constexpr std::uint64_t argument_size_max = 100'000;  // Linux allows 128 KiB
+    constexpr std::uint64_t shell_size_max = 5'000;       // a shell reads one byte at a time
+    // Replicas that promise only to converge need time for that.
+    constexpr duration convergence_time = 5s;
+    cluster_workload& workload = draft.workload;
+    workloads::repertoire& repertoire = workload.repertoire;
+    const auto is_used = [&](const char* name) {
+        return std::ranges::any_of(
+            workload.commands, [&](const auto& it) { return uses_placeholder(it.second, name); });
+    };
+    if (draft.adapter_line || is_used(size_placeholder)) repertoire.size_max = size_max;
+    if (is_used(padding_placeholder)) {
+        repertoire.size_max =
+            workload.place == operation_place::shell ? shell_size_max : argument_size_max;
+    }
+    if (workload.servers.size() > 1 && (draft.adapter_line || is_used(server_placeholder))) {
+        for (const network_host& each : workload.servers) repertoire.servers.push_back(each.name);
+    }
+    const bool converges =
+        !repertoire.servers.empty() && workload.checker->consistency == "eventual";
+    workload.settle_time = draft.settle_time.value_or(converges ? convergence_time : duration{0});
+}
+
+/// `check` lines are for the written clients, if there are any. One that no such line reads may
+/// still print operations on the data of the workload, which then join its history.
+void add_workload_check(cluster_layout& layout, cluster_workload& workload) {
+    constexpr std::int64_t process_offset = 1'000'000;
+    const auto is_written = [&](const cluster_host& it) {
+        return it.address.node != workload.host.node &&
+               (it.role == host_role::client || it.role == host_role::final_client);
+    };
+    std::vector<node_id> written;
+    for (const cluster_host& each : layout.hosts) {
+        if (is_written(each)) written.push_back(each.address.node);
+    }
+    for (cluster_check& each : layout.checks) {
+        if (each.clients.empty()) each.clients = written;
+    }
+    cluster_check own{.checker = workload.checker, .clients = {workload.host.node}};
+    for (cluster_host& host : layout.hosts) {
+        const auto reads_host = [&](const cluster_check& it) {
+            return std::ranges::count(it.clients, host.address.node) != 0;
+        };
+        host.may_print_logs = is_written(host) && std::ranges::none_of(layout.checks, reads_host);
+        if (host.may_print_logs) own.clients.push_back(host.address.node);
+    }
+    if (own.clients.size() == written.size() + 1) own.clients.clear();
+    layout.checks.insert(layout.checks.begin(), std::move(own));
+    if (!written.empty()) workload.process_offset = process_offset;
+}
+
+}  // namespace
+
+result<void> apply_adapter(layout_builder& builder, const cluster_line& line) {
+    workload_draft& draft = draft_of(builder);
+    if (draft.adapter_line && (line.name.empty() || draft.adapter_servers.empty())) {
+        return refuse_workload("line " + std::to_string(draft.adapter_line->number) +
+                               " has an adapter too: expected one, or a NAME for each");
+    }
+    if (!draft.adapter_line) draft.adapter_line = line;
+    if (line.name.empty()) return {};
+    draft.workload.place = operation_place::adapter;
+    draft.adapter_servers.push_back(line.name);
+    return builder.add_host(host_role::server, line.name, line.words).map([&](const cluster_host*) {
+        builder.add_command(line, line.name, line.words);
+    });
+}
+
+result<void> apply_workload(layout_builder& builder, const cluster_line& line) {
+    workload_draft& draft = draft_of(builder);
+    if (std::exchange(draft.line, line.number) != 0)
+        return refuse_workload("a second workload: expected one");
+    if (builder.layout.template_host() != nullptr)
+        return refuse_workload("a template is a workload too: expected one of the two");
+    const workloads::workload* const row = workloads::find_workload(lower_case(line.words.front()));
+    if (row == nullptr) {
+        return refuse_workload("unknown workload " + shown(line.words.front()) +
+                               ": expected one of " +
+                               joined_names(workloads::table(), &workloads::workload::name));
+    }
+    draft.workload.repertoire = {.workload = row, .clients = workload_clients_usual};
+    draft.workload.checker = &row->checker();
+    builder.layout.has_setup = true;
+    return add_workload_hosts(builder).and_then(
+        [&] { return set_workload_options(builder, line.words); });
+}
+
+result<void> apply_op(layout_builder& builder, const cluster_line& line) {
+    workload_draft& draft = draft_of(builder);
+    if (draft.line == 0) return refuse_workload("an `op` line needs a line `workload: NAME`");
+    if (line.name.empty()) return refuse_workload("expected `op FUNCTION: COMMAND`");
+    cluster_workload& workload = draft.workload;
+    const auto definition = operation_named(workload.row(), line.name);
+    if (!definition) return tl::unexpected(definition.error());
+    if (auto status = check_placeholders(line, **definition); !status) return status;
+    if (workload.place == operation_place::adapter) {
+        return refuse_workload(
+            "a command cannot reach the store inside an adapter: expected `op` lines or an "
+            "adapter that is the server, not both");
+    }
+    if (!workload.commands.emplace(line.name, line.words).second)
+        return refuse_workload("a second `op " + line.name + "` line: expected one");
+    const bool is_on_store = workload.place == operation_place::shell;
+    builder.add_command(line, is_on_store ? builder.unnamed_store : workload.host.name, line.words);
+    return {};
+}
+
+result<void> finish_workload(layout_builder& builder) {
+    if (!builder.workload) return {};
+    workload_draft& draft = *builder.workload;
+    if (draft.line == 0) {
+        return fail_at_line(builder.path(), draft.adapter_line->number,
+                            "an adapter needs a line `workload: NAME`");
+    }
+    if (const auto status = complete_functions(draft); !status)
+        return fail_at_line(builder.path(), draft.line, status.error().message);
+    complete_repertoire(draft);
+    add_workload_check(builder.layout, draft.workload);
+    for (cluster_host& each : builder.layout.hosts) {
+        each.awaits_connections =
+            each.role == host_role::server && !each.serves_operations && each.probes.empty();
+    }
+    builder.layout.workload = std::make_shared<cluster_workload>(std::move(draft.workload));
+    return {};
+}
+
+}  // namespace partita::detail

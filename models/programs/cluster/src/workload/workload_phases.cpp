@@ -1,0 +1,131 @@
+#include "workload_phases.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <partita/checkers/operation_counts.hpp>
+#include <partita/partita.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/trials/account.hpp>
+#include <partita/workloads/call.hpp>
+
+#include "cluster_actor.hpp"
+#include "cluster_workload.hpp"
+
+namespace partita::detail {
+namespace {
+
+result<workloads::call> checked_call(const cluster_workload& workload, const word_list& words) {
+    auto request = workloads::parse_call(workload.row(), words);
+    if (!request) return request;
+    const std::string& function = request->operation->function;
+    const std::string& server = request->server;
+    const auto refuse = [](const std::string& text) { return fail(error_code::bad_input, text); };
+    if (std::ranges::count(workload.repertoire.functions, function) == 0) {
+        return refuse("the cluster file has no operation " + function + ": expected one of " +
+                      joined(workload.repertoire.functions, ", "));
+    }
+    if (request->client > workload_clients_max)
+        return refuse("expected a client from 1 to " + std::to_string(workload_clients_max));
+    if (!server.empty() && std::ranges::count(workload.servers, server, &network_host::name) == 0) {
+        return refuse("unknown server " + shown(server) + ": expected one of " +
+                      joined_names(workload.servers, &network_host::name));
+    }
+    return request;
+}
+
+command_definition op_command(const cluster_workload& workload) {
+    const auto start = [workload](fiber_context& self, const command& step) {
+        auto request = checked_call(workload, step.arguments);
+        if (!request) throw bad_argument("'" + to_text(step) + "': " + request.error().message);
+        self.send(self.local(cluster_actor_name),
+                  start_operation{.function = request->operation->function,
+                                  .arguments = request->arguments,
+                                  .client = request->client,
+                                  .server = request->server,
+                                  .size = request->size});
+        return response::ok();
+    };
+    return {
+        .usage = std::string(workloads::call_command) + " FUNCTION [ARGUMENT ...]",
+        .about = "hands an operation to a client; client=N, server=NAME and size=BYTES may follow",
+        .run = start,
+        .on_node = false,
+        .effect = command_effect::launch};
+}
+
+}  // namespace
+
+void add_workload(application& app, const cluster_workload& workload) {
+    const application with_op = define_application(app.name).command(op_command(workload));
+    app.commands.push_back(with_op.commands.front());
+    app.workload = workloads::usual_steps(workload.repertoire);
+    app.draw_workload = [repertoire = workload.repertoire](schedule& draft, random_source& random) {
+        draft.steps = workloads::draw_steps(repertoire, random);
+    };
+    app.minor_messages.insert(app.minor_messages.end(), {"start_operation", "start_final_calls"});
+}
+
+bool has_same_steps(const cluster_workload& one, const cluster_workload& other) {
+    return &one.row() == &other.row() && one.repertoire.functions == other.repertoire.functions &&
+           one.repertoire.clients == other.repertoire.clients &&
+           std::ranges::equal(one.servers, other.servers, {}, &network_host::name,
+                              &network_host::name);
+}
+
+void refuse_bad_answers(const trace& log, bool is_disturbed) {
+    if (const auto notes = log.notes<adapter_mistake>(); !notes.empty())
+        throw unusable_output(notes.front().value.description);
+    if (is_disturbed) return;
+    if (const auto result = unexpected_result_in(log)) throw unusable_output(result->explanation);
+    if (!log.notes<adapter_answer>().empty()) return;
+    for (const auto& each : log.notes<operation_error>()) {
+        if (!each.value.is_silent_adapter) continue;
+        throw unusable_output(each.value.description +
+                              ". It has answered no request, although there was no fault: an "
+                              "adapter must end each answer with a newline and flush it; if it "
+                              "needs more time, raise `timeout=` in the line `workload`");
+    }
+}
+
+std::optional<finding> unexpected_result_in(const trace& log) {
+    for (const traced_event& each : log.events()) {
+        if (const auto note = note_in<unexpected_result>(log, each)) {
+            return finding{.kind = "unexpected result",
+                           .explanation = note->description,
+                           .citation = {.event = each.id.value}};
+        }
+    }
+    return std::nullopt;
+}
+
+std::optional<violation> without_updates(const cluster_layout& cluster, const trace& log) {
+    client_history own;
+    for (printed_operation& each : operations_under(cluster.checks, log)) {
+        if (each.client == cluster.workload->host.node) own.push_back(std::move(each.operation));
+    }
+    const auto errors = log.notes<operation_error>();
+    const auto has_succeeded = [](const client_operation& it) { return is_ok_update(it); };
+    if (errors.empty() || std::ranges::any_of(own, has_succeeded)) return std::nullopt;
+    const auto text_of = [](const function_count& it) { return "(" + to_text(it) + ")"; };
+    return violation{
+        std::string(workload_property), "no update succeeded",
+        "no update succeeded although there was no fault, so the check proves nothing " +
+            joined_names(count_operations(own), text_of) + "; the first error was " +
+            errors.front().value.description + deaf_servers_text(cluster, log)};
+}
+
+std::string deaf_servers_text(const cluster_layout& cluster, const trace& log) {
+    const auto notes = log.notes<server_listens>();
+    std::string text;
+    for (const cluster_host& each : cluster.hosts) {
+        const auto is_own = [&](const auto& it) { return it.node == each.address.node; };
+        if (each.awaits_connections && std::ranges::none_of(notes, is_own))
+            text += "; " + each.address.name + " listens on no port that other machines can reach";
+    }
+    return text;
+}
+
+}  // namespace partita::detail
