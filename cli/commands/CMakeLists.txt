@@ -18,5 +18,7 @@ endfunction()
 partita_embed_project(starter_files starter CMakeLists.txt main.cpp)
 partita_embed_project(service_files service test.cluster assertions.py client.py payments.py
                       test_faults.py)
+partita_embed_project(workload_files workload test.cluster adapter.py)
+partita_embed_project(crash_test_files crash-test test.sh save.py check.py)
 configure_file(starter_files.hpp.in generated/starter_files.hpp @ONLY)
 target_include_directories(partita_commands PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

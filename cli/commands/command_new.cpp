@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <filesystem>
 #include <span>
@@ -44,10 +45,47 @@ std::string prefix_option() {
     return " " + legible_command({"-DCMAKE_PREFIX_PATH=" + prefix.string()});
 }
 
+/// A project that tests unchanged programs, and so needs no compiler.
+struct script_project {
+    const char* flag;
+    const char* help;
+    std::span<const project_file> files;
+    const char* advice;  ///< introduces `command`
+    const char* command;
+};
+
+constexpr auto script_projects = std::to_array<script_project>({
+    {.flag = "--service",
+     .help = "Test an unchanged service with a cluster file, instead of actors",
+     .files = service_files,
+     .advice = "Search its service for the planted bug",
+     .command = "partita explore test.cluster"},
+    {.flag = "--workload",
+     .help = "Test a store with a generated workload and an adapter",
+     .files = workload_files,
+     .advice = "Search its store for a lost commit",
+     .command = "partita explore test.cluster"},
+    {.flag = "--crash-test",
+     .help = "Test what a crash of a command leaves on the disk",
+     .files = crash_test_files,
+     .advice = "Test its command for the planted bug",
+     .command = "sh test.sh"},
+});
+
 struct new_arguments {
     std::string path;
-    bool is_service = false;
+    std::array<bool, script_projects.size()> has_flag{};  ///< for each of script_projects
 };
+
+/// Returns null for a project of actors.
+const script_project* selected_project(const new_arguments& args) {
+    if (std::ranges::count(args.has_flag, true) > 1)
+        throw failure("expected only one of " +
+                      joined_names(script_projects, &script_project::flag));
+    const auto index =
+        static_cast<std::size_t>(std::ranges::find(args.has_flag, true) - args.has_flag.begin());
+    return index == script_projects.size() ? nullptr : &script_projects.at(index);
+}
 
 /// Replaces the word `starter` in the files with the name of the directory.
 void write_project(const std::filesystem::path& directory, std::span<const project_file> files) {
@@ -69,13 +107,14 @@ int create_project(const new_arguments& args) {
     const std::string& path = args.path;
     const fs::path directory = (fs::current_path() / path / "").lexically_normal().parent_path();
     const std::string name = directory.filename();
-    if (!args.is_service) check_project_name(name);
+    const script_project* const project = selected_project(args);
+    if (project == nullptr) check_project_name(name);
     if (fs::exists(directory) && (!fs::is_directory(directory) || !fs::is_empty(directory)))
         throw failure(path + ": already exists; expected a new or empty directory");
-    if (args.is_service) {
-        write_project(directory, service_files);
-        print("Created " + legible(name) + ". Search its service for the planted bug:\n\n    " +
-              legible_command({"cd", path}) + "\n    partita explore test.cluster\n");
+    if (project != nullptr) {
+        write_project(directory, project->files);
+        print("Created " + legible(name) + ". " + project->advice + ":\n\n    " +
+              legible_command({"cd", path}) + "\n    " + project->command + "\n");
         return exit_code::holds;
     }
     write_project(directory, starter_files);
@@ -94,8 +133,10 @@ void add_new(declaration& parser, session& invocation) {
     auto& args = command.runs<new_arguments>(invocation, create_project);
     command.path({"DIR", "", "The directory to create; its name is the application's", true},
                  args.path);
-    command.toggle("--service", "Test an unchanged service with a cluster file, instead of actors",
-                   args.is_service);
+    for (std::size_t index = 0; index < script_projects.size(); ++index) {
+        const script_project& each = script_projects.at(index);
+        command.toggle(each.flag, each.help, args.has_flag.at(index));
+    }
 }
 
 }  // namespace partita::cli

@@ -102,7 +102,12 @@ std::string format_refusals(const trace& trace) {
            (count == 1 ? ")\n" : "), ...\n");
 }
 
-std::string format_operation(const operation& one) {
+std::string format_operation(const application& app, const operation& one) {
+    // Its response means only that the client has it, and would be taken for the outcome.
+    const command_definition* const definition = app.find_command(one.command.name);
+    if (definition != nullptr && definition->effect == command_effect::launch &&
+        one.response.kind == response_kind::ok)
+        return to_text(one.command) + "  (" + format_ms(one.invoked.time_since_epoch()) + ")\n";
     return to_text(one.command) + " : " + to_text(one.response) + "  (" +
            format_ms(one.invoked.time_since_epoch()) + " to " +
            format_ms(one.responded.time_since_epoch()) + ")\n";
@@ -121,7 +126,7 @@ std::string format_history(const application& app, const outcome& result) {
     for (const traced_event& each : result.trace.events()) {
         if (app.told.empty()) break;  // print only the commands
         if (each.kind == event_kind::invoke && next != result.history.end())
-            text += format_operation(*next++);
+            text += format_operation(app, *next++);
         std::string line;
         if (each.kind == event_kind::fault) line = fault_text(app, result.trace.text(each));
         if (each.kind == event_kind::note)
@@ -129,7 +134,7 @@ std::string format_history(const application& app, const outcome& result) {
         if (!line.empty())
             text += legible(line) + "  (" + format_ms(each.at.time_since_epoch()) + ")\n";
     }
-    for (; next != result.history.end(); ++next) text += format_operation(*next);
+    for (; next != result.history.end(); ++next) text += format_operation(app, *next);
     return text;
 }
 

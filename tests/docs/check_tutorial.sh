@@ -25,7 +25,8 @@ for picture in "$work"/why/*.svg; do
     cmp "$picture" "$source/docs/plots/$(basename "$picture")"
 done
 if ! command -v redis-server >/dev/null; then
-    echo "skipped: cluster-files.md needs redis-server; all other pages agree"
+    echo "skipped: two pages need redis-server; all other pages agree"
     exit 77
 fi
 run_page cluster-files
+run_page generated-workloads

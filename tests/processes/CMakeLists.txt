@@ -32,6 +32,7 @@ endfunction()
 
 partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
 partita_add_process_tests(replies)
+partita_add_process_tests(operations)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
 partita_add_process_tests(system_files)
 # One application of actors, with its bug (0) and with the fix (1).

@@ -43,11 +43,11 @@ bool is_numeric_item(const history_value& item) {
 /// Whether the result repeats the micro-operations, with a list or null for each read.
 bool completes_transaction(const history_values& steps, const history_values& results) {
     const auto completes = [](const history_value& step, const history_value& item) {
-        const history_values& asked = *step.list();
+        const history_values& words = *step.list();
         const history_values* const parts = item.list();
-        if (!asked.back().nothing()) return step == item;
-        if (parts == nullptr || parts->size() != asked.size() ||
-            !std::equal(asked.begin(), asked.end() - 1, parts->begin()))
+        if (!words.back().nothing()) return step == item;
+        if (parts == nullptr || parts->size() != words.size() ||
+            !std::equal(words.begin(), words.end() - 1, parts->begin()))
             return false;
         const history_values* const values = parts->back().list();
         return values == nullptr ? parts->back().nothing()

@@ -16,6 +16,7 @@ constexpr int late_timeouts_max = 3;
 // The pause between the attempts of a final call doubles, because each may start a program.
 constexpr std::chrono::milliseconds final_pause_min{250};
 constexpr std::uint64_t final_pause_doublings_max = 7;
+constexpr std::uint64_t refused_rounds_max = 4;
 
 struct operation_timeout {
     std::uint64_t serial = 0;
@@ -228,9 +229,8 @@ void workload_clients::complete(context& self, client& caller, const operation_a
     const history_value value = workloads::result_of(request, answer.value);
     record_event(self, workloads::response_line(request, process_of(caller), outcome, value));
     if (outcome != response_kind::ok) {
-        const std::string description = "`" + call_text(request) + "`: " + answer.reason;
-        jobs_.print(self, description);
-        self.note(operation_error{description, is_silent_adapter});
+        self.note(
+            operation_error{"`" + call_text(request) + "`: " + answer.reason, is_silent_adapter});
     }
     if (outcome == response_kind::unknown) ++caller.unknown_outcomes;
     self.cancel(caller.open->timer);
@@ -259,7 +259,12 @@ duration workload_clients::continue_final_calls(context& self, client& caller,
     }
     const duration time_left = later(phase.since, phase.time_max) - self.now();
     const std::uint64_t round = phase.attempts++ / workload_.servers.size();
-    if (is_stopped_) return duration{0};
+    // A working store may refuse such a call each time, and an exit code does not tell that from
+    // an error.
+    const bool may_be_refusal = request.operation->reply == workloads::reply_form::flag;
+    if (is_stopped_ ||
+        (may_be_refusal && (round == refused_rounds_max || time_left <= duration{0})))
+        return duration{0};
     if (time_left <= duration{0}) {
         self.note(final_call_failure{call_text(request), phase.attempts, answer.reason});
         caller.waiting.clear();

@@ -59,8 +59,13 @@ command_definition op_command(const cluster_workload& workload) {
 }  // namespace
 
 void add_workload(application& app, const cluster_workload& workload) {
-    const application with_op = define_application(app.name).command(op_command(workload));
-    app.commands.push_back(with_op.commands.front());
+    const application parts = define_application(app.name)
+                                  .command(op_command(workload))
+                                  .tells<operation_error>([](const operation_error& it) {
+                                      return "gets an error for " + it.description;
+                                  });
+    app.commands.push_back(parts.commands.front());
+    app.told.push_back(parts.told.front());
     app.workload = workloads::usual_steps(workload.repertoire);
     app.draw_workload = [repertoire = workload.repertoire](schedule& draft, random_source& random) {
         draft.steps = workloads::draw_steps(repertoire, random);
