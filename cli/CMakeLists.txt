@@ -2,6 +2,7 @@
 add_subdirectory(workers)
 add_subdirectory(report)
 add_subdirectory(options)
+add_subdirectory(disks)
 add_subdirectory(why)
 add_subdirectory(debug)
 add_subdirectory(searches)

@@ -1,5 +1,7 @@
 #include <algorithm>
 
+#include <cli/disks/call_text.hpp>
+#include <cli/disks/recorded_trial.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
@@ -7,6 +9,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/power_loss.hpp>
 #include <cli/why/page.hpp>
 #include "commands.hpp"
 #include "debugging.hpp"
@@ -30,6 +33,8 @@ struct traced_replay {
     replayed replay{};
     std::optional<outcome> trial{};
     std::optional<nondeterminism> leak{};
+    flattened<power_loss_report> power_loss{};
+    std::optional<disk_log> disks{};  ///< only for a trace that is printed
 };
 
 struct replay_report : replay_fields {
@@ -49,12 +54,15 @@ struct replay_report : replay_fields {
     std::optional<std::vector<std::string>> notices =
         only_if(!answer.replay.notices.empty(), answer.replay.notices);
     bool fails_differently = answer.replay.fails_differently;
-    const partita::trace* trace = with_trace && answer.trial ? &answer.trial->trace : nullptr;
+    flattened<power_loss_report> power_loss = answer.power_loss;
+    std::optional<disk_events> events =
+        answer.trial ? std::optional(disk_events(answer.trial->trace, answer.disks)) : std::nullopt;
+    const disk_events* trace = with_trace && events ? &*events : nullptr;
 };
 PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
                         trace_hash, stored_trace_hash, same_trace, neighbours, undecided,
                         overlapping, trials, schedule, nondeterminism, not_controlled, notices,
-                        trace, fails_differently, nearby_violation, nearby_failing)
+                        trace, fails_differently, nearby_violation, nearby_failing, power_loss)
 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
     const traced_replay& answer = report.answer;
@@ -63,9 +71,10 @@ std::string text_of(const replay_report& report, const replay_arguments& args) {
                        format_replay(answer.replay);
     if (!answer.trial) return format_verdict(report.verdict, report.violation.value_or_null) + text;
     const application& app = *answer.replay.app;
-    text += table_if_wanted(app, report.schedule, *answer.trial, args.debug);
+    text += table_if_wanted(app, report.schedule, *answer.trial, args.debug, &*report.events);
     if (!args.debug.runs_here() && answer.replay.outcome.fit == replay_fit::exact)
         text += format_model_need(app, report.schedule, *answer.trial, isolation_of(args.workers));
+    text += format_power_loss(report.power_loss);
     text = format_trial(app, *answer.trial, report.schedule, text);
     if (report.stored && !args.log_stderr &&
         report.stored->trace_hash != answer.trial->trace_hash) {
@@ -110,6 +119,12 @@ traced_replay replay_isolated(const session& invocation, const stored_schedule& 
         answer.trial = run_isolated(*app, repaired, isolation);
         refuse_bad_input(*answer.trial);
         answer.leak = find_nondeterminism(*app, repaired, *answer.trial, isolation);
+        // A report of a torn write suggests a power loss, although a kill may be enough.
+        if (!answer.leak &&
+            std::ranges::count(repaired.deviations, "keep", &deviation::action) != 0) {
+            process_runner trials(*app, {}, isolation);
+            answer.power_loss = power_loss_of(*app, repaired, answer.trial->verdict, trials);
+        }
     }
     return answer;
 }
@@ -141,6 +156,9 @@ int replay_one(const session& invocation, const replay_arguments& args) {
         if (args.log_stderr && !trial.words.empty()) trial.words.emplace_back("--log-stderr");
         write_page(*args.html, diagnose(std::move(trial)));
     }
+    if (result.trial && !args.debug.runs_here() && (args.debug.trace || args.debug.all))
+        result.disks = disk_log_of(*result.replay.app, result.replay.outcome.replayed,
+                                   *result.trial, isolation);
     const replay_report report{{result.replay.outcome}, result, args.debug.trace};
     print_with_table(args.json ? as_json(report) + "\n" : text_of(report, args));
     const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.replay);

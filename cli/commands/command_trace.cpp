@@ -1,3 +1,5 @@
+#include <cli/disks/call_text.hpp>
+#include <cli/disks/recorded_trial.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/trial_options.hpp>
@@ -32,14 +34,19 @@ subject find_subject(const session& invocation, const trace_arguments& args) {
 
 int show_trace(const session& invocation, const trace_arguments& args) {
     const subject target = find_subject(invocation, args);
-    const outcome result = run_isolated(target.app, target.base, isolation_of(args.workers));
+    const isolation_options isolation = isolation_of(args.workers);
+    const outcome result = run_isolated(target.app, target.base, isolation);
+    const std::optional<disk_log> log = disk_log_of(target.app, target.base, result, isolation);
+    const disk_events events(result.trace, log);
     if (args.json) {
-        print_json(result.trace);
+        print_json(events);
     } else if (args.lines) {
-        for (const traced_event& each : result.trace.events())
-            print(result.trace.line(each) + "\n");
+        for (const traced_event& each : result.trace.events()) {
+            const std::string details = events.details_of(each);
+            print(result.trace.line(each) + (details.empty() ? "" : " " + details) + "\n");
+        }
     } else {
-        table_options options = table_for_output(args.no_color);
+        table_options options = events.with_details(table_for_output(args.no_color));
         options.all = args.all;
         print_with_table(table_of(target.app, target.base, result, options));
     }

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <string>
 
+#include <cli/disks/call_text.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
@@ -61,10 +62,11 @@ outcome run_here(const application& application, const schedule& schedule,
 }
 
 std::string table_if_wanted(const application& app, const schedule& input, const outcome& result,
-                            const debug_options& options) {
+                            const debug_options& options, const disk_events* disks) {
     if (!options.trace && !options.all && !options.until) return "";
     table_options table = table_for_output(options.no_color);
     table.all = options.all;
+    if (disks != nullptr) table = disks->with_details(table);
     if (options.until && !is_debugged()) {
         table.last = *options.until;
         complain("no debugger is attached: the table ends at event " + std::to_string(table.last));

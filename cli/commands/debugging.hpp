@@ -8,6 +8,8 @@
 
 namespace partita::cli {
 
+class disk_events;
+
 /// The flags of `run` and `replay` that inspect a trial.
 struct debug_options {
     bool here = false;
@@ -28,6 +30,6 @@ void declare(declaration&, debug_options&);
 /// Returns the trace as a table if the flags ask for it. Without a debugger, ends the table at
 /// `until` and prints a notice.
 [[nodiscard]] std::string table_if_wanted(const application&, const schedule&, const outcome&,
-                                          const debug_options&);
+                                          const debug_options&, const disk_events* = nullptr);
 
 }  // namespace partita::cli

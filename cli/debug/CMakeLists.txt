@@ -1,1 +1,1 @@
-partita_add_library(debug INTERNAL COLD PUBLIC partita::report partita::processes)
+partita_add_library(debug INTERNAL COLD PUBLIC partita::report partita::disks partita::processes)

@@ -57,6 +57,10 @@ std::size_t export_disk(const volume_port& disk, const files::path& directory) t
             directory / (path.starts_with(home) ? path.substr(home.size()) : "_root" + path);
         const std::uint32_t mode = file.description.attributes.mode;
         files::create_directories(file.description.is_directory ? target : target.parent_path());
+        // Some servers refuse a directory that other users can read.
+        if (file.description.is_directory)
+            files::permissions(target, static_cast<files::perms>(~mode & (S_IRWXG | S_IRWXO)),
+                               files::perm_options::remove);
         if (S_ISLNK(mode)) links.emplace_back(target, file.description.target);
         if (S_ISREG(mode)) export_content(disk, file, target);
         count += S_ISREG(mode) ? 1 : 0;

@@ -5,12 +5,14 @@
 #include <filesystem>
 #include <iostream>
 
+#include <cli/debug/bug_folder.hpp>
 #include <cli/debug/core_file.hpp>
 #include <cli/debug/disk_export.hpp>
 #include <cli/debug/gdb_launcher.hpp>
 #include <cli/debug/gdb_server.hpp>
 #include <cli/debug/moment_finder.hpp>
 #include <cli/debug/process_memory.hpp>
+#include <cli/disks/recorded_trial.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
@@ -39,6 +41,7 @@ struct debug_arguments {
     std::optional<std::string> core;
     std::optional<std::string> files;
     std::optional<std::string> shell;
+    std::optional<std::string> folder;
     gdb_options gdb;
     worker_options workers;
     std::string corpus;
@@ -47,6 +50,10 @@ struct debug_arguments {
 };
 
 void check_debug_arguments(const debug_arguments& args) {
+    if (args.folder && (!args.uses_gdb() || args.event || args.process || args.gdb.socket ||
+                        args.gdb.is_batch || !args.gdb.commands.empty()))
+        throw failure("--export: expected no other option of debug but --node");
+    if (args.folder) check_export_directory(*args.folder);
     if (!args.uses_gdb() && (args.gdb.socket || args.gdb.is_batch || !args.gdb.commands.empty()))
         throw failure(
             "--ex, --batch and --listen are for gdb: expected no --core, --files or --shell");
@@ -235,8 +242,13 @@ int debug_trial(const session& invocation, const debug_arguments& args) {
     const outcome first = run_isolated(trial.app, trial.schedule, isolation);
     refuse_bad_input(first);
     // The examined run must not start again to add the site of a loop.
-    for (const auto& [name, value] : first.amendments)
-        trial.schedule.application.parameters[name] = value;
+    trial.schedule = amended(trial.schedule, first);
+    if (args.folder) {
+        exported_trial subject{trial.app, trial.schedule, first, isolation};
+        if (args.node) subject.node = select_moment(trial, first, args).node;
+        complain(export_bug_folder(subject, *args.folder));
+        return exit_code::holds;
+    }
     examination session(trial, select_moment(trial, first, args), args);
     const outcome result = session.run();
     if (const auto status = session.shell_status()) return *status;
@@ -270,6 +282,9 @@ void add_debug(declaration& parser, session& invocation) {
                    "ELF");
     command.word({"--files", "DIR", "Export the files that the node has written instead"},
                  args.files);
+    command.word({"--export", "DIR",
+                  "Write a folder that shows a failure after a crash on Linux, without Partita"},
+                 args.folder);
     command.word({"--shell", "COMMAND",
                   "Run a shell command in the node instead, and discard the rest of the trial"},
                  args.shell);

@@ -1,5 +1,7 @@
 #include <cli/report/json_report.hpp>
 
+#include <cli/report/trace_json.hpp>
+
 namespace partita::cli {
 
 namespace {
@@ -46,7 +48,18 @@ PARTITA_PARTIAL_MESSAGE(event_report, id, at_ns, node, kind, cause, message, tex
 std::string to_json(const operation& entry) { return as_json(operation_report{entry}); }
 
 std::string to_json(const trace& log) {
-    return as_json(reports_on<event_report>(log.events(), log));
+    return trace_json(log, [](const traced_event&, json_object&) {});
+}
+
+std::string trace_json(const trace& log,
+                       const std::function<void(const traced_event&, json_object&)>& add_members) {
+    const auto event_json = [&](const traced_event& event) {
+        json_object object;
+        add_member(object, "", flattened<event_report>{event_report{event, log}});
+        add_members(event, object);
+        return object.done();
+    };
+    return "[" + joined_names(log.events(), event_json, ",") + "]";
 }
 
 }  // namespace partita::cli

@@ -280,7 +280,9 @@ std::string table_of(const application& application, const schedule& input, cons
     const packet_requests requests =
         options.all ? packet_requests(application) : packet_requests(application, result.trace);
     if (application.read_requests && !options.all) {
-        options.describe = [&](const traced_event& event) -> std::optional<std::string> {
+        options.describe =
+            [&, own = options.describe](const traced_event& event) -> std::optional<std::string> {
+            if (event.kind == event_kind::disk && own) return own(event);
             const std::span<const request_part> parts = requests.in(event);
             if (!parts.empty()) return packet_text(event, parts);
             if (event.type == nullptr) return std::nullopt;

@@ -1,6 +1,10 @@
 #include <cli/searches/power_loss.hpp>
 
 #include <cli/report/layout.hpp>
+#include <partita/text/legible.hpp>
+#include <partita/text/list.hpp>
+#include <partita/trials/host_names.hpp>
+#include <partita/trials/power_loss.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -28,7 +32,9 @@ flattened<power_loss_report> power_loss_of(const application& app, const schedul
         interruptions::came() != 0)
         return {};
     try {
-        return {power_loss_report{power_loss_in(failing, trials)}};
+        const auto [role, with_kills] = power_loss_need_of(failing, trials);
+        if (!with_kills) return {power_loss_report{role}};
+        return {power_loss_report{role, kill_lines(with_host_names(app.host_names, *with_kills))}};
     } catch (const interrupted&) {
         return {};
     }
@@ -36,7 +42,10 @@ flattened<power_loss_report> power_loss_of(const application& app, const schedul
 
 std::string format_power_loss(const flattened<power_loss_report>& report,
                               const std::string& subject) {
-    return report.group ? wrapped(subject + sentence_of(report.group->role)) : "";
+    if (!report.group) return "";
+    const auto& kills = report.group->kills;
+    return wrapped(subject + sentence_of(report.group->role)) +
+           (kills ? wrapped("a kill is enough: " + legible(joined(*kills, "; "))) : "");
 }
 
 }  // namespace partita::cli

@@ -1,4 +1,4 @@
-partita_add_library(why INTERNAL COLD PRECOMPILED trials PUBLIC partita::options)
+partita_add_library(why INTERNAL COLD PRECOMPILED trials PUBLIC partita::options partita::disks)
 
 include(PartitaPage)
 partita_inline_page(partita_why why)

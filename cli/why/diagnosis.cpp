@@ -8,6 +8,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <cli/why/disk_sentences.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/system_kind.hpp>
@@ -159,7 +160,7 @@ std::vector<std::size_t> chain_in(diagnosis& why) {
         passing = &each.run;
     }
     if (!why.subject.app.read_requests) return chain_of(why.run, *passing, first);
-    why.story = tell_story(why.run, why.result, *passing, why.subject.app.host_names);
+    why.story = tell_story(why.run, why.result, *passing, why.disks, why.subject.app.host_names);
     for (const std::size_t number : why.story->events) {
         timeline_event& event = why.run[number];
         event.minor = false;
@@ -342,6 +343,11 @@ diagnosis diagnose(why_subject input) {
     if (why.is_deterministic && !subject.recorded && !hangs)
         why.changed_orders =
             changed_order_paragraphs(subject.app, subject.schedule, subject.isolation);
+    if (why.is_deterministic && !subject.recorded && !hangs) {
+        why.disks = disk_story_of(subject.app, subject.schedule, why.result, subject.isolation);
+        // Only now, because the runs of the neighbours are compared by the words of their events.
+        describe_disk_events(why.run, why.result.trace, why.disks);
+    }
     if (!why.is_deterministic) {
         why.subject.notices.emplace_back(
             "Two runs of this schedule differ, so no line was removed. Replay it for details.");
@@ -363,7 +369,7 @@ std::vector<std::string> paragraphs_of(const diagnosis& why) {
         paragraphs.push_back(std::move(steps));
     if (why.story) std::ranges::copy(why.story->paragraphs, std::back_inserter(paragraphs));
     for (const std::size_t number : why.chain) {
-        if (why.storage && why.result.unsynced.empty() &&
+        if (why.storage && why.result.unsynced.empty() && why.disks.findings.empty() &&
             why.run[number].kind == event_kind::restart)
             paragraphs.push_back(restart_summary(why, why.run[number]));
     }

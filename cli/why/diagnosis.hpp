@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include <cli/disks/disk_story.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/why/causes.hpp>
 #include <cli/why/program_story.hpp>
@@ -62,6 +63,7 @@ struct diagnosis {
     std::vector<thread_lanes> threads{};
     std::optional<program_story> story{};       ///< for programs; its events are the chain
     std::vector<std::string> changed_orders{};  ///< see changed_order_paragraphs()
+    disk_story disks{};
 };
 
 /// Runs the trial and at most 32 neighbours in workers, fewer for a large trial. Adds a notice to

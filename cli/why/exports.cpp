@@ -5,6 +5,7 @@
 #include <map>
 #include <sstream>
 
+#include <cli/disks/call_text.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/pictures.hpp>
 #include <partita/checkers/history_codec.hpp>
@@ -57,10 +58,19 @@ PARTITA_PARTIAL_MESSAGE(neighbour_report, without, verdict, text, schedule)
 
 struct chain_report {
     std::size_t event;
-    const timeline& run;
-    std::string text = run[event].sentence();
+    const diagnosis& why;
+    const disk_events& disks;
+    std::string text = why.run[event].sentence();
+    flattened<disk_call_report> call = disks.report_of(why.result.trace.events()[event - 1]);
 };
-PARTITA_PARTIAL_MESSAGE(chain_report, event, text)
+PARTITA_PARTIAL_MESSAGE(chain_report, event, text, call)
+
+struct disk_report {
+    const diagnosis& why;
+};
+std::string to_json(const disk_report& report) {
+    return disk_story_json(report.why.disks, report.why.subject.app.host_names);
+}
 
 struct line_report {
     std::size_t index;
@@ -74,16 +84,22 @@ PARTITA_PARTIAL_MESSAGE(line_report, after_event, node, text)
 struct why_report : outcome_fields {
     const diagnosis& why;
     std::vector<neighbour_report> neighbours = reports_on<neighbour_report>(why.neighbours);
-    std::vector<chain_report> chain = reports_on<chain_report>(why.chain, why.run);
+    disk_events events{why.result.trace, why.disks.log};
+    std::vector<chain_report> chain = reports_on<chain_report>(why.chain, why, events);
     std::vector<std::string> notices = why.subject.notices;
     std::optional<std::vector<thread_lanes>> threads = only_if(!why.threads.empty(), why.threads);
     std::optional<std::vector<line_report>> printed =
         why.story ? std::optional(reports_on<line_report>(why.story->lines, why.run))
                   : std::nullopt;
     std::vector<std::string> findings = paragraphs_of(why);
+    std::optional<disk_report> disk = only_if(why.disks.log.has_value(), disk_report{why});
+    power_loss_role role = why.disks.power_loss.role;
+    std::optional<bool> needs_power_loss =
+        only_if(role == power_loss_role::needed || role == power_loss_role::kill_suffices,
+                role == power_loss_role::needed);
 };
 PARTITA_PARTIAL_MESSAGE(why_report, application, verdict, violation, schedule, neighbours, chain,
-                        notices, threads, printed, findings)
+                        notices, threads, printed, findings, disk, needs_power_loss)
 
 std::string why_json(const diagnosis& why) {
     return as_json(why_report{{why.subject.schedule, why.result}, why}) + "\n";

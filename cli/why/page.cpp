@@ -6,6 +6,7 @@
 #include <map>
 #include <queue>
 
+#include <cli/disks/file_pictures.hpp>
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
@@ -176,6 +177,7 @@ void write_page(const std::string& file, const diagnosis& why) {
     data.text("debugger", whole(debugger_command(why.subject)));
     data.text("story", why.story ? format_story(why.run, *why.story, 130) : "");
     data.text("storyHeading", story_heading);
+    data.raw("files", as_json(file_pictures(why.disks, why.subject.app.host_names)));
     data.raw("threads", as_json(why.threads));
     data.raw("runs", runs_data(why)).raw("exports", exports_data(why));
     write_file(file,

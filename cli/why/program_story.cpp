@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include <cli/disks/call_text.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/story_lines.hpp>
@@ -72,15 +73,24 @@ std::map<std::string, int> delivery_counts(const timeline& run, time_point since
 
 class event_selector {
    public:
-    event_selector(const timeline& run, const outcome& result, const story_values& values)
-        : run_(run), values_(values), weights_(run.events.size() + 1) {
+    /// If the disk is known to be the cause, the requests around it would only distract.
+    event_selector(const timeline& run, const outcome& result, const story_values& values,
+                   const disk_story& disks)
+        : run_(run),
+          values_(values),
+          weights_(run.events.size() + 1),
+          is_of_disk_(disks.is_conclusive) {
         for (const timeline_event& each : run.events) {
             if (each.named) last_ = each.number;
         }
         if (last_ == 0) last_ = run.events.size();
         weigh_faults();
         weigh_operations(cited_operations(run, result));
-        if (result.citation.event != 0)
+        for (const std::size_t index : telling_calls(disks)) {
+            const disk_call& call = disks.log->calls[index];
+            if (call.is_site()) weights_[call.event] = weight_of_fault;
+        }
+        if (result.citation.event != 0 && !is_of_disk_)
             weigh_last_requests(run[result.citation.event], {}, requests_before_violation);
     }
 
@@ -116,7 +126,7 @@ class event_selector {
 
     [[nodiscard]] std::vector<std::size_t> select() {
         constexpr std::size_t events_max = 32;
-        constexpr std::size_t events_min = 22;
+        const std::size_t events_min = is_of_disk_ ? 0 : 22;
         constexpr int weight_per_repeat = 45;
         std::map<std::pair<std::string, std::uint32_t>, int> repeats;
         std::vector<std::size_t> candidates;
@@ -207,7 +217,7 @@ class event_selector {
             if (!is_own && !is_sync) return;
             int& left = is_sync ? sync_weight : weight;
             weights_[number] = std::max(weights_[number], left);
-            left -= is_sync ? 2 * step : step;
+            left -= is_of_disk_ ? weight_near_fault : is_sync ? 2 * step : step;
         };
         int weight = weight_near_fault;
         int sync_weight = weight_near_fault;
@@ -263,6 +273,7 @@ class event_selector {
     std::vector<int> weights_;  // by event
     std::size_t last_ = 0;      // nothing later can have caused the violation
     std::size_t first_fault_ = 0;
+    bool is_of_disk_;
 };
 
 /// Something that is never sent has no event, although it is often the cause.
@@ -329,6 +340,7 @@ std::vector<std::string> silence_paragraphs(const timeline& run, const timeline&
     return paragraphs;
 }
 
+/// For a trial that is too large for a disk_log.
 std::vector<std::string> unsynced_paragraphs(const outcome& result, const name_map& hosts) {
     constexpr std::size_t files_max = 4;
     std::map<std::pair<time_point, std::string>, std::vector<std::string>> by_crash;
@@ -372,13 +384,23 @@ std::string story_sentence(const timeline& run, const timeline_event& event) {
 }  // namespace
 
 program_story tell_story(const timeline& run, const outcome& result, const timeline& passing,
-                         const name_map& hosts) {
+                         const disk_story& disks, const name_map& hosts) {
     const story_values values(run, result);
-    event_selector events(run, result, values);
+    event_selector events(run, result, values, disks);
     events.weigh_requests(passing);
-    program_story story{events.select(),
-                        select_lines(run, result, passing, values, events.first_fault()),
-                        unsynced_paragraphs(result, hosts)};
+    program_story story{
+        events.select(), select_lines(run, result, passing, values, events.first_fault()),
+        disks.log ? std::vector<std::string>{} : unsynced_paragraphs(result, hosts)};
+    std::ranges::move(disk_paragraphs(disks, hosts), std::back_inserter(story.paragraphs));
+    for (const std::size_t index : telling_calls(disks)) {
+        const disk_call& call = disks.log->calls[index];
+        if (call.is_site()) continue;
+        story.reads.push_back({.events_before = call.event,
+                               .at = run[call.event].at,
+                               .text = subject_text(call, hosts) + " " + action_text(call) +
+                                       function_text(*disks.log, call)});
+    }
+    if (disks.is_conclusive) return story;
     std::ranges::move(silence_paragraphs(run, passing, events.first_fault()),
                       std::back_inserter(story.paragraphs));
     const time_point first_fault =
@@ -415,14 +437,21 @@ std::string format_story(const timeline& run, const program_story& story, std::s
         }
     };
     auto line = story.lines.begin();
+    auto read = story.reads.begin();
+    const auto add_reads_before = [&](std::size_t number) {
+        for (; read != story.reads.end() && read->events_before < number; ++read)
+            add("  " + std::string(number_width, ' '), read->at, read->text);
+    };
     const auto add_lines_before = [&](std::size_t number) {
         for (; line != story.lines.end() && run.lines[*line].events_before < number; ++line) {
             const timeline_line& each = run.lines[*line];
+            add_reads_before(each.events_before + 1);
             std::string words(without_timestamp(each.text));
             if (words.starts_with("\\t")) words.replace(0, 2, "  ");
             add("| " + std::string(number_width, ' '), each.at,
                 run.columns[each.column].name + ": " + words);
         }
+        add_reads_before(number);
     };
     for (const std::size_t number : story.events) {
         const timeline_event& event = run[number];

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include <cli/disks/disk_story.hpp>
 #include <cli/why/timeline.hpp>
 
 /// Explains a trial of programs. Nearly all their events are in the causal past of a violation, so
@@ -14,11 +15,12 @@ struct program_story {
     std::vector<std::size_t> events{};  ///< ascending
     std::vector<std::size_t> lines{};   ///< indices into timeline::lines, ascending
     std::vector<std::string> paragraphs{};
+    std::vector<timeline_line> reads{};  ///< of damaged files; they are no events
 };
 
 /// Requires: mark_causal_past(). `passing` is empty if no run without a fault passes.
 [[nodiscard]] program_story tell_story(const timeline&, const outcome&, const timeline& passing,
-                                       const name_map& hosts);
+                                       const disk_story&, const name_map& hosts);
 
 inline constexpr std::string_view story_heading =
     "Events that lead to it (! fault, > matches the violation, | a telling log line)";

@@ -1,6 +1,7 @@
 #include <partita/faults/weaken.hpp>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
 #include <partita/faults/fault_row.hpp>
@@ -131,27 +132,70 @@ void add_milder_deviations(const schedule& base, std::size_t index, const label_
         all.emplace_back(base).deviations[index] = std::move(earlier);
 }
 
-/// A kill can tear a write too, if only between pages. Adds schedules in which it cuts the last
-/// write that a power loss tears. In `kills`, kills have replaced the crashes of `base`.
-void add_kills_within_write(const schedule& base, const schedule& kills,
-                            std::vector<schedule>& all) {
+/// The arguments of the kills that may leave what a `keep` line does. Only a tear that keeps the
+/// first pages has an exact counterpart, so the others try the cuts that searches use.
+std::vector<std::vector<std::string>> cuts_like(const deviation& keep) {
+    constexpr std::uint64_t sectors_per_page = 8;
+    constexpr std::string_view prefix = "1..";
+    if (keep.arguments.empty() || !is_site_of(site_place::writing, keep.site.parts())) return {{}};
+    std::vector<std::vector<std::string>> cuts{{"pages", "1"}, {"pages", "half"}};
+    const std::string& sectors = keep.arguments.back();
+    const std::uint64_t count =
+        sectors.starts_with(prefix) ? parse_number(sectors.substr(prefix.size())).value_or(0) : 0;
+    // A write that begins inside a page has fewer sectors in its first one.
+    const std::uint64_t pages = (count + sectors_per_page - 1) / sectors_per_page;
+    if (pages > 1) cuts.insert(cuts.begin(), {"pages", std::to_string(pages)});
+    return cuts;
+}
+
+/// The indices of the `keep` lines that a kill may imitate: the last two torn writes, and the last
+/// change that is kept whole.
+std::vector<std::size_t> imitated_keeps(const schedule& base, const label_list& sites) {
+    constexpr std::size_t torn_writes_max = 2;
+    std::map<std::string_view, std::size_t> positions;
+    for (const std::string_view label : sites) positions.try_emplace(label, positions.size());
+    std::vector<std::pair<std::size_t, std::size_t>> keeps;  // the position, and the index
+    for (std::size_t index = 0; index < base.deviations.size(); ++index) {
+        const deviation& line = base.deviations[index];
+        if (line.action != "keep") continue;
+        const auto position = positions.find(line.site.parts().text());
+        keeps.emplace_back(position == positions.end() ? SIZE_MAX : position->second, index);
+    }
+    std::ranges::sort(keeps, std::greater{});
+    std::vector<std::size_t> indices;
+    std::optional<std::size_t> last_whole;
+    for (const auto& [position, index] : keeps) {
+        if (base.deviations[index].arguments.empty()) {
+            if (!last_whole) last_whole = index;
+        } else if (indices.size() < torn_writes_max) {
+            indices.push_back(index);
+        }
+    }
+    if (last_whole) indices.push_back(*last_whole);
+    return indices;
+}
+
+/// A kill leaves a prefix of the changes, and can tear the last write between two pages. Adds
+/// schedules with such a kill at a change that a power loss keeps. In `kills`, kills have replaced
+/// the crashes of `base`.
+void add_kills_at_kept_changes(const schedule& base, const schedule& kills, const label_list& sites,
+                               std::vector<schedule>& all) {
     const std::vector<deviation>& lines = base.deviations;
-    const auto torn = std::find_if(lines.rbegin(), lines.rend(), [](const deviation& it) {
-        return it.action == "keep" && !it.arguments.empty() &&
-               is_site_of(site_place::writing, it.site.parts());
-    });
-    if (torn == lines.rend()) return;
-    auto replaced = std::find_if(lines.rbegin(), lines.rend(), [&](const deviation& it) {
-        return is_crash(it) && it.site.parts().node() == torn->site.parts().node();
-    });
-    if (replaced == lines.rend()) replaced = torn;  // the crash is a step
-    const auto index = static_cast<std::size_t>(lines.rend() - replaced - 1);
-    for (const char* const pages : {"1", "half"}) {
-        deviation& line = all.emplace_back(kills).deviations[index];
-        if (replaced == torn) line.arguments = {"for", "1ms"};
-        line.arguments.insert(line.arguments.begin(), {"pages", pages});
-        line.action = "kill";
-        line.site = torn->site;
+    for (const std::size_t keep : imitated_keeps(base, sites)) {
+        const site_label& site = lines[keep].site;
+        const auto crash = std::find_if(lines.rbegin(), lines.rend(), [&](const deviation& it) {
+            return is_crash(it) && it.site.parts().node() == site.parts().node();
+        });
+        const bool is_step = crash == lines.rend();
+        const std::size_t index =
+            is_step ? keep : static_cast<std::size_t>(lines.rend() - crash - 1);
+        for (const std::vector<std::string>& cut : cuts_like(lines[keep])) {
+            deviation& line = all.emplace_back(kills).deviations[index];
+            if (is_step) line.arguments = {"for", "1ms"};
+            line.arguments.insert(line.arguments.begin(), cut.begin(), cut.end());
+            line.action = "kill";
+            line.site = site;
+        }
     }
 }
 
@@ -203,7 +247,7 @@ std::vector<schedule> with_kills_for_crashes(const schedule& base, const label_l
     }
     std::vector<schedule> all{same_sites};
     if (earlier != same_sites) all.push_back(earlier);
-    add_kills_within_write(base, same_sites, all);
+    add_kills_at_kept_changes(base, same_sites, sites, all);
     return all;
 }
 

@@ -264,7 +264,8 @@ class row_maker {
             case event_kind::disk_fault:
                 return with_words(std::string(to_text(event.kind)), event);
             case event_kind::disk:
-                return words_of(event);
+                return (options_.describe ? options_.describe(event) : std::nullopt)
+                    .value_or(words_of(event));
         }
         return {};
     }

@@ -49,21 +49,22 @@ USES = {
     "cli/options": TRIALS | {"corpus", "workers", "report"},
     "cli/searches": TRIALS | {"corpus", "workers", "report", "options"},
     "cli/campaign": TRIALS | {"corpus", "workers", "report", "options", "searches"},
-    "cli/why": TRIALS | {"corpus", "workers", "report", "options"},
-    "cli/debug": TRIALS | {"processes", "report"},
+    "cli/disks": TRIALS | {"workers", "report"},
+    "cli/why": TRIALS | {"corpus", "workers", "report", "options", "disks"},
+    "cli/debug": TRIALS | {"processes", "workers", "report", "options", "disks"},
     "cli/real_cluster": TRIALS | {"corpus", "workers", "report", "options", "why"},
     "cli/nodes": TRIALS | {"workers", "report", "options"},
     "cli/testing": TRIALS | {"corpus", "workers", "report", "options", "why"},
     "cli/commands": TRIALS
     | {"corpus", "workers", "report", "options", "searches", "campaign", "real_cluster", "nodes",
-       "why"},
+       "disks", "why"},
     "cli/main": TRIALS | {"commands", "cli", "applications"},
     "cli/full": TRIALS
     | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",
        "applications", "studies"},
     "cli/executable": TRIALS
     | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"}
-    | {"searches", "debug", "why"},
+    | {"searches", "debug", "disks", "why"},
 }
 LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 

@@ -10,6 +10,8 @@
  *   active: number, difference?: number, original?: number}} Run
  * @typedef {{event: number, node: string, key: string, value?: string}} StoredValue
  * @typedef {{time_ns: number, thread: number, text: string, is_stall: boolean}} Turn
+ * @typedef {{event: number, text: string, caller: string, kind: string,
+ *   spans: {kind: string, begin: number, end: number}[]}} FileRow
  * @typedef {{name: string, file: string, text?: string}} Export
  */
 
@@ -18,7 +20,7 @@ const at = (id) => document.getElementById(id);
 /**
  * @type {{headline: string, because: string, paragraphs: string[], chain: number[],
  *   schedule: string, replay: string, debugger: string, story: string, storyHeading: string,
- *   runs: Run[], exports: Export[],
+ *   runs: Run[], exports: Export[], files: {title: string, rows: FileRow[]}[],
  *   storage: StoredValue[] | null, threads: {node: string, turns: Turn[]}[]}}
  */
 const data = JSON.parse(at("data").textContent);
@@ -196,6 +198,50 @@ function step(press) {
   select(targets[press.key]);
 }
 
+// ---- the files --------------------------------------------------------------------------------
+
+/**
+ * Draws one row per call, with its bytes. A torn sector would be invisible in a large file, so the
+ * offsets at which a range begins or ends are evenly spaced.
+ * @param {{title: string, rows: FileRow[]}} file
+ */
+function showFile(file) {
+  const spans = file.rows.flatMap((row) => row.spans);
+  const offsets = d3.sort(new Set(spans.flatMap(({ begin, end }) => [begin, end])));
+  /** @param {number} offset */
+  const percent = (offset) => 100 * offsets.indexOf(offset) / (offsets.length - 1);
+  const card = d3.select("#files").append("section").attr("class", "card");
+  card.append("h2").text(`The file ${file.title}`);
+  const grid = card.append("div").attr("class", spans.length ? "bytes" : "bytes names");
+  grid.append("div").attr("class", "hint").text(spans.length ? "offsets, not to scale" : "");
+  const axis = grid.append("div").attr("class", "axis");
+  const labelsMax = 12, stride = Math.ceil(offsets.length / labelsMax);
+  offsets.filter((_, index) => index % stride === 0).forEach((offset, index) => {
+    axis.append("span").text(offset).style("left", `${percent(offset)}%`)
+      .style("top", index % 2 ? "0" : "1.2em");
+  });
+  for (const row of file.rows) {
+    const label = grid.append("div").attr("class", `call ${row.kind}`);
+    label.append("div").text(`${row.event || ""} ${row.text}`);
+    if (row.kind === "finding") label.append("div").attr("class", "caller").text(row.caller);
+    const track = grid.append("div").attr("class", `track ${row.kind}`).attr("title", row.caller);
+    for (const offset of offsets) track.append("i").style("left", `${percent(offset)}%`);
+    for (const { kind, begin, end } of row.spans) {
+      track.append("span").attr("class", `span ${kind}`).style("left", `${percent(begin)}%`)
+        .style("width", `${percent(end) - percent(begin)}%`)
+        .attr("title", `${kind}: ${end - begin} bytes at offset ${begin}`);
+    }
+  }
+  const names = { old: "earlier content", stored: "in the file after the fault", lost: "lost",
+                  discarded: "discarded", read: "read" };
+  const legend = card.append("p").attr("class", "hint key");
+  for (const [kind, name] of Object.entries(names)) {
+    if (!spans.some((each) => each.kind === kind)) continue;
+    legend.append("span").attr("class", `span ${kind}`);
+    legend.append("span").text(name);
+  }
+}
+
 // ---- the page ---------------------------------------------------------------------------------
 
 /**
@@ -289,6 +335,7 @@ at("because").textContent = data.because;
 at("schedule").textContent = data.schedule;
 at("replay").textContent = data.replay;
 for (const text of data.paragraphs) setProse(d3.select("#findings").append("p").node(), text);
+data.files.forEach(showFile);
 if (data.story) {
   detailChoice.value = "chain";  // the disk operations of programs would hide their requests
   const card = d3.select("#threads").append("section").attr("class", "card");

@@ -4,6 +4,8 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/weaken.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/trials/power_loss.hpp>
 
 namespace partita {
 namespace {
@@ -22,19 +24,35 @@ bool misses_kill(const schedule& variant, const trial_report& report,
 }  // namespace
 
 power_loss_role power_loss_in(const schedule& failing, runner& trials) {
-    if (!has_crash(failing)) return power_loss_role::no_crash;
+    return power_loss_need_of(failing, trials).role;
+}
+
+power_loss_need power_loss_need_of(const schedule& failing, runner& trials) {
+    if (!has_crash(failing)) return {power_loss_role::no_crash};
     const trial_report original = trials.run_one({&failing, {}, wanted::sites});
     const std::vector<schedule> variants = with_kills_for_crashes(failing, original.sites);
-    if (!original.violation || variants.empty()) return power_loss_role::unknown;
+    if (!original.violation || variants.empty()) return {power_loss_role::unknown};
     power_loss_role role = power_loss_role::needed;
     for (const schedule& each : variants) {
         const trial_report report = trials.run_one({&each, {}, wanted::verdict});
         if (report.verdict == verdict::holds && !misses_kill(each, report, original)) continue;
         if (report.violation && same_failure(*report.violation, *original.violation))
-            return power_loss_role::kill_suffices;
+            return {power_loss_role::kill_suffices, each};
         role = power_loss_role::unknown;
     }
-    return role;
+    return {role};
+}
+
+std::vector<std::string> kill_lines(const schedule& input) {
+    std::vector<std::string> lines;
+    for (const step& each : input.steps) {
+        const auto* const fault = std::get_if<fault_step>(&each);
+        if (fault != nullptr && fault->name == "kill") lines.push_back(to_text(each));
+    }
+    for (const deviation& each : input.deviations) {
+        if (each.action == "kill") lines.push_back(to_text(each));
+    }
+    return lines;
 }
 
 }  // namespace partita

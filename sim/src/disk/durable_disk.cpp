@@ -189,6 +189,7 @@ void durable_disk::retire(change_number number, bool is_durable) {
 }
 
 void durable_disk::apply(const name_change& change) {
+    if (on_stored) on_stored(change.header.number, {});
     // ext4's `auto_da_alloc`: a file that replaces another is written back before the rename.
     if (rules_ == volume_rules::ext4 && change.replaces)
         write_back(change.inode, change.header.number);
@@ -243,10 +244,15 @@ void durable_disk::store(const content_change& change) {
     const bool is_punch = change.effect == content_change::kind::punch;
     const bool removes_data = is_punch || change.size < file.content.size();
     if (!is_punch) file.content.resize(change.size);
-    if (!removes_data) return;
+    if (!removes_data) {
+        if (on_stored) on_stored(change.header.number, {});
+        return;
+    }
     // Clearing a part of a sector writes all of it. In the last sector of the file, that includes
     // bytes that an earlier, lost write has appended.
     const byte_range sectors = widened(change.range, sector_bytes);
+    if (on_stored)
+        on_stored(change.header.number, {sectors.begin, is_punch ? sectors.end : UINT64_MAX});
     const std::uint64_t size = file.content.size();
     const std::uint64_t last_sector_end = widened({0, size}, sector_bytes).end;
     const std::uint64_t data_end = std::max(size, std::min(last_sector_end, change.size));
@@ -258,6 +264,7 @@ void durable_disk::store(const content_change& change) {
 void durable_disk::store_range(const content_change& write, byte_range range) {
     const std::uint64_t data_end = std::min(range.end, write.size);
     if (range.begin >= data_end) return;
+    if (on_stored) on_stored(write.header.number, range);
     inode_state& file = state_of(write.file);
     file.touch(write.header);
     file.content.assign({range.begin, data_end}, write.extents);

@@ -29,6 +29,10 @@ class durable_disk {
     /// is empty unless the change is a write.
     using keeper = std::function<kept_sectors(const change_header&, byte_range)>;
 
+    /// Called for each change that becomes durable, and for each part of a torn one. The range has
+    /// the bytes whose content on the disk it sets. May be empty.
+    std::function<void(change_number, byte_range)> on_stored{};
+
     /// Changing the rules makes all earlier changes durable.
     void follow(volume_rules);
     /// The range of the file that content_change::extents must hold for a write.

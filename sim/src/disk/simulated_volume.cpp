@@ -91,13 +91,18 @@ void simulated_volume::read(inode_number file, const content_reader& reader) con
 
 // ---- labels ------------------------------------------------------------------------------------
 
-/// A path relative to the home, with `:` for `/`. `%` escapes `:` and itself.
-std::string simulated_volume::label_text(const entry_name& entry, bool of_directory) const {
-    if (entry.directory == flat_directory) return entry.name;
+std::string simulated_volume::absolute_path(const entry_name& entry) const {
     std::string path = '/' + entry.name;
     for (auto it = inodes_.find(entry.directory); it != inodes_.end() && it->first != volume_root;
          it = inodes_.find(it->second.place.directory))
         path.insert(0, '/' + it->second.place.name);
+    return path;
+}
+
+/// A path relative to the home, with `:` for `/`. `%` escapes `:` and itself.
+std::string simulated_volume::label_text(const entry_name& entry, bool of_directory) const {
+    if (entry.directory == flat_directory) return entry.name;
+    std::string path = absolute_path(entry);
     if (path.starts_with(home_)) path.erase(0, home_.size());
     if (of_directory) path += '/';
     std::string text;
@@ -149,6 +154,7 @@ simulated_volume::passed_site simulated_volume::pass_site(disk_verb verb, std::u
                                    .awaited = clock_ == nullptr},
                      .label = label};
     if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, site.operation);
+    if (recorded_) record_site(site.operation);
     if (!site.operation.awaited) delay_ += site.operation.delay;
     age();
     return site;
@@ -162,6 +168,7 @@ durable_disk::keeper simulated_volume::keeper() const {
                                  .offset = range.begin,
                                  .bytes = range.end - range.begin,
                                  .unsynced = true};
+        if (recorded_ && watcher_ != nullptr) record_unsynced(change.number);
         if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, operation);
         return std::move(operation.kept);
     };
@@ -185,6 +192,10 @@ change_header simulated_volume::next_change(const passed_site& site, std::int64_
 }
 
 disk_result<inode_number> simulated_volume::submit(const volume_request::any& request) {
+    return recorded_ && watcher_ != nullptr ? record(request) : perform_any(request);
+}
+
+simulated_volume::outcome simulated_volume::perform_any(const volume_request::any& request) {
     return std::visit([&](const auto& it) { return this->perform(it); }, request);
 }
 
@@ -206,7 +217,7 @@ void simulated_volume::change_name(name_change change) {
             return;
         }
         directory.entries.insert_or_assign(entry.name, inode);
-        if (is_directory(inode)) inodes_.at(inode).place = entry;
+        inodes_.at(inode).place = entry;
     };
     set_entry(change.from, change.exchanged);
     set_entry(change.to, change.inode);

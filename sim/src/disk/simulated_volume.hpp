@@ -4,11 +4,14 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include <partita/runtime/disk_log.hpp>
 
 #include "durable_disk.hpp"
 
@@ -19,7 +22,7 @@ inline constexpr inode_number flat_directory = volume_root + 1;
 
 /// The files of a simulated node as its programs and actors see them. Each change passes a site,
 /// becomes visible, and is then left to the durable_disk.
-class simulated_volume final : public volume_port {
+class simulated_volume final : public volume_port, public recorded_volume {
    public:
     /// The watcher must outlive this.
     simulated_volume(node_id, const disk_watcher&);
@@ -29,6 +32,9 @@ class simulated_volume final : public volume_port {
     [[nodiscard]] volume_listing list() const override;
     void read(inode_number file, const content_reader&) const override;
     disk_result<inode_number> submit(const volume_request::any&) override;
+
+    void attach(disk_recording&) override;
+    [[nodiscard]] disk_recording* recording() const override;
 
     /// An inode that does not exist is empty.
     [[nodiscard]] const inode_state& state_of(inode_number) const;
@@ -42,13 +48,16 @@ class simulated_volume final : public volume_port {
     /// Simulates a power loss: discards unsynced changes, except those that the watcher keeps.
     void lose_unsynced();
     /// Stops notifying the watcher.
-    void abandon() { watcher_ = nullptr; }
+    void abandon() {
+        watcher_ = nullptr;
+        durable_.on_stored = nullptr;
+    }
 
    private:
     using outcome = disk_result<inode_number>;
     struct visible_inode {
         inode_state state;
-        entry_name place{};       ///< of a directory: its entry
+        entry_name place{};       ///< its entry; of a file with several, the latest
         std::uint32_t label = 0;  ///< of its sites
     };
     struct site_label {
@@ -71,6 +80,9 @@ class simulated_volume final : public volume_port {
         [[nodiscard]] outcome result() const;
     };
 
+    struct recording_state;
+
+    outcome perform_any(const volume_request::any&);
     outcome perform(const volume_request::create&);
     outcome perform(const volume_request::link&);
     outcome perform(const volume_request::remove&);
@@ -108,9 +120,20 @@ class simulated_volume final : public volume_port {
     outcome begin(const begun_sync&, bool is_deferred);
     void complete(const begun_sync&);
 
+    [[nodiscard]] std::string absolute_path(const entry_name&) const;
     [[nodiscard]] std::string label_text(const entry_name&, bool of_directory) const;
     [[nodiscard]] std::uint32_t label_index(std::string_view text);
     [[nodiscard]] std::uint32_t label_of_file(inode_number, std::string_view preferred);
+
+    // In volume_recording.cpp. They require an attached recording.
+    outcome record(const volume_request::any&);
+    void record_site(const disk_operation&);
+    void record_unsynced(change_number) const;
+    /// Describes a request before it is performed. Returns nullopt unless it is a site.
+    [[nodiscard]] std::optional<disk_call> call_of(const volume_request::any&);
+    [[nodiscard]] std::uint64_t durable_bytes_in(inode_number file, byte_range);
+    [[nodiscard]] std::string path_of(const entry_name&) const;
+    [[nodiscard]] std::string path_of(inode_number) const;
 
     node_id node_;
     const disk_watcher* watcher_;
@@ -127,6 +150,7 @@ class simulated_volume final : public volume_port {
     std::deque<site_label> labels_;  // operations refer to the texts while labels are added
     std::map<std::string, std::uint32_t, std::less<>> label_indices_;
     mutable std::optional<directory_entries> labelled_;  // a cache
+    std::shared_ptr<recording_state> recorded_;          // null unless a recording is attached
 };
 
 }  // namespace partita

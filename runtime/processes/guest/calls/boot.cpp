@@ -16,9 +16,11 @@
 #include "../proc/generated.hpp"
 #include "../proc/waits.hpp"
 #include "../sites/debugger.hpp"
+#include "../sites/position.hpp"
 #include "../sites/visits.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
+#include "../tree/file_uses.hpp"
 #include "dispatch.hpp"
 #include "program_context.hpp"
 #include "snapshots.hpp"
@@ -205,6 +207,7 @@ extern "C" [[noreturn]] void start_kernel(const long* first_stack) {
     start_network();
     start_sites();
     start_debugger();
+    tree::set_position_sender(send_position);
     receive_configuration();
     start_trapping();
 }

@@ -25,6 +25,7 @@
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
 #include "../tasks/signals.hpp"
+#include "../tree/file_uses.hpp"
 #include "dispatch.hpp"
 #include "program_context.hpp"
 
@@ -56,6 +57,7 @@ void finish_call(thread& self, long number, long outcome) {
         call.path.clear();
         call.digest = 0;
     }
+    tree::end_uses_of_call();
     // Not `call = {}`, which would free the memory of the list after every call.
     call.is_active = call.is_retry = call.is_date = call.is_ended_by_stop = false;
     call.deadline = never;

@@ -1,5 +1,7 @@
 #include "disk.hpp"
 
+#include <protocol/file_use_records.hpp>
+
 #include "../base/heap.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/scheduler.hpp"
@@ -189,6 +191,7 @@ void write_out(const inode& node, long offset, long bytes, write_out_steps steps
 
 long sync_disk() {
     const long error = write_back_all();
+    report_request();
     TRY(ask(protocol::sync_disk{}));
     return error;
 }
@@ -202,6 +205,8 @@ void receive_disk_record(const protocol::record& record) {
         receive_content(record.as<protocol::file_content>(), record.data);
     } else if (record.is<protocol::disk_time>()) {
         wait_for_disk(record.as<protocol::disk_time>());
+    } else if (record.is<protocol::report_file_uses>()) {
+        start_reporting_uses();
     } else if (record.is<protocol::restore_inode>()) {
         restore(record.as<protocol::restore_inode>(), record.data);
     } else if (record.is<protocol::restore_extended>()) {

@@ -4,6 +4,7 @@
 
 #include "../host/link.hpp"
 #include "../tasks/waiting.hpp"
+#include "file_uses.hpp"
 #include "inode.hpp"
 
 namespace partita::guest::tree {
@@ -48,6 +49,7 @@ class file_system {
     [[nodiscard]] long store(const Body& change, std::string_view data = {}) const {
         if (!is_durable()) return 0;
         count_disk_change();
+        report_request();
         return ask(change, data);
     }
     /// The same for a change that results in a new inode. Returns its number.
@@ -55,6 +57,7 @@ class file_system {
     long store_new(const Body& change, std::string_view data) {
         if (!is_durable()) return ++last_number_;
         count_disk_change();
+        report_request();
         return ask(change, data);
     }
 

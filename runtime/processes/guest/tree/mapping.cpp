@@ -2,6 +2,7 @@
 
 #include "content.hpp"
 #include "disk.hpp"
+#include "file_uses.hpp"
 #include "open_file.hpp"
 #include "stores.hpp"
 
@@ -56,6 +57,7 @@ result<std::shared_ptr<file_mapping>> map_content(open_file& file, bool is_share
     // A mapping of the machine's file would not show later changes.
     if (is_shared && node.writers > 0) TRY(adopt(node));
     TRY(open_content(node));
+    report_mapping(*file.entry);
     auto mapping = std::make_shared<content_mapping>(node, is_shared,
                                                      is_shared && file.is_writable() && !is_sealed);
     if (writes) mapping->allow_stores();

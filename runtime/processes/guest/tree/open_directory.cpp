@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "../host/machine.hpp"
+#include "file_uses.hpp"
 #include "mounts.hpp"
 #include "open_file.hpp"
 
@@ -50,6 +51,7 @@ std::string encode_entry(const listed_entry& entry, long next_offset, bool is_ol
 
 long open_directory::load() {
     std::vector<listed_entry> children = TRY(list_children(node()));
+    report_listing(*entry);
     if (node().system.accepts_changes()) sort_by_hash(children, listing_seed_of(node()));
     entries_.reserve(children.size() + first_child_offset);
     const inode& parent = entry->parent ? *entry->parent->node : node();

@@ -5,6 +5,7 @@
 
 #include "content.hpp"
 #include "disk.hpp"
+#include "file_uses.hpp"
 #include "inotify.hpp"
 #include "locks.hpp"
 #include "walk.hpp"
@@ -26,7 +27,9 @@ class open_regular_file final : public open_file {
 
     long read_at(io_buffer& buffer, long offset) override {
         if (offset < node().size) TRY(check_alignment(buffer, offset));
+        const auto wanted = as<long>(buffer.remaining());
         const long count = TRY(read_content(node(), buffer, offset));
+        report_read(*entry, offset, wanted, count);
         if (count > 0) mark_read();
         return count;
     }

@@ -6,6 +6,7 @@
 
 #include "../files/descriptor_table.hpp"
 #include "../host/machine.hpp"
+#include "file_uses.hpp"
 #include "mounts.hpp"
 #include "open_file.hpp"
 
@@ -91,9 +92,13 @@ result<location> locate(int directory, std::string_view path, last_link rule) {
     const entry_pointer& root = own_context().root;
     const bool is_absolute = path.starts_with('/');
     const entry_pointer start = is_absolute ? root : TRY(start_of(directory));
-    if (machine().traces_calls)
-        trace_path(is_absolute ? std::string(path) : join_path(path_of(*start), path));
-    return path_walk(root, true).run(start, path, rule);
+    const auto whole_path = [&] {
+        return is_absolute ? std::string(path) : join_path(path_of(*start), path);
+    };
+    if (machine().traces_calls) trace_path(whole_path());
+    result<location> place = path_walk(root, true).run(start, path, rule);
+    if (reports_uses()) report_look_up(whole_path(), path, place.ok() && place->entry);
+    return place;
 }
 
 result<entry_pointer> resolve(int directory, std::string_view path, int flags) {

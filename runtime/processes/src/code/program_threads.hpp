@@ -28,6 +28,8 @@ class program_threads {
     void apply(context&, const protocol::record&, std::int64_t uptime, const record_sink&);
     /// The answers to `list_waits` so far.
     [[nodiscard]] std::vector<thread_wait> take_waits() { return std::exchange(waits_, {}); }
+    /// The stack of the position that the guest kernel has sent last.
+    [[nodiscard]] std::vector<stack_frame> take_stack();
     /// Null unless a process has crashed.
     [[nodiscard]] const crash_backtrace* last_crash() const { return crash_ ? &*crash_ : nullptr; }
 
@@ -46,7 +48,6 @@ class program_threads {
     [[nodiscard]] const place_details& details_of(const protocol::point_visit&);
     void visit(const protocol::point_visit&, const record_sink&);
     [[noreturn]] void end_at_loop(context&, const protocol::loop_found&);
-    [[nodiscard]] std::vector<stack_frame> take_stack();
 
     const program& program_;
     const machine_files& machine_;

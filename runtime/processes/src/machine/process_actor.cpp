@@ -16,8 +16,10 @@
 #include <partita/runtime/ports.hpp>
 #include <partita/text/assert.hpp>
 
+#include "../../protocol/file_use_records.hpp"
 #include "../../protocol/watch_records.hpp"
 #include "code/program_threads.hpp"
+#include "disk/machine_log.hpp"
 #include "disk/program_disk.hpp"
 #include "inspection.hpp"
 #include "launch.hpp"
@@ -85,6 +87,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         network_.emplace(program_.hosts, mix_bits(seed_.random), is_killed);
         disk_.emplace(*volume, node_->real_clock(), program_,
                       std::string(protocol::working_directory), is_killed);
+        if (const auto* const recorded = dynamic_cast<const recorded_volume*>(volume);
+            recorded != nullptr && recorded->recording() != nullptr)
+            log_.emplace(*recorded->recording(), self.node(), *volume, files_.working_directory());
         threads_.emplace(program_, files_, self.node(), node_->thread_sites());
         if (!program_.search_path)
             program_.search_path = detail::directories_for({program_.command}, files_);
@@ -252,6 +257,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     void request_job(job_id job, const std::vector<std::string>& command,
                      const job_options& options) {
         jobs_[job];
+        if (log_) log_->start_job(job, program_, command, job == program_job_);
         if (options.is_workload) workload_jobs_.insert(job);
         if (options.seed)
             protocol::append_record(
@@ -264,6 +270,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     }
 
     void request_input(job_id job, std::string_view bytes) {
+        if (log_) log_->add_job_input(job, bytes);
         for (std::size_t done = 0; done < bytes.size(); done += protocol::data_bytes_max) {
             protocol::append_record(requests_, protocol::job_input{job},
                                     bytes.substr(done, protocol::data_bytes_max));
@@ -299,6 +306,7 @@ class process_actor::session final : public machine_port, public inspected_machi
                                 {.is_first = is_first, .is_debugged = inspector_ != nullptr}) +
                             first_stops_;
         if (watched_) protocol::append_record(setup, protocol::start_watching{});
+        if (log_) log_->add_request(setup);
         if (is_first) {
             threads_->take_records(setup);  // this trial's sites may lie inside the start
             protocol::append_record(setup, start_seed_);
@@ -406,12 +414,15 @@ class process_actor::session final : public machine_port, public inspected_machi
     }
 
     void apply_to_disk(context& self, const protocol::record& request) {
+        // This is no request, so it must not release the packets that one would.
+        if (request.is<protocol::file_use>()) return log_->add_use(request, threads_->take_stack());
         network_->send_held(self);
         // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
         const auto cut = disk_->apply(request, program_job_, [this](std::string_view records) {
             send_requests();
             process_->send_encoded(records);
         });
+        if (log_) log_->end_request();
         if (cut) self.note(*cut);
     }
 
@@ -419,6 +430,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (next.is<protocol::job_output>()) {
             const auto [job, stream] = next.as<protocol::job_output>();
             if (is_kill_pending_ && job == program_job_) return;
+            if (log_) log_->add_job_output(job, detail::stream_numbered(stream), next.data);
             printing_ = &jobs_.at(job);
             printing_->add(detail::stream_numbered(stream), next.data, node_->real_clock().now(),
                            line_sink_of(self, job));
@@ -438,6 +450,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         } else if (next.is<protocol::memory_exceeded>()) {
             self.note(memory_excess{std::string(next.data)});
         } else if (next.is<protocol::input_used>()) {
+            if (log_) log_->add_input(next.data);
             if (files_.is_of_computer(std::string(next.data))) report_input(next.data);
             if (next.as<protocol::input_used>().is_read != 0)
                 warnings_->add_read_file(next.data,
@@ -502,6 +515,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (end.status == 0) detail::note_child_finding(self, job.mapped(), files_);
         detail::add_statements(end.failure, files_);
         workload_jobs_.erase(record.job);
+        if (log_)
+            log_->end_job(record.job, end.status,
+                          record.job == program_job_ && ending_ != ending::none);
         if (record.job == inspecting_job) return command_.on_end(end);
         if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
         program_job_ = 0;
@@ -533,6 +549,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     std::optional<detail::program_network> network_;
     std::optional<detail::program_disk> disk_;
     std::optional<detail::program_threads> threads_;
+    std::optional<detail::machine_log> log_;  // only in a trial that is being explained
     protocol::set_seed start_seed_;
     protocol::set_seed seed_;
 
