@@ -63,7 +63,7 @@ std::string action_text(const disk_call& call) {
         case sync: return "syncs " + (path.empty() ? "the whole disk" : path);
         case read: return read_text(call, path);
         case map: return "maps " + path + ", which has " + counted(call.old_size, "byte");
-        case look_up: return "looks up " + path + (call.done_bytes != 0 ? "" : ", which is missing");
+        case look_up: return (call.done_bytes != 0 ? "looks up " : "does not find ") + path;
         case list: return "lists " + path;
     }
     // clang-format on

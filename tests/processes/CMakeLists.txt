@@ -10,7 +10,11 @@ add_custom_command(
     OUTPUT edited_store DEPENDS programs/edited_store.cpp VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -static-libstdc++ -static-libgcc
             ${CMAKE_CURRENT_SOURCE_DIR}/programs/edited_store.cpp -o edited_store)
-add_custom_target(partita_process_programs ALL DEPENDS edited_store random_calls)
+add_custom_command(
+    OUTPUT small_stores DEPENDS programs/small_stores.cpp VERBATIM
+    COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -g -static-libstdc++ -static-libgcc
+            ${CMAKE_CURRENT_SOURCE_DIR}/programs/small_stores.cpp -o small_stores)
+add_custom_target(partita_process_programs ALL DEPENDS edited_store random_calls small_stores)
 
 # Adds a test for each class of check_NAME.py that has test cases. CTest reports the whole
 # class as skipped if one case is, so a case that may be skipped has a class of its own.
@@ -34,6 +38,7 @@ partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
 partita_add_process_tests(replies)
 partita_add_process_tests(operations)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
+partita_add_process_tests(bytes ${CMAKE_CURRENT_BINARY_DIR}/small_stores)
 partita_add_process_tests(system_files)
 # One application of actors, with its bug (0) and with the fix (1).
 foreach(is_fixed 0 1)

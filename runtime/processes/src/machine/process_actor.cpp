@@ -18,11 +18,13 @@
 
 #include "../../protocol/file_use_records.hpp"
 #include "../../protocol/watch_records.hpp"
+#include "boot_seeds.hpp"
 #include "code/program_threads.hpp"
 #include "disk/machine_log.hpp"
 #include "disk/program_disk.hpp"
 #include "inspection.hpp"
 #include "launch.hpp"
+#include "machine_notes.hpp"
 #include "machine_warnings.hpp"
 #include "network/program_network.hpp"
 #include "output/child_notes.hpp"
@@ -63,28 +65,18 @@ class process_actor::session final : public machine_port, public inspected_machi
     }
 
     void boot(context& self) {
-        using namespace std::chrono_literals;
         context_.emplace(self);
         node_ = &detail::context_access::node_of(self);
         node_->set_machine(this);
         volume_port* const volume = self.storage().volume();
         if (volume == nullptr)
             detail::cannot_simulate("no disk: programs run only in the simulator");
-        const std::uint64_t identity =
-            mix_bits(name_hash(self.node().name()) + node_->incarnation());
-        // Many runtimes seed their generator early in the start, so each node has several.
-        constexpr std::uint64_t starts_per_node = 3;
-        const std::uint64_t variant = mix_bits(identity ^ self.random().below(starts_per_node));
-        start_seed_ = {variant, variant};
-        seed_ = {mix_bits(identity ^ self.random().next()), self.random().next()};
-        if (program_.has_fresh_start) start_seed_ = {mix_bits(~seed_.random), seed_.listing};
-        // Machines have been up for different times when a trial begins, and boot in seconds.
         const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
-        clock_.emplace(node_->real_clock(), node_->incarnation() > 1
-                                                ? 5s + 1ms * static_cast<int>(seed_.random % 5000)
-                                                : 1000s + 100s * (host - program_.hosts.begin()));
+        seeds_ = detail::draw_boot_seeds(self, node_->incarnation(), host - program_.hosts.begin(),
+                                         program_.has_fresh_start);
+        clock_.emplace(node_->real_clock(), seeds_.uptime);
         const auto is_killed = [this] { return is_kill_pending_; };
-        network_.emplace(program_.hosts, mix_bits(seed_.random), is_killed);
+        network_.emplace(program_.hosts, mix_bits(seeds_.later.random), is_killed);
         disk_.emplace(*volume, node_->real_clock(), program_,
                       std::string(protocol::working_directory), is_killed);
         if (const auto* const recorded = dynamic_cast<const recorded_volume*>(volume);
@@ -261,8 +253,8 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (options.is_workload) workload_jobs_.insert(job);
         if (options.seed)
             protocol::append_record(
-                requests_,
-                protocol::set_seed{mix_bits(seed_.random + *options.seed), seed_.listing});
+                requests_, protocol::set_seed{mix_bits(seeds_.later.random + *options.seed),
+                                              seeds_.later.listing});
         requests_ += detail::job_record(program_, files_, command, job, job == program_job_);
         if (!options.input) return;
         request_input(job, *options.input);
@@ -309,7 +301,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         if (log_) log_->add_request(setup);
         if (is_first) {
             threads_->take_records(setup);  // this trial's sites may lie inside the start
-            protocol::append_record(setup, start_seed_);
+            protocol::append_record(setup, seeds_.start);
             protocol::append_record(setup += std::exchange(requests_, {}), run_record(self));
             process_->send_encoded(setup);
             for (auto next = receive_record(); !next.is<protocol::start_ended>();
@@ -319,7 +311,7 @@ class process_actor::session final : public machine_port, public inspected_machi
             process_->send_encoded(setup);
             disk_->restore([this](std::string_view records) { process_->send_encoded(records); });
         }
-        process_->send(seed_);
+        process_->send(seeds_.later);
     }
 
     [[nodiscard]] protocol::record receive_record() {
@@ -436,29 +428,15 @@ class process_actor::session final : public machine_port, public inspected_machi
                            line_sink_of(self, job));
         } else if (next.is<protocol::job_ended>()) {
             finish_job(self, next.as<protocol::job_ended>());
-        } else if (next.is<protocol::call_ended>()) {
-            const auto call = next.as<protocol::call_ended>();
-            self.note(system_call{.thread = call.thread,
-                                  .name = detail::system_call_name(call.number),
-                                  .path = std::string(next.data),
-                                  .result = call.result,
-                                  .digest = call.digest,
-                                  .thread_number = static_cast<std::uint32_t>(call.thread_number)});
         } else if (next.is<protocol::program_message>()) {
             if (!is_kill_pending_ || next.as<protocol::program_message>().job != program_job_)
                 reports_.add(self, next, node_->resources());
-        } else if (next.is<protocol::memory_exceeded>()) {
-            self.note(memory_excess{std::string(next.data)});
         } else if (next.is<protocol::input_used>()) {
             if (log_) log_->add_input(next.data);
             if (files_.is_of_computer(std::string(next.data))) report_input(next.data);
             if (next.as<protocol::input_used>().is_read != 0)
                 warnings_->add_read_file(next.data,
                                          std::chrono::floor<std::chrono::seconds>(date(self)));
-        } else if (next.is<protocol::row_used>()) {
-            self.note(row_use{std::string(next.data)});
-        } else if (next.is<protocol::gap>()) {
-            note_gap(self, next);
         } else if (next.is<protocol::process_crashed>()) {
             if (is_kill_pending_) return;
             detail::note_child_crash(self, next, printing_, threads_->last_crash(),
@@ -469,24 +447,7 @@ class process_actor::session final : public machine_port, public inspected_machi
             jobs_.at(job).add_sanitized_exit({std::string(next.data), id});
             detail::note_child_finding(self, jobs_.at(job), files_);
         } else {
-            detail::cannot_simulate(
-                next.is<protocol::limit_reached>()
-                    ? std::string(next.data)
-                    : "defect of Partita: the guest kernel sent an unknown record");
-        }
-    }
-
-    void note_gap(context& self, const protocol::record& next) {
-        std::string_view data = next.data;
-        program_gap gap;
-        for (std::string* const text : {&gap.program, &gap.call, &gap.text})
-            *text = detail::take_text(data);
-        const auto record = next.as<protocol::gap>();
-        if (record.is_withheld != 0) warnings_->add_withheld_call(gap.program, gap.call);
-        if (record.is_harmless == 0) {
-            self.note(gap);
-        } else if (program_.notes_limits) {
-            self.note(program_limit{gap.call + ": " + gap.text});
+            detail::note_machine_record(self, next, program_, *warnings_);
         }
     }
 
@@ -550,8 +511,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     std::optional<detail::program_disk> disk_;
     std::optional<detail::program_threads> threads_;
     std::optional<detail::machine_log> log_;  // only in a trial that is being explained
-    protocol::set_seed start_seed_;
-    protocol::set_seed seed_;
+    detail::boot_seeds seeds_;
 
     std::optional<detail::conversation> process_;  // from the first job on
     std::string requests_;                         // records that the guest kernel has not got
