@@ -130,7 +130,11 @@ void add_unchanged_files(const disk_recording& recording, const std::set<std::st
         const std::filesystem::file_status status = std::filesystem::symlink_status(source);
         if (is_directory(status)) std::filesystem::create_directory(target);
         if (is_symlink(status)) std::filesystem::copy_symlink(source, target);
-        if (is_regular_file(status)) std::filesystem::copy_file(source, target);
+        if (!is_regular_file(status)) continue;
+        std::filesystem::copy_file(source, target);
+        // As in a trial.
+        std::filesystem::permissions(target, std::filesystem::perms::owner_write,
+                                     std::filesystem::perm_options::add);
     }
 }
 

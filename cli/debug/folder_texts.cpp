@@ -19,12 +19,12 @@ namespace {
 // ---- scripts -----------------------------------------------------------------------------------
 // A text of the user appears only as a quoted word, and never in a comment.
 
-constexpr std::string_view script_start = R"(here=$(cd "$(dirname "$0")" && pwd -P) || exit 125
+constexpr std::string_view script_start = R"sh(here=$(cd "$(dirname "$0")" && pwd -P) || exit 125
 scratch=$(mktemp -d) && scratch=$(cd "$scratch" && pwd -P) || exit 125
 trap 'chmod -R u+rwx "$scratch"; rm -rf "$scratch"' EXIT
 trap 'exit 125' HUP INT TERM
 work=$scratch/work
-)";
+)sh";
 
 /// The simulated working directory becomes the real one.
 std::string script_word(const std::string& word) {
@@ -149,8 +149,9 @@ std::string calls_text(const folder_facts& facts) {
 std::string code_block(const std::string& text) {
     std::string block;
     std::istringstream lines(text);
-    for (std::string line; std::getline(lines, line);) block += "    " + legible(line) + "\n";
-    return block + "\n";
+    for (std::string line; std::getline(lines, line);)
+        block += (line.empty() ? "" : "    " + legible(line)) + "\n";
+    return block.ends_with("\n\n") ? block : block + "\n";
 }
 
 std::string prose(const std::string& text) { return wrapped(text, 0) + "\n"; }
@@ -232,8 +233,8 @@ std::string readme_text(const folder_facts& facts) {
         "# A failure after " + fault + "\n\n" +
         prose("Partita, a simulator, has run the unchanged program and injected the fault." +
               model +
-              " This folder needs only Linux and the program. The scripts have not been run when "
-              "it was written.") +
+              " This folder needs only Linux and the program. Partita has not run the scripts "
+              "on Linux.") +
         code_block(wrapped(facts.because, 0));
     std::string findings;
     for (const std::string& each : disk_paragraphs(facts.story, facts.hosts))

@@ -109,6 +109,10 @@ std::string ranges_text(const std::vector<file_range>& ranges) {
            (count == ranges.size() ? "" : " and " + counted(ranges.size() - count, "other range"));
 }
 
+flattened<disk_call_report> members_of(const disk_call& call, const disk_log& log) {
+    return {disk_call_report{call, log}};
+}
+
 disk_events::disk_events(const trace& events, const std::optional<disk_log>& log)
     : trace_(events), log_(log) {
     if (!log) return;
@@ -139,7 +143,7 @@ std::string disk_events::details_of(const traced_event& event) const {
 flattened<disk_call_report> disk_events::report_of(const traced_event& event) const {
     const disk_call* const call = call_of(event);
     if (call == nullptr) return {};
-    return {disk_call_report{*call, *log_}};
+    return members_of(*call, *log_);
 }
 
 table_options disk_events::with_details(table_options options) const {

@@ -45,6 +45,8 @@ struct disk_call_report {
 PARTITA_PARTIAL_MESSAGE(disk_call_report, path, new_path, offset, length, durable_bytes,
                         system_call, program, function, stack)
 
+[[nodiscard]] flattened<disk_call_report> members_of(const disk_call&, const disk_log&);
+
 /// Finds the calls of the disk events of a trace.
 class disk_events {
    public:

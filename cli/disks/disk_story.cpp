@@ -93,7 +93,7 @@ class story_writer {
         const std::size_t principal = principal_call(story_, damage);
         const disk_call& change = log_.calls[principal];
         std::string text = "At " + event_text(change.event) + ", " + sentence(change) + " " +
-                           effect(incident, damage, principal);
+                           later_name(incident, principal) + effect(incident, damage, principal);
         if (!damage.reader) return text + " No later call reads that.";
         const disk_call& reader = log_.calls[*damage.reader];
         return text + " After " + event_text(reader.event) + ", " + sentence(reader);
@@ -141,7 +141,7 @@ class story_writer {
         const missing_sync& first = all.front();
         const disk_call& change = log_.calls[first.after];
         if (first.survivor)
-            text += " Without it, the change of " + event_text(log_.calls[*first.survivor].event) +
+            text += " As it is, the change of " + event_text(log_.calls[*first.survivor].event) +
                     " reaches the disk before that of " + event_text(change.event) + ".";
         if (first.own_sync)
             text += " The program's own sync comes only at " +
@@ -155,6 +155,19 @@ class story_writer {
     [[nodiscard]] std::string sentence(const disk_call& call) const {
         return subject_text(call, hosts_) + " " + action_text(call) + " (" +
                caller_text(log_, call, story_frames_max) + ").";
+    }
+
+    /// Programs often write a file under a temporary name. Empty, or a sentence and a blank.
+    [[nodiscard]] std::string later_name(const disk_incident& incident, std::size_t index) const {
+        const disk_call& change = log_.calls[index];
+        for (auto it = incident.sites.rbegin(); !change.changes_name() && *it > index; ++it) {
+            const disk_call& call = log_.calls[*it];
+            if (const std::string* const name = name_given_by(call);
+                name != nullptr && call.file == change.file)
+                return "The file gets the name " + legible(*name) + " at " +
+                       event_text(call.event) + ". ";
+        }
+        return "";
     }
 
     [[nodiscard]] std::string cause_text(const disk_incident& incident) const {
@@ -232,7 +245,7 @@ struct story_call_report {
     const disk_log& log;
     std::uint64_t event = log.calls[index].event;
     std::string text = action_text(log.calls[index]);
-    flattened<disk_call_report> call{disk_call_report{log.calls[index], log}};
+    flattened<disk_call_report> call = members_of(log.calls[index], log);
 };
 PARTITA_PARTIAL_MESSAGE(story_call_report, event, text, call)
 
@@ -246,7 +259,8 @@ struct damage_report {
     std::string node = host_name(hosts, incident.node);
     std::string_view fault = incident.kind == incident_kind::kill ? "kill" : "power loss";
     std::uint64_t fault_event = incident.event;
-    story_call_report change{principal_call(story, story[index]), *story.log};
+    std::optional<story_call_report> change = report_on<story_call_report>(
+        std::optional(principal_call(story, story[index])), *story.log);
     std::vector<file_range> ranges = story[index].ranges;
     std::optional<story_call_report> reader =
         report_on<story_call_report>(story[index].reader, *story.log);
@@ -325,8 +339,8 @@ std::vector<std::size_t> telling_calls(const disk_story& story) {
     const std::span<const missing_sync> syncs = story.missing_syncs;
     for (const missing_sync& each : syncs.first(std::min(syncs.size(), findings_max))) {
         calls.insert(each.after);
-        if (each.survivor) calls.insert(*each.survivor);
     }
+    if (!syncs.empty() && syncs.front().survivor) calls.insert(*syncs.front().survivor);
     return {calls.begin(), calls.end()};
 }
 

@@ -25,6 +25,11 @@ class reader_finder {
    public:
     reader_finder(const disk_log& log, const disk_incident& incident, std::uint64_t last_event)
         : log_(log) {
+        for (const std::size_t index : incident.sites) {
+            const disk_call& call = log.calls[index];
+            if (const std::string* const name = name_given_by(call))
+                new_names_[call.file].push_back(name);
+        }
         // A killed program does nothing more, but its calls can have the event of the kill.
         for (std::size_t index = incident.sites.back() + 1; index < log.calls.size(); ++index) {
             const disk_call& call = log.calls[index];
@@ -95,14 +100,20 @@ class reader_finder {
                 if (!log_.calls[index].is_site()) return index;
             }
         }
-        const auto it = look_ups_.find(change.path);
-        return it == look_ups_.end() ? std::nullopt : std::optional(it->second);
+        std::vector<const std::string*> names{&change.path};
+        if (const auto it = new_names_.find(change.file); it != new_names_.end())
+            names.insert(names.end(), it->second.begin(), it->second.end());
+        for (auto name = names.rbegin(); name != names.rend(); ++name) {
+            if (const auto it = look_ups_.find(**name); it != look_ups_.end()) return it->second;
+        }
+        return std::nullopt;
     }
 
     const disk_log& log_;
     std::map<std::string, std::size_t> look_ups_;  // the first of each path
     std::map<inode_number, std::size_t> listings_;
     std::map<inode_number, std::vector<std::size_t>> uses_;
+    std::map<inode_number, std::vector<const std::string*>> new_names_;  // before the incident
 };
 
 /// A byte of a write is missing unless that write or a later change has set its place on the disk.
@@ -272,6 +283,12 @@ std::size_t after_last_sync(const disk_log& log, const disk_incident& incident) 
         if (call.action == file_action::sync && call.fault == call_fault::none) break;
     }
     return position;
+}
+
+const std::string* name_given_by(const disk_call& call) {
+    if (call.fault != call_fault::none) return nullptr;
+    if (call.action == file_action::link) return &call.path;
+    return call.action == file_action::rename ? &call.new_path : nullptr;
 }
 
 bool follows(const logged_job& job, const disk_incident& incident) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include <partita/runtime/disk_log.hpp>
@@ -49,6 +50,9 @@ struct disk_incident {
 
 /// The position in `sites` after the last sync that has passed its site without a fault, or 0.
 [[nodiscard]] std::size_t after_last_sync(const disk_log&, const disk_incident&);
+
+/// The further name that a link or a rename gives to its file; otherwise null.
+[[nodiscard]] const std::string* name_given_by(const disk_call&);
 
 /// Whether the job starts on the node of the incident, and after it.
 [[nodiscard]] bool follows(const logged_job&, const disk_incident&);

@@ -72,6 +72,8 @@ std::string difference_sentence(const timeline& original, const neighbour_run& n
     // The timers and handshakes of a simulated machine mean nothing to the reader.
     if (original.hides_details && (left == 0 ? neighbour.run[right] : original[left]).minor)
         return "";
+    // Nor does the event that only repeats a kept change.
+    if (original.hides_details && left > 1 && original[left - 1].reason == "keep") return "";
     const auto quote = [](const timeline_event& event) {
         return in_prose(event, quote_bytes_max) + " at " + format_ms(event.at.time_since_epoch());
     };

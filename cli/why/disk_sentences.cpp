@@ -26,7 +26,8 @@ void describe_disk_events(timeline& run, const trace& log, const disk_story& sto
         const std::string label = legible(call->label);
         const bool is_kept = call->event != operation.id.value;
         if (!is_fault) {
-            event.content = events.details_of(each);
+            if (const std::string details = events.details_of(each); !details.empty())
+                event.text += " (" + details + ")";
             if (!is_kept)
                 event.clause = node + " " + action_text(*call) + function_text(*story.log, *call) +
                                " (" + label + ")";

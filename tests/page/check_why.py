@@ -154,6 +154,18 @@ def check_service(pages: Pages) -> None:
     assert pages.page.stat().st_size < 1_500_000
 
 
+def check_file(pages: Pages) -> None:
+    (pages.schedule.parent / "store.py").write_text(
+        "import os, time\nfile = os.open('<b>f', os.O_CREAT | os.O_RDWR)\n"
+        "assert len(set(os.read(file, 8192))) < 2\n"
+        "for it in b'ab': os.pwrite(file, bytes([it]) * 8192, 0), os.fsync(file)\ntime.sleep(1e6)")
+    (pages.schedule.parent / "a.cluster").write_text("app processes\nnode db: python3 store.py")
+    pages.open("app processes cluster=a.cluster\nsleep 1\nkill db at write <b>f #2 pages 1 for 1ms")
+    assert pages.browser.text("#files h2") == "The file <b>f on db"
+    assert [pages.count(f"#files .track.finding .{it}") for it in ("stored", "lost", "read")] == [
+        1, 1, 1]
+
+
 def check_controls(pages: Pages) -> None:
     pages.open(LOST_COMMIT)
     text = pages.browser.text
@@ -249,7 +261,7 @@ def main(program: str, folder: str | None = None) -> int:
                 take_pictures(pages, pathlib.Path(folder))
                 time_large_pages(pages)
             for check in (check_controls, check_applications, check_faults, check_details,
-                          check_service, check_text_stays_text):
+                          check_service, check_file, check_text_stays_text):
                 check(pages)
             check_log(pages.browser)
         finally:

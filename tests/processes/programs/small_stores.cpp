@@ -35,6 +35,12 @@ void require(bool condition, const char* problem) {
     std::exit(3);
 }
 
+/// The first moments of a server belong to the set-up, which has no faults.
+void await_faults() {
+    constexpr useconds_t time_us = 100'000;
+    usleep(time_us);
+}
+
 void verify_pages(int file) {
     const std::string block = get(file, page, 3 * page);
     require(block == std::string(3 * page, block.at(0)), "the block is torn");
@@ -42,6 +48,7 @@ void verify_pages(int file) {
 
 /// Overwrites a block of several pages in place.
 void update_pages(int file) {
+    await_faults();
     put(file, page, 3 * page, 'b');
     fsync(file);
 }
@@ -49,6 +56,7 @@ void update_pages(int file) {
 /// Writes a page and then the pointer to it, without a sync between them.
 void serve_pointer(int file) {
     if (get(file, 0, 1) == "p") require(get(file, 2 * page, 1) == "n", "the pointer is ahead");
+    await_faults();
     put(file, 2 * page, page, 'n');
     put(file, 0, 1, 'p');
     fsync(file);
@@ -59,6 +67,7 @@ void serve_segment(int file) {
     const std::string name = path + ".segment";
     if (get(file, 0, 1) == "s")
         return require(get(open_file(name), 0, record).size() == record, "the segment is short");
+    await_faults();
     put(open_file(name, O_CREAT), 0, record, 'n');
     put(file, 0, 1, 's');
     fsync(file);
@@ -67,6 +76,7 @@ void serve_segment(int file) {
 /// Truncates the file and writes it again.
 void serve_rewrite(int file) {
     require(get(file, 0, record).size() == record, "the file is short");
+    await_faults();
     for (const char letter : {'b', 'c'}) {
         const int fresh = open_file(path, O_TRUNC);
         put(fresh, 0, record, letter);
@@ -77,6 +87,7 @@ void serve_rewrite(int file) {
 /// Removes the file before it renames the new one.
 void serve_replace(int file) {
     require(file >= 0, "the file is missing");
+    await_faults();
     const std::string name = path + ".new";
     for (const char letter : {'b', 'c'}) {
         put(open_file(name, O_CREAT), 0, record, letter);

@@ -17,8 +17,9 @@ struct use_reports {
     std::uint64_t ended_calls = 0;
 };
 constinit shared_state<use_reports> file_uses;
+using thread_function = void (*)(const thread&);
 /// Set during the boot, so all real processes have the same copy.
-constinit void (*position_sender)(const thread&) = nullptr;
+constinit thread_function position_sender = nullptr;
 
 void send_use(protocol::file_use record, std::string_view path = {},
               std::string_view argument = {}) {
