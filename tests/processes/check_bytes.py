@@ -165,8 +165,8 @@ class Strace(FolderCase):
 
     def test_a_call_that_names_a_path_is_counted_and_quoted(self) -> None:
         name = "a'$(exit);`b`"
-        folder = self.export(self.store("replace", "sleep 1", f'kill db at remove {name} #2 for 1ms',
-                                        file=shlex.quote(name)))
+        kill = f"kill db at remove {name} #2 for 1ms"
+        folder = self.export(self.store("replace", "sleep 1", kill, file=shlex.quote(name)))
         self.assertRegex((folder / "reproduce.sh").read_text(), "inject=rename:signal=KILL:when=2")
         self.assert_fails(folder, "reproduce.sh")
 

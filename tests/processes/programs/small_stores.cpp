@@ -18,8 +18,8 @@ int open_file(const std::string& name, int flags = 0) {
     return open(name.c_str(), O_RDWR | flags, S_IRUSR | S_IWUSR);
 }
 
-void put(int file, std::size_t offset, std::size_t count, char letter) {
-    const std::string bytes(count, letter);
+void put(int file, std::size_t offset, std::size_t count, char byte) {
+    const std::string bytes(count, byte);
     if (pwrite(file, bytes.data(), count, static_cast<off_t>(offset)) < 0) std::abort();
 }
 
@@ -77,9 +77,9 @@ void serve_segment(int file) {
 void serve_rewrite(int file) {
     require(get(file, 0, record).size() == record, "the file is short");
     await_faults();
-    for (const char letter : {'b', 'c'}) {
+    for (const char byte : {'b', 'c'}) {
         const int fresh = open_file(path, O_TRUNC);
-        put(fresh, 0, record, letter);
+        put(fresh, 0, record, byte);
         fsync(fresh);
     }
 }
@@ -89,8 +89,8 @@ void serve_replace(int file) {
     require(file >= 0, "the file is missing");
     await_faults();
     const std::string name = path + ".new";
-    for (const char letter : {'b', 'c'}) {
-        put(open_file(name, O_CREAT), 0, record, letter);
+    for (const char byte : {'b', 'c'}) {
+        put(open_file(name, O_CREAT), 0, record, byte);
         unlink(path.c_str());
         std::rename(name.c_str(), path.c_str());
     }
