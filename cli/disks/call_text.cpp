@@ -89,7 +89,8 @@ std::string fault_text(const disk_call& call) {
     switch (call.fault) {
         case none: return "";
         case not_done: return "is prevented by the power loss";
-        case cut: return "is cut short after " + counted(call.done_bytes, "byte");
+        case cut: return call.done_bytes == 0 ? "is prevented by the kill"
+                             : "is cut short after " + counted(call.done_bytes, "byte");
         case failed: return "fails with EIO";
         case full: return "fails with ENOSPC";
         case ignored: return "reports success, but does not reach the disk";

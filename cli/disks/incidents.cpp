@@ -240,6 +240,10 @@ std::vector<disk_incident> bare_incidents(const disk_log& log, const trace& even
 }
 
 void add_sites(const disk_log& log, disk_incident& incident, std::uint64_t boot_event) {
+    // The files of the set-up, which precedes the first program, are durable.
+    const auto program = std::ranges::find_if(
+        log.jobs, [&](const logged_job& it) { return it.node == incident.node && it.is_program; });
+    if (program != log.jobs.end()) boot_event = std::max(boot_event, program->start_event);
     // A killed program completes its call, which can have several sites.
     const std::uint64_t last =
         incident.kind == incident_kind::kill ? log.jobs[*incident.job].end_event : incident.event;

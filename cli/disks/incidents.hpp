@@ -38,7 +38,7 @@ struct disk_incident {
     node_id node;
     std::uint64_t event = 0;
     std::optional<std::size_t> job{};  ///< that is killed or gets the error
-    /// The sites of the node from its boot to the incident.
+    /// The sites of the node from its boot or set-up to the incident. Not empty.
     std::vector<std::size_t> sites{};
     /// The changes that are not wholly in the files afterwards. A write has the bytes that are not.
     std::map<std::size_t, std::vector<file_range>> missing{};

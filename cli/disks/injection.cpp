@@ -148,7 +148,9 @@ tl::expected<injection, std::string> injection_of(const application& app, const 
         // Each MiB of a call is a write of its own, and those before the cut one are whole.
         for (std::size_t index = target + 1; is_kill && index-- > 0;) {
             const disk_call& piece = calls[index];
-            if (piece.origin->serial != faulty->origin->serial) break;
+            if (piece.origin->serial != faulty->origin->serial ||
+                piece.action != file_action::write)
+                break;
             result->call.range.begin = piece.range.begin;
             result->torn_bytes += piece.done_bytes;
         }

@@ -18,6 +18,19 @@ class event_counter final : public observer {
     std::uint64_t& count_;
 };
 
+/// A kill lets the operation at its site complete, so a schedule stops a program before an operation
+/// by also making it fail. The program never sees that error.
+void mark_prevented_calls(disk_log& log, const trace& events) {
+    for (disk_call& call : log.calls) {
+        if (call.fault != call_fault::failed || call.action == file_action::sync) continue;
+        for (const traced_event& each : events.events().subspan(call.event)) {
+            if (each.kind != event_kind::fault) break;
+            if (each.subject == call.node && events.reason(each) == "kill")
+                call.fault = call_fault::cut;
+        }
+    }
+}
+
 }  // namespace
 
 bool has_program_disks(const application& app, const trace& log) {
@@ -40,7 +53,10 @@ outcome run_recorded(const application& app, const schedule& input, disk_recordi
     };
     event_counter counter(recording.events);
     const run_options options{.record_sites = false, .listener = &counter};
-    return space != nullptr ? run(recorded, input, options, *space) : run(recorded, input, options);
+    outcome result =
+        space != nullptr ? run(recorded, input, options, *space) : run(recorded, input, options);
+    mark_prevented_calls(recording.log, result.trace);
+    return result;
 }
 
 std::optional<disk_log> disk_log_of(const application& app, const schedule& input,
