@@ -34,7 +34,7 @@ struct traced_replay {
     std::optional<outcome> trial{};
     std::optional<nondeterminism> leak{};
     flattened<power_loss_report> power_loss{};
-    std::optional<disk_log> disks{};  ///< only for a trace that is printed
+    std::optional<file_log> disks{};  ///< only for a trace that is printed
 };
 
 struct replay_report : replay_fields {
@@ -157,7 +157,7 @@ int replay_one(const session& invocation, const replay_arguments& args) {
         write_page(*args.html, diagnose(std::move(trial)));
     }
     if (result.trial && !args.debug.runs_here() && (args.debug.trace || args.debug.all))
-        result.disks = disk_log_of(*result.replay.app, result.replay.outcome.replayed,
+        result.disks = file_log_of(*result.replay.app, result.replay.outcome.replayed,
                                    *result.trial, isolation);
     const replay_report report{{result.replay.outcome}, result, args.debug.trace};
     print_with_table(args.json ? as_json(report) + "\n" : text_of(report, args));

@@ -36,7 +36,7 @@ int show_trace(const session& invocation, const trace_arguments& args) {
     const subject target = find_subject(invocation, args);
     const isolation_options isolation = isolation_of(args.workers);
     const outcome result = run_isolated(target.app, target.base, isolation);
-    const std::optional<disk_log> log = disk_log_of(target.app, target.base, result, isolation);
+    const std::optional<file_log> log = file_log_of(target.app, target.base, result, isolation);
     const disk_events events(result.trace, log);
     if (args.json) {
         print_json(events);

@@ -68,7 +68,7 @@ class draft_folder {
 
 /// Without a job that fails: the program that first reads a damage, or else the one after the last
 /// incident.
-std::optional<std::size_t> restarted_program(const disk_log& log,
+std::optional<std::size_t> restarted_program(const file_log& log,
                                              const std::vector<disk_incident>& incidents) {
     std::optional<std::size_t> reader;
     std::optional<std::size_t> program;
@@ -82,7 +82,7 @@ std::optional<std::size_t> restarted_program(const disk_log& log,
     return reader ? reader : program;
 }
 
-std::optional<aftermath> aftermath_of(const disk_log& log, const outcome& result,
+std::optional<aftermath> aftermath_of(const file_log& log, const outcome& result,
                                       std::vector<disk_incident> incidents,
                                       std::optional<node_id> node) {
     std::erase_if(incidents, [&](const disk_incident& it) { return node && it.node != *node; });
@@ -114,7 +114,7 @@ std::optional<aftermath> aftermath_of(const disk_log& log, const outcome& result
 
 /// Adds the files of the real working directory that the programs have used. `origins` are the
 /// paths that the disk has taken over; it may have changed or removed them.
-void add_unchanged_files(const disk_recording& recording, const std::set<std::string>& origins,
+void add_unchanged_files(const file_recording& recording, const std::set<std::string>& origins,
                          const folder_path& tree) {
     const std::string home = std::string(simulated_directory()) + "/";
     // A directory precedes its entries, and was used if they were.
@@ -143,7 +143,7 @@ void export_trees(const application& app, const schedule& input, node_id id,
                   const std::map<std::size_t, folder_path>& trees) {
     std::map<std::size_t, std::set<std::string>> origins;
     std::optional<std::string> problem;
-    disk_recording recording{.logged_nodes = {id}};
+    file_recording recording{.logged_nodes = {id}};
     recording.at_job = [&](std::size_t job, const volume_port& disk) {
         if (!trees.contains(job)) return;
         const std::vector<std::string> paths = disk.list().origins;
@@ -176,9 +176,9 @@ std::string bytes_of_file(const folder_path& file, std::uint64_t offset, std::ui
 tl::expected<reproduction, std::string> add_reproduction(const application& app,
                                                          const schedule& input, node_id id,
                                                          const draft_folder& folder) {
-    disk_recording recording{.logged_nodes = {id}};
+    file_recording recording{.logged_nodes = {id}};
     const outcome result = run_recorded(app, input, recording);
-    const disk_log& log = recording.log;
+    const file_log& log = recording.log;
     const auto next = aftermath_of(log, result, incidents_of(log, result), id);
     if (!next || !next->incident.job)
         return tl::unexpected<std::string>("The kill precedes all disk calls of the program");
@@ -205,7 +205,7 @@ std::string export_bug_folder(const exported_trial& trial, const folder_path& di
     const schedule input = amended(trial.schedule, trial.result);
     const disk_story story = disk_story_of(trial.app, input, trial.result, trial.isolation);
     if (!story.log && has_program_disks(trial.app, trial.result.trace))
-        throw failure("--export: the trial has more than " + grouped(disk_recording::calls_max) +
+        throw failure("--export: the trial has more than " + grouped(file_recording::calls_max) +
                       " disk calls, or differs from run to run; --files exports only the files");
     const auto next = story.log
                           ? aftermath_of(*story.log, trial.result, story.incidents, trial.node)

@@ -47,7 +47,7 @@ std::string script_command(const logged_job& job) {
 }
 
 std::string check_script(const folder_facts& facts) {
-    const disk_log& log = *facts.story.log;
+    const file_log& log = *facts.story.log;
     const logged_job& check = log.jobs[facts.aftermath.check];
     std::string text =
         "#!/bin/sh\n"
@@ -118,7 +118,7 @@ std::string fate_text(const disk_incident& incident, const disk_call& call, std:
 
 /// From the last sync on, or from the sync before the first change that is lost or named.
 std::string calls_text(const folder_facts& facts) {
-    const disk_log& log = *facts.story.log;
+    const file_log& log = *facts.story.log;
     const disk_incident& incident = facts.aftermath.incident;
     const std::vector<std::size_t>& sites = incident.sites;
     // A kill at a sync lets it complete, and then the calls before it are the interesting ones.

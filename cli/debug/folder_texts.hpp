@@ -12,7 +12,7 @@
 /// The README, the scripts and the lists of the folder for a maintainer.
 namespace partita::cli {
 
-/// The jobs that run on the files that an incident has left. They are indices in disk_log::jobs.
+/// The jobs that run on the files that an incident has left. They are indices in file_log::jobs.
 struct aftermath {
     disk_incident incident;
     std::size_t first_job = 0;              ///< it sees these files

@@ -70,12 +70,12 @@ std::string action_text(const disk_call& call) {
     return {};
 }
 
-std::string function_text(const disk_log& log, const disk_call& call) {
+std::string function_text(const file_log& log, const disk_call& call) {
     if (!call.origin || log.stacks[call.origin->stack].empty()) return "";
     return " in " + legible(log.stacks[call.origin->stack].front());
 }
 
-std::string caller_text(const disk_log& log, const disk_call& call, std::size_t frames_max) {
+std::string caller_text(const file_log& log, const disk_call& call, std::size_t frames_max) {
     if (!call.origin) return "stores through a shared mapping";
     const std::span<const std::string> stack = log.stacks[call.origin->stack];
     const std::size_t count = std::min(stack.size(), frames_max);
@@ -110,11 +110,11 @@ std::string ranges_text(const std::vector<file_range>& ranges) {
            (count == ranges.size() ? "" : " and " + counted(ranges.size() - count, "other range"));
 }
 
-flattened<disk_call_report> members_of(const disk_call& call, const disk_log& log) {
+flattened<disk_call_report> members_of(const disk_call& call, const file_log& log) {
     return {disk_call_report{call, log}};
 }
 
-disk_events::disk_events(const trace& events, const std::optional<disk_log>& log)
+disk_events::disk_events(const trace& events, const std::optional<file_log>& log)
     : trace_(events), log_(log) {
     if (!log) return;
     for (const disk_call& each : log->calls) {

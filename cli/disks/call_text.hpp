@@ -8,19 +8,19 @@
 #include <vector>
 
 #include <cli/report/json_report.hpp>
-#include <partita/runtime/disk_log.hpp>
+#include <partita/runtime/file_log.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/sim/trace_table.hpp>
 
-/// The calls of a disk_log in words and in JSON. All texts but those of JSON are legible().
+/// The calls of a file_log in words and in JSON. All texts but those of JSON are legible().
 namespace partita::cli {
 
 /// `overwrites 512 durable bytes of db at offset 4096`.
 [[nodiscard]] std::string action_text(const disk_call&);
 /// `pwrite64 in save (shop.c:12), called by sell, main`, with at most `frames_max` functions.
-[[nodiscard]] std::string caller_text(const disk_log&, const disk_call&, std::size_t frames_max);
+[[nodiscard]] std::string caller_text(const file_log&, const disk_call&, std::size_t frames_max);
 /// ` in save (shop.c:12)`; empty if that is unknown.
-[[nodiscard]] std::string function_text(const disk_log&, const disk_call&);
+[[nodiscard]] std::string function_text(const file_log&, const disk_call&);
 /// What a fault has done to the call: `fails with EIO`. Empty without one.
 [[nodiscard]] std::string fault_text(const disk_call&);
 /// `512 bytes at offset 4096 and 1,024 bytes at offset 8192`. Names only the first few.
@@ -28,7 +28,7 @@ namespace partita::cli {
 
 struct disk_call_report {
     const disk_call& call;
-    const disk_log& log;
+    const file_log& log;
     std::string path = call.path;
     std::optional<std::string> new_path = only_if(!call.new_path.empty(), call.new_path);
     bool has_range = !call.changes_name() && call.action != file_action::sync &&
@@ -45,13 +45,13 @@ struct disk_call_report {
 PARTITA_PARTIAL_MESSAGE(disk_call_report, path, new_path, offset, length, durable_bytes,
                         system_call, program, function, stack)
 
-[[nodiscard]] flattened<disk_call_report> members_of(const disk_call&, const disk_log&);
+[[nodiscard]] flattened<disk_call_report> members_of(const disk_call&, const file_log&);
 
 /// Finds the calls of the disk events of a trace.
 class disk_events {
    public:
     /// Both must outlive this. Without a log, no event has a call.
-    disk_events(const trace&, const std::optional<disk_log>&);
+    disk_events(const trace&, const std::optional<file_log>&);
 
     /// Null unless it is a disk event of a program. A power loss repeats the event of a change that
     /// it keeps, and both have the same call.
@@ -67,7 +67,7 @@ class disk_events {
 
    private:
     const trace& trace_;
-    const std::optional<disk_log>& log_;
+    const std::optional<file_log>& log_;
     std::map<std::pair<node_id, std::string_view>, const disk_call*> calls_;  // by label
 };
 

@@ -225,7 +225,7 @@ class story_writer {
     }
 
     const disk_story& story_;
-    const disk_log& log_;
+    const file_log& log_;
     const name_map& hosts_;
 };
 
@@ -242,7 +242,7 @@ std::string power_loss_paragraph(const power_loss_need& need, const name_map& ho
 
 struct story_call_report {
     std::size_t index;
-    const disk_log& log;
+    const file_log& log;
     std::uint64_t event = log.calls[index].event;
     std::string text = action_text(log.calls[index]);
     flattened<disk_call_report> call = members_of(log.calls[index], log);
@@ -269,7 +269,7 @@ PARTITA_PARTIAL_MESSAGE(damage_report, kind, node, fault, fault_event, change, r
 
 struct sync_report {
     const missing_sync& sync;
-    const disk_log& log;
+    const file_log& log;
     std::string path = synced_path(log.calls[sync.after]);
     std::uint64_t after_event = log.calls[sync.after].event;
 };
@@ -288,7 +288,7 @@ PARTITA_PARTIAL_MESSAGE(disk_story_report, damages, missing_syncs)
 
 disk_story disk_story_of(const application& app, const schedule& input, const outcome& result,
                          const isolation_options& isolation) {
-    disk_story story{disk_log_of(app, input, result, isolation)};
+    disk_story story{file_log_of(app, input, result, isolation)};
     if (result.verdict != verdict::violated || !has_program_disks(app, result.trace)) return story;
     if (check_fault_kind(app, fault_kind::kill)) {
         process_runner trials(app, {}, isolation);

@@ -20,7 +20,7 @@ struct damage_index {
 };
 
 struct disk_story {
-    std::optional<disk_log> log{};  ///< nullopt: unknown, and then there are no incidents
+    std::optional<file_log> log{};  ///< nullopt: unknown, and then there are no incidents
     std::vector<disk_incident> incidents{};
     std::vector<missing_sync> missing_syncs{};
     power_loss_need power_loss{power_loss_role::no_crash};

@@ -14,7 +14,7 @@ namespace {
 /// Each range is cut up in the picture, so a write whose sectors alternate shows only the first.
 constexpr std::size_t drawn_gaps_max = 8;
 
-picture_row row_of_call(const disk_log& log, const disk_incident& incident, std::size_t index) {
+picture_row row_of_call(const file_log& log, const disk_incident& incident, std::size_t index) {
     constexpr std::size_t frames_max = 3;
     const disk_call& call = log.calls[index];
     picture_row row{call.is_site() ? call.event : 0, action_text(call),
@@ -50,7 +50,7 @@ picture_row row_of_call(const disk_log& log, const disk_incident& incident, std:
 }
 
 /// The changes of the file around those of its findings, and its first reads after the incident.
-std::set<std::size_t> drawn_calls(const disk_log& log, const disk_incident& incident,
+std::set<std::size_t> drawn_calls(const file_log& log, const disk_incident& incident,
                                   inode_number file, const std::set<std::size_t>& findings) {
     constexpr std::ptrdiff_t neighbours = 3;
     constexpr std::size_t reads_max = 3;
@@ -73,7 +73,7 @@ std::set<std::size_t> drawn_calls(const disk_log& log, const disk_incident& inci
 }
 
 file_picture picture_of(const disk_story& story, damage_index first, const name_map& hosts) {
-    const disk_log& log = *story.log;
+    const file_log& log = *story.log;
     const disk_incident& incident = story.incidents[first.incident];
     const disk_call& change = log.calls[principal_call(story, story[first])];
     std::set<std::size_t> findings;

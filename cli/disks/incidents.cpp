@@ -23,7 +23,7 @@ std::uint64_t last_relevant_event(const outcome& result) {
 /// Finds the first call after an incident that can see a damage.
 class reader_finder {
    public:
-    reader_finder(const disk_log& log, const disk_incident& incident, std::uint64_t last_event)
+    reader_finder(const file_log& log, const disk_incident& incident, std::uint64_t last_event)
         : log_(log) {
         for (const std::size_t index : incident.sites) {
             const disk_call& call = log.calls[index];
@@ -109,7 +109,7 @@ class reader_finder {
         return std::nullopt;
     }
 
-    const disk_log& log_;
+    const file_log& log_;
     std::map<std::string, std::size_t> look_ups_;  // the first of each path
     std::map<inode_number, std::size_t> listings_;
     std::map<inode_number, std::vector<std::size_t>> uses_;
@@ -117,7 +117,7 @@ class reader_finder {
 };
 
 /// A byte of a write is missing unless that write or a later change has set its place on the disk.
-void find_missing(const disk_log& log, disk_incident& incident) {
+void find_missing(const file_log& log, disk_incident& incident) {
     std::map<inode_number, range_set> stored;
     for (auto it = incident.sites.rbegin(); it != incident.sites.rend(); ++it) {
         const disk_call& call = log.calls[*it];
@@ -134,7 +134,7 @@ void find_missing(const disk_log& log, disk_incident& incident) {
     }
 }
 
-void add_losses(const disk_log& log, disk_incident& incident) {
+void add_losses(const file_log& log, disk_incident& incident) {
     std::map<inode_number, std::pair<std::vector<std::size_t>, range_set>> contents;
     for (const auto& [index, gaps] : incident.missing) {
         const disk_call& call = log.calls[index];
@@ -154,7 +154,7 @@ void add_losses(const disk_log& log, disk_incident& incident) {
 }
 
 /// Until a power loss, programs read what they have written, and not what the disk has.
-void add_alterations(const disk_log& log, disk_incident& incident) {
+void add_alterations(const file_log& log, disk_incident& incident) {
     for (const std::size_t index : incident.sites) {
         const disk_call& call = log.calls[index];
         const std::uint64_t offset = call.faulty_offset;
@@ -174,7 +174,7 @@ void add_alterations(const disk_log& log, disk_incident& incident) {
 }
 
 /// An update is unfinished from its first missing change on, and after the last sync.
-void add_destructions(const disk_log& log, disk_incident& incident) {
+void add_destructions(const file_log& log, disk_incident& incident) {
     const std::size_t position = after_last_sync(log, incident);
     std::size_t first = position < incident.sites.size() ? incident.sites[position] : SIZE_MAX;
     if (!incident.missing.empty()) first = std::min(first, incident.missing.begin()->first);
@@ -190,7 +190,7 @@ void add_destructions(const disk_log& log, disk_incident& incident) {
         incident.damages.push_back({damage_kind::destroyed, {index}, {log.calls[index].range}});
 }
 
-void add_damages(const disk_log& log, disk_incident& incident, std::uint64_t last_event) {
+void add_damages(const file_log& log, disk_incident& incident, std::uint64_t last_event) {
     if (incident.kind == incident_kind::error) return;
     if (incident.kind == incident_kind::power_loss) {
         find_missing(log, incident);
@@ -213,7 +213,7 @@ void add_damages(const disk_log& log, disk_incident& incident, std::uint64_t las
 }
 
 /// Without their sites and damages.
-std::vector<disk_incident> bare_incidents(const disk_log& log, const trace& events) {
+std::vector<disk_incident> bare_incidents(const file_log& log, const trace& events) {
     std::vector<disk_incident> all;
     std::map<node_id, std::vector<std::size_t>> programs;  // those that a fault has ended
     for (std::size_t index = 0; index < log.jobs.size(); ++index) {
@@ -239,7 +239,7 @@ std::vector<disk_incident> bare_incidents(const disk_log& log, const trace& even
     return all;
 }
 
-void add_sites(const disk_log& log, disk_incident& incident, std::uint64_t boot_event) {
+void add_sites(const file_log& log, disk_incident& incident, std::uint64_t boot_event) {
     // The files of the set-up, which precedes the first program, are durable.
     const auto program = std::ranges::find_if(
         log.jobs, [&](const logged_job& it) { return it.node == incident.node && it.is_program; });
@@ -257,7 +257,7 @@ void add_sites(const disk_log& log, disk_incident& incident, std::uint64_t boot_
 
 }  // namespace
 
-std::vector<disk_incident> incidents_of(const disk_log& log, const outcome& result) {
+std::vector<disk_incident> incidents_of(const file_log& log, const outcome& result) {
     const std::uint64_t last_event = last_relevant_event(result);
     const std::vector<disk_incident> all = bare_incidents(log, result.trace);
     std::set<node_id> nodes;
@@ -280,7 +280,7 @@ std::vector<disk_incident> incidents_of(const disk_log& log, const outcome& resu
     return selected;
 }
 
-std::size_t after_last_sync(const disk_log& log, const disk_incident& incident) {
+std::size_t after_last_sync(const file_log& log, const disk_incident& incident) {
     std::size_t position = incident.sites.size();
     for (; position > 0; --position) {
         const disk_call& call = log.calls[incident.sites[position - 1]];
@@ -299,7 +299,7 @@ bool follows(const logged_job& job, const disk_incident& incident) {
     return job.node == incident.node && job.start_event >= incident.event;
 }
 
-std::optional<std::size_t> failing_job(const disk_log& log, const outcome& result,
+std::optional<std::size_t> failing_job(const file_log& log, const outcome& result,
                                        const std::vector<disk_incident>& incidents) {
     std::set<std::pair<node_id, std::vector<std::string>>> successes;
     std::optional<std::size_t> first;

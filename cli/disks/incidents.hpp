@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include <partita/runtime/disk_log.hpp>
+#include <partita/runtime/file_log.hpp>
 #include <partita/trials/run.hpp>
 
 /// What the faults of a trial have done to its files. All of it is read from what the simulated
-/// disk has stored, so it holds under either disk model. Calls are indices in disk_log::calls.
+/// disk has stored, so it holds under either disk model. Calls are indices in file_log::calls.
 namespace partita::cli {
 
 /// In the order of their interest.
@@ -46,10 +46,10 @@ struct disk_incident {
 };
 
 /// The last few before the violation, in order. Only a node with a disk event has any.
-[[nodiscard]] std::vector<disk_incident> incidents_of(const disk_log&, const outcome&);
+[[nodiscard]] std::vector<disk_incident> incidents_of(const file_log&, const outcome&);
 
 /// The position in `sites` after the last sync that has passed its site without a fault, or 0.
-[[nodiscard]] std::size_t after_last_sync(const disk_log&, const disk_incident&);
+[[nodiscard]] std::size_t after_last_sync(const file_log&, const disk_incident&);
 
 /// The further name that a link or a rename gives to its file; otherwise null.
 [[nodiscard]] const std::string* name_given_by(const disk_call&);
@@ -59,7 +59,7 @@ struct disk_incident {
 
 /// A job that follows one of the incidents and fails on its own: it is not a probe that succeeds
 /// later, nor one that needs the running program of its node. Prefers the job of the violation.
-[[nodiscard]] std::optional<std::size_t> failing_job(const disk_log&, const outcome&,
+[[nodiscard]] std::optional<std::size_t> failing_job(const file_log&, const outcome&,
                                                      const std::vector<disk_incident>&);
 
 }  // namespace partita::cli

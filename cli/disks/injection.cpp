@@ -18,7 +18,7 @@ constexpr std::uint64_t strace_ordinal_max = 65'535;
 
 using call_list = std::vector<disk_call>;
 
-call_list calls_of_job(const disk_log& log, std::size_t job) {
+call_list calls_of_job(const file_log& log, std::size_t job) {
     call_list calls;
     for (const disk_call& each : log.calls) {
         if (each.origin && each.origin->job == job) calls.push_back(each);
@@ -26,8 +26,8 @@ call_list calls_of_job(const disk_log& log, std::size_t job) {
     return calls;
 }
 
-disk_log log_of_variant(const application& app, const schedule& variant, node_id id) {
-    disk_recording recording{.logged_nodes = {id}};
+file_log log_of_variant(const application& app, const schedule& variant, node_id id) {
+    file_recording recording{.logged_nodes = {id}};
     (void)run_recorded(app, variant, recording);
     return std::move(recording.log);
 }
@@ -67,7 +67,7 @@ bool has_stable_name(const application& app, schedule input, const disk_call& ca
     std::string& seed = input.application.parameters["seed"];
     seed = std::to_string(parse_number(seed).value_or(1) + 1);
     input.deviations.clear();
-    const disk_log other = log_of_variant(app, input, call.node);
+    const file_log other = log_of_variant(app, input, call.node);
     // A run without the faults may never reach the call, so only a different name counts.
     const auto is_elsewhere = [&](const disk_call& it) { return it.action == call.action; };
     return std::ranges::count(other.calls, call.path, &disk_call::path) != 0 ||
@@ -128,7 +128,7 @@ std::optional<injection> injection_at(const application& app, const schedule& in
 }  // namespace
 
 tl::expected<injection, std::string> injection_of(const application& app, const schedule& input,
-                                                  const disk_log& log,
+                                                  const file_log& log,
                                                   const disk_incident& incident) {
     const auto cannot_select = tl::unexpected<std::string>(
         "strace cannot select the call: its file has a random name, or another thread or process "

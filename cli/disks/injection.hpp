@@ -26,7 +26,7 @@ struct injection {
 /// Runs a few variants of the schedule in this process. The error says why strace cannot inject the
 /// fault. Requires: the incident is a kill or an error in the log of the amended() schedule.
 [[nodiscard]] tl::expected<injection, std::string> injection_of(const application&, const schedule&,
-                                                                const disk_log&,
+                                                                const file_log&,
                                                                 const disk_incident&);
 
 }  // namespace partita::cli

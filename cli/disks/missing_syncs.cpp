@@ -15,7 +15,7 @@ namespace {
 using sync_places = std::vector<missing_sync>;
 
 /// The events after which the node has shown something: a packet, a line or the end of a job.
-std::set<std::uint64_t> visible_effects(const outcome& result, const disk_log& log, node_id id) {
+std::set<std::uint64_t> visible_effects(const outcome& result, const file_log& log, node_id id) {
     std::set<std::uint64_t> events;
     for (const traced_event& each : result.trace.events()) {
         if (each.kind == event_kind::send && each.node == id) events.insert(each.id.value - 1);
@@ -31,7 +31,7 @@ std::set<std::uint64_t> visible_effects(const outcome& result, const disk_log& l
 
 /// By the inode to sync.
 std::map<inode_number, sync_places> places_before(const disk_incident& incident,
-                                                  const disk_log& log, const outcome& result) {
+                                                  const file_log& log, const outcome& result) {
     const std::set<std::uint64_t> effects = visible_effects(result, log, incident.node);
     const auto time_of = [&](std::uint64_t event) { return result.trace.events()[event - 1].at; };
     std::map<inode_number, sync_places> places;
@@ -59,7 +59,7 @@ std::map<inode_number, sync_places> places_before(const disk_incident& incident,
 }
 
 /// Files precede directories, because under ext4 the sync of a new file also covers its name.
-std::vector<sync_places> ranked_places(const disk_log& log, const outcome& result,
+std::vector<sync_places> ranked_places(const file_log& log, const outcome& result,
                                        const std::vector<disk_incident>& incidents) {
     std::vector<sync_places> groups;
     for (auto incident = incidents.rbegin(); incident != incidents.rend(); ++incident) {
@@ -76,7 +76,7 @@ std::vector<sync_places> ranked_places(const disk_log& log, const outcome& resul
 /// Reduces a set of syncs with which the trial holds. Each step is confirmed by a trial.
 class sync_search {
    public:
-    sync_search(const application& app, schedule input, const disk_log& log)
+    sync_search(const application& app, schedule input, const file_log& log)
         : app_(app), schedule_(std::move(input)), log_(log) {}
 
     std::vector<missing_sync> run(std::vector<sync_places> groups) {
@@ -101,7 +101,7 @@ class sync_search {
     /// Each group has one sync, at its last place.
     bool holds_with(const std::vector<sync_places>& groups) {
         --trials_left_;
-        disk_recording recording;
+        file_recording recording;
         for (const sync_places& each : groups) {
             const disk_call& change = log_.calls[each.back().after];
             recording.added_syncs.push_back({change.node, change.label, synced_inode(change)});
@@ -123,7 +123,7 @@ class sync_search {
 
     const application& app_;
     schedule schedule_;
-    const disk_log& log_;
+    const file_log& log_;
     workspace space_;  // the trials are equal up to their power loss
     int trials_left_ = 14;
 };
@@ -131,7 +131,7 @@ class sync_search {
 }  // namespace
 
 std::vector<missing_sync> missing_syncs_of(const application& app, const schedule& input,
-                                           const outcome& original, const disk_log& log,
+                                           const outcome& original, const file_log& log,
                                            const std::vector<disk_incident>& incidents,
                                            const isolation_options& isolation) {
     const std::vector<sync_places> groups = ranked_places(log, original, incidents);

@@ -9,7 +9,7 @@
 
 namespace partita::cli {
 
-/// An fsync of the file or directory of a lost change. Calls are indices in disk_log::calls.
+/// An fsync of the file or directory of a lost change. Calls are indices in file_log::calls.
 struct missing_sync {
     std::size_t after = 0;                  ///< the change
     std::optional<std::size_t> survivor{};  ///< the first later change that has reached the disk
@@ -21,7 +21,7 @@ PARTITA_MESSAGE(missing_sync, after, survivor, own_sync)
 /// 14 trials in a worker. A sync counts only where something follows that may rely on it; otherwise
 /// the power loss could just as well come before the sync.
 [[nodiscard]] std::vector<missing_sync> missing_syncs_of(const application&, const schedule&,
-                                                         const outcome& original, const disk_log&,
+                                                         const outcome& original, const file_log&,
                                                          const std::vector<disk_incident>&,
                                                          const isolation_options&);
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include <partita/runtime/disk_log.hpp>
+#include <partita/runtime/file_log.hpp>
 
 namespace partita::cli {
 

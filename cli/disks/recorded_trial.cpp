@@ -20,7 +20,7 @@ class event_counter final : public observer {
 
 /// A kill lets the operation at its site complete, so a schedule stops a program before an operation
 /// by also making it fail. The program never sees that error.
-void mark_prevented_calls(disk_log& log, const trace& events) {
+void mark_prevented_calls(file_log& log, const trace& events) {
     for (disk_call& call : log.calls) {
         if (call.fault != call_fault::failed || call.action == file_action::sync) continue;
         for (const traced_event& each : events.events().subspan(call.event)) {
@@ -43,7 +43,7 @@ schedule amended(schedule input, const outcome& result) {
     return input;
 }
 
-outcome run_recorded(const application& app, const schedule& input, disk_recording& recording,
+outcome run_recorded(const application& app, const schedule& input, file_recording& recording,
                      workspace* space) {
     application recorded = app;
     recorded.start = [&](node& here, const settings& config) {
@@ -59,11 +59,11 @@ outcome run_recorded(const application& app, const schedule& input, disk_recordi
     return result;
 }
 
-std::optional<disk_log> disk_log_of(const application& app, const schedule& input,
+std::optional<file_log> file_log_of(const application& app, const schedule& input,
                                     const outcome& original, const isolation_options& isolation) {
     if (!has_program_disks(app, original.trace)) return std::nullopt;
-    const auto record = [&]() -> std::optional<disk_log> {
-        disk_recording recording;
+    const auto record = [&]() -> std::optional<file_log> {
+        file_recording recording;
         for (const traced_event& each : original.trace.events()) {
             if (each.kind == event_kind::disk) recording.logged_nodes.insert(each.node);
         }
@@ -71,7 +71,7 @@ std::optional<disk_log> disk_log_of(const application& app, const schedule& inpu
         if (result.trace_hash != original.trace_hash || recording.is_full()) return std::nullopt;
         return std::move(recording.log);
     };
-    return call_in_worker<std::optional<disk_log>>(record, isolation.watchdog)
+    return call_in_worker<std::optional<file_log>>(record, isolation.watchdog)
         .value_or(std::nullopt);
 }
 

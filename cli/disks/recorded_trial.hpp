@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include <partita/runtime/disk_log.hpp>
+#include <partita/runtime/file_log.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/workers/isolation.hpp>
 
@@ -19,12 +19,12 @@ namespace partita::cli {
 
 /// Runs the trial in this process. Requires: the schedule is amended(), and with a workspace no
 /// node is logged.
-[[nodiscard]] outcome run_recorded(const application&, const schedule&, disk_recording&,
+[[nodiscard]] outcome run_recorded(const application&, const schedule&, file_recording&,
                                    workspace* = nullptr);
 
 /// Runs the trial in a worker. Returns nullopt unless has_program_disks(), if that run differs from
-/// `original`, or if it has more than disk_recording::calls_max calls.
-[[nodiscard]] std::optional<disk_log> disk_log_of(const application&, const schedule&,
+/// `original`, or if it has more than file_recording::calls_max calls.
+[[nodiscard]] std::optional<file_log> file_log_of(const application&, const schedule&,
                                                   const outcome& original,
                                                   const isolation_options&);
 

@@ -340,7 +340,7 @@ std::vector<std::string> silence_paragraphs(const timeline& run, const timeline&
     return paragraphs;
 }
 
-/// For a trial that is too large for a disk_log.
+/// For a trial that is too large for a file_log.
 std::vector<std::string> unsynced_paragraphs(const outcome& result, const name_map& hosts) {
     constexpr std::size_t files_max = 4;
     std::map<std::pair<time_point, std::string>, std::vector<std::string>> by_crash;

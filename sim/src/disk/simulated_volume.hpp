@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include <partita/runtime/disk_log.hpp>
+#include <partita/runtime/file_log.hpp>
 
 #include "durable_disk.hpp"
 
@@ -33,8 +33,8 @@ class simulated_volume final : public volume_port, public recorded_volume {
     void read(inode_number file, const content_reader&) const override;
     disk_result<inode_number> submit(const volume_request::any&) override;
 
-    void attach(disk_recording&) override;
-    [[nodiscard]] disk_recording* recording() const override;
+    void attach(file_recording&) override;
+    [[nodiscard]] file_recording* recording() const override;
 
     /// An inode that does not exist is empty.
     [[nodiscard]] const inode_state& state_of(inode_number) const;

@@ -1,4 +1,4 @@
-// The part of a volume that fills a disk_recording.
+// The part of a volume that fills a file_recording.
 
 #include <algorithm>
 #include <climits>
@@ -24,7 +24,7 @@ std::uint64_t common_data_bytes(const sparse_content& one, const sparse_content&
 
 /// The copy of a volume that survives a power loss shares this with the original.
 struct simulated_volume::recording_state {
-    disk_recording& recording;
+    file_recording& recording;
     std::map<change_number, std::size_t> calls{};  ///< indices in the log
     /// The latest truncation of each file, unless it has reached the disk or is lost.
     std::map<inode_number, change_number> truncations{};
@@ -53,7 +53,7 @@ struct simulated_volume::recording_state {
     }
 };
 
-void simulated_volume::attach(disk_recording& recording) {
+void simulated_volume::attach(file_recording& recording) {
     if (recorded_) return;
     recorded_ = std::make_shared<recording_state>(recording_state{recording});
     durable_.on_stored = [state = recorded_](change_number change, byte_range range) {
@@ -61,7 +61,7 @@ void simulated_volume::attach(disk_recording& recording) {
     };
 }
 
-disk_recording* simulated_volume::recording() const {
+file_recording* simulated_volume::recording() const {
     return recorded_ ? &recorded_->recording : nullptr;
 }
 
@@ -147,7 +147,7 @@ std::optional<disk_call> simulated_volume::call_of(const volume_request::any& re
 }
 
 simulated_volume::outcome simulated_volume::record(const volume_request::any& request) {
-    disk_recording& recording = recorded_->recording;
+    file_recording& recording = recorded_->recording;
     const bool is_logged = recording.logged_nodes.contains(node_) && !recording.is_full();
     // A site ages the changes too, but only after the durable bytes have been counted.
     if (std::holds_alternative<volume_request::write>(request) ||

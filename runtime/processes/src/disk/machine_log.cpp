@@ -55,7 +55,7 @@ file_action action_of_use(protocol::file_use_kind use) {
 
 }  // namespace
 
-machine_log::machine_log(disk_recording& recording, node_id id, const volume_port& volume,
+machine_log::machine_log(file_recording& recording, node_id id, const volume_port& volume,
                          const std::string& directory)
     : recording_(recording),
       node_(id),

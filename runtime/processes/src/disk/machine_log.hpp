@@ -6,7 +6,7 @@
 #include <vector>
 
 #include <partita/processes/process_actor.hpp>
-#include <partita/runtime/disk_log.hpp>
+#include <partita/runtime/file_log.hpp>
 
 #include "../../protocol/records.hpp"
 
@@ -16,7 +16,7 @@ namespace partita::detail {
 class machine_log {
    public:
     /// `directory` is the real working directory. The references must outlive this.
-    machine_log(disk_recording&, node_id, const volume_port&, const std::string& directory);
+    machine_log(file_recording&, node_id, const volume_port&, const std::string& directory);
 
     /// Adds the record that makes the guest kernel report the uses of files, if they are wanted.
     void add_request(std::string& records) const;
@@ -37,7 +37,7 @@ class machine_log {
     [[nodiscard]] logged_job& job_of(job_id job) { return recording_.log.jobs[jobs_.at(job)]; }
     [[nodiscard]] std::uint64_t index_of(const std::vector<stack_frame>&);
 
-    disk_recording& recording_;
+    file_recording& recording_;
     node_id node_;
     const volume_port& volume_;
     bool logs_calls_;

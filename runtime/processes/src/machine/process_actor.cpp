@@ -25,6 +25,7 @@
 #include "inspection.hpp"
 #include "launch.hpp"
 #include "machine_notes.hpp"
+#include "machine_timers.hpp"
 #include "machine_warnings.hpp"
 #include "network/program_network.hpp"
 #include "output/child_notes.hpp"
@@ -36,21 +37,6 @@
 #include "watched_machine.hpp"
 
 namespace partita {
-namespace detail {
-
-/// The timer for the guest kernel's first deadline.
-struct program_timeout {};
-/// Lets the guest kernel run after a fault has asked for something outside the actor's events.
-struct machine_request {};
-/// The grace period of the fault `stop` has ended.
-struct grace_timeout {
-    job_id job = 0;
-};
-PARTITA_MESSAGE(program_timeout)
-PARTITA_MESSAGE(machine_request)
-PARTITA_MESSAGE(grace_timeout, job)
-
-}  // namespace detail
 
 /// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
 class process_actor::session final : public machine_port, public inspected_machine {

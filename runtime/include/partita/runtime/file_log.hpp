@@ -61,8 +61,8 @@ struct call_origin {
     std::string program{};
     std::int32_t process = 0;
     std::int32_t thread = 0;
-    std::uint64_t job = 0;    ///< index in disk_log::jobs
-    std::uint64_t stack = 0;  ///< index in disk_log::stacks
+    std::uint64_t job = 0;    ///< index in file_log::jobs
+    std::uint64_t stack = 0;  ///< index in file_log::stacks
 };
 PARTITA_MESSAGE(call_origin, serial, system_call, argument, program, process, thread, job, stack)
 
@@ -117,13 +117,13 @@ struct logged_job {
 PARTITA_MESSAGE(logged_job, node, words, is_program, start_event, end_event, status,
                 is_ended_by_fault, input, output, printed)
 
-struct disk_log {
+struct file_log {
     std::vector<disk_call> calls;  ///< in order
     /// The program's own functions, innermost first: `save (shop.c:12)`. May be empty.
     std::vector<std::vector<std::string>> stacks;
     std::vector<logged_job> jobs;
 };
-PARTITA_MESSAGE(disk_log, calls, stacks, jobs)
+PARTITA_MESSAGE(file_log, calls, stacks, jobs)
 
 /// An fsync that the program does not call. It takes no time and has no site.
 struct added_sync {
@@ -133,7 +133,7 @@ struct added_sync {
 };
 
 /// Shared by the volumes and machines of one trial. Its owner attaches it to each volume.
-struct disk_recording {
+struct file_recording {
     static constexpr std::size_t calls_max = 200'000;
 
     // Set by the owner.
@@ -143,7 +143,7 @@ struct disk_recording {
     /// Called before a job starts, with its index. May be empty.
     std::function<void(std::size_t job, const volume_port&)> at_job{};
 
-    disk_log log{};
+    file_log log{};
     /// The real working directory of the logged nodes, and the paths in it that they have used.
     std::string directory{};
     std::set<std::string> inputs{};
@@ -156,9 +156,9 @@ struct disk_recording {
 class recorded_volume {
    public:
     /// The recording must outlive the volume. It stays attached after a power loss.
-    virtual void attach(disk_recording&) = 0;
+    virtual void attach(file_recording&) = 0;
     /// Null unless one is attached.
-    [[nodiscard]] virtual disk_recording* recording() const = 0;
+    [[nodiscard]] virtual file_recording* recording() const = 0;
 
    protected:
     ~recorded_volume() = default;
