@@ -20,7 +20,7 @@ struct help_group {
 // The manual page finds the commands under titles that begin with `Commands`.
 constexpr std::array command_groups{
     help_group{"Commands to start", "new doctor list faults completion"},
-    help_group{"Commands to find bugs", "explore exhaust maelstrom check run"},
+    help_group{"Commands to find bugs", "explore exhaust crash-test maelstrom check run"},
     help_group{"Commands to understand a failure", "why logs replay trace debug shrink"},
     help_group{"Commands for regression tests and CI", "corpus regress bisect campaign"},
     help_group{"Commands for real nodes", "node ask members switch cluster"},
@@ -31,19 +31,20 @@ constexpr std::array option_groups{
         "System",
         "--app --bin --nodes --node-count --set --variant --latency --latency-dist "
         "--world-seed --env --topology --first-id --property --consistency-models --availability"},
-    help_group{"Workload",
-               "--schedule --with --commands --time-limit --rate --concurrency --no-load"},
+    help_group{
+        "Workload",
+        "--setup --check --schedule --with --commands --time-limit --rate --concurrency --no-load"},
     help_group{"Faults",
                "--kinds --omissions --crashes --tolerance --only --membership --nemesis "
-               "--nemesis-interval --deviations --all-faults"},
+               "--nemesis-interval --deviations --all-faults --crash-recovery --disk-errors"},
     help_group{"Search",
                "--seed --trials --test-count --budget --delay-max --keep-going --skip-known "
                "--no-shrink --all-occur --exhaust --space --stop-at-first --reduce --original "
-               "--symmetry --commuting"},
+               "--symmetry --commuting --states-per-point"},
     help_group{"Execution", "--jobs --watchdog --part --resume --here --until --twice"},
     help_group{"Results",
                "--corpus --no-save --save-most --rewrite --live --files --trace --all --no-color "
-               "--progress "
+               "--progress --print "
                "--log-stderr --log-net-send --log-net-recv --html --json --metrics --health"},
     help_group{"Peers", "--name --listen --advertise --overlay --join --discover --first"},
     help_group{"Security", "--cluster --secret-file --tls-cert --tls-key --tls-ca"},

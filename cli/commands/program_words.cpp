@@ -19,24 +19,6 @@ namespace {
 constexpr std::array program_commands{"run", "explore", "exhaust", "trace"};
 constexpr std::string_view variable_flag = "--env";
 
-/// `NAME=VALUE` for the argument of `--env`, which may leave the value to the environment.
-std::string assignment_for(const std::string& argument) {
-    const std::string name = argument.substr(0, argument.find('='));
-    const auto is_digit = [](char it) { return it >= '0' && it <= '9'; };
-    const auto fits = [&](char it) {
-        return it == '_' || is_digit(it) || (it >= 'a' && it <= 'z') || (it >= 'A' && it <= 'Z');
-    };
-    if (name.empty() || is_digit(name.front()) || !std::ranges::all_of(name, fits))
-        throw failure("--env: found " + shown(name) + ", expected NAME or NAME=VALUE");
-    const char* const value =
-        name != argument ? argument.c_str() + name.size() + 1 : std::getenv(name.c_str());
-    if (value == nullptr) throw failure("--env " + name + ": the variable is not set");
-    // A schedule has the command in one line.
-    if (std::string_view(value).find('\n') != std::string_view::npos)
-        throw failure("--env " + name + ": expected a value of one line");
-    return name + "=" + value;
-}
-
 /// Removes each `--env` from the options, and returns the assignments in their order.
 std::vector<std::string> take_variables(std::vector<std::string>& options) {
     const std::string prefix = std::string(variable_flag) + "=";
@@ -58,6 +40,23 @@ std::vector<std::string> take_variables(std::vector<std::string>& options) {
 }
 
 }  // namespace
+
+std::string assignment_for(const std::string& argument) {
+    const std::string name = argument.substr(0, argument.find('='));
+    const auto is_digit = [](char it) { return it >= '0' && it <= '9'; };
+    const auto fits = [&](char it) {
+        return it == '_' || is_digit(it) || (it >= 'a' && it <= 'z') || (it >= 'A' && it <= 'Z');
+    };
+    if (name.empty() || is_digit(name.front()) || !std::ranges::all_of(name, fits))
+        throw failure("--env: found " + shown(name) + ", expected NAME or NAME=VALUE");
+    const char* const value =
+        name != argument ? argument.c_str() + name.size() + 1 : std::getenv(name.c_str());
+    if (value == nullptr) throw failure("--env " + name + ": the variable is not set");
+    // A schedule has the command in one line.
+    if (std::string_view(value).find('\n') != std::string_view::npos)
+        throw failure("--env " + name + ": expected a value of one line");
+    return name + "=" + value;
+}
 
 std::vector<std::string> with_program_target(const session& invocation,
                                              std::vector<std::string> words) {

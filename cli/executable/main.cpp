@@ -1,4 +1,5 @@
 #include <cli/full/full_parts.hpp>
+#include <partita/applications/crash_test.hpp>
 #include <partita/applications/maelstrom.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/cli/program.hpp>
@@ -16,8 +17,10 @@ int main(int argc, char** argv) {
 #endif
     applications.push_back(partita::process_cluster());
     applications.push_back(partita::single_program());
+    applications.push_back(partita::crash_test());
     for (auto& each : partita::maelstrom::applications()) applications.push_back(std::move(each));
     auto parts = partita::cli::full_parts();
+    parts.commands.push_back(partita::cli::add_crash_test);
     parts.commands.push_back(partita::cli::add_maelstrom);
     parts.commands.push_back(partita::cli::add_doctor);
     parts.commands.push_back(partita::cli::add_debug);

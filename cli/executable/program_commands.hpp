@@ -9,6 +9,7 @@
 /// The sub-commands that only the `partita` program has, one per file.
 namespace partita::cli {
 
+void add_crash_test(declaration&, session&);
 void add_debug(declaration&, session&);
 void add_doctor(declaration&, session&);
 void add_maelstrom(declaration&, session&);

@@ -142,9 +142,10 @@ struct job_output {
 struct job_ended {
     static constexpr record_kind kind = machine_record(13);
     std::uint32_t job = 0;
-    std::int32_t status = 0;          ///< of its first process, as from wait()
-    std::uint32_t left_children = 0;  ///< how many processes outlived it and were killed
-    std::int32_t handled_fault = 0;   ///< SIGSEGV or SIGBUS, if it ended within the handler
+    std::int32_t status = 0;           ///< of its first process, as from wait()
+    std::uint32_t left_children = 0;   ///< how many processes outlived it and were killed
+    std::int32_t handled_fault = 0;    ///< SIGSEGV or SIGBUS, if it ended within the handler
+    std::uint32_t has_read_input = 0;  ///< or has tried to
 };
 
 /// A process other than the first of its job died of SIGSEGV or a similar signal. Data: its name.

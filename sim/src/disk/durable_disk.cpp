@@ -104,6 +104,19 @@ std::vector<inode_number> durable_disk::dirty_files() const {
     return files;
 }
 
+std::map<change_number, const content_change*> durable_disk::unsynced_changes() const {
+    std::map<change_number, const content_change*> changes;
+    for (const auto& [number, entry] : journal_) {
+        if (header_of(entry).ordinal != 0)
+            changes.emplace_hint(changes.end(), number, std::get_if<content_change>(&entry));
+    }
+    for (const inode_number file : dirty_files()) {
+        for (const content_change& each : inodes_.at(file).queue)
+            changes.emplace(each.header.number, &each);
+    }
+    return changes;
+}
+
 // ---- new changes -------------------------------------------------------------------------------
 
 void durable_disk::record(content_change change) {
@@ -275,14 +288,25 @@ void durable_disk::store_range(const content_change& write, byte_range range) {
 
 void durable_disk::age(time_point now) {
     if (rules_ != volume_rules::ext4) return;
-    while (!journal_.empty() &&
-           now - header_of(journal_.begin()->second).made_at >= commit_interval)
-        commit(journal_.begin()->first);
-    while (!dirty_.empty()) {
+    while (is_commit_due(now)) commit(journal_.begin()->first);
+    while (is_writeback_due(now)) {
         const auto [number, file] = *dirty_.begin();
-        if (now - inodes_.at(file).queue.front().header.made_at < dirty_expiry) return;
         write_back(file, number);
     }
+}
+
+bool durable_disk::ages_by(time_point now) const {
+    return rules_ == volume_rules::ext4 && (is_commit_due(now) || is_writeback_due(now));
+}
+
+bool durable_disk::is_commit_due(time_point now) const {
+    return !journal_.empty() &&
+           now - header_of(journal_.begin()->second).made_at >= commit_interval;
+}
+
+bool durable_disk::is_writeback_due(time_point now) const {
+    return !dirty_.empty() &&
+           now - inodes_.at(dirty_.begin()->second).queue.front().header.made_at >= dirty_expiry;
 }
 
 void durable_disk::sync(inode_number inode, bool is_data_only, change_number last) {

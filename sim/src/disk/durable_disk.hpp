@@ -45,6 +45,15 @@ class durable_disk {
     void adopt_entry(const entry_name& entry, inode_number inode) { set_entry(entry, inode); }
     [[nodiscard]] sparse_content& content_of(inode_number file) { return state_of(file).content; }
 
+    [[nodiscard]] volume_rules rules() const { return rules_; }
+    [[nodiscard]] const sparse_content& content_of(inode_number file) const {
+        return inodes_.at(file).state.content;
+    }
+    /// Those with a site. A change of a name has a null pointer.
+    [[nodiscard]] std::map<change_number, const content_change*> unsynced_changes() const;
+    /// Whether age() would make a change durable.
+    [[nodiscard]] bool ages_by(time_point now) const;
+
     /// Changes must arrive in the order of their numbers.
     void record(content_change);
     void record(name_change);
@@ -113,6 +122,8 @@ class durable_disk {
                                    const keeper&) const;
 
     // ext4.
+    [[nodiscard]] bool is_commit_due(time_point now) const;
+    [[nodiscard]] bool is_writeback_due(time_point now) const;
     void commit(change_number last);
     void flush_device(change_number last);
     [[nodiscard]] change_number last_write_in(inode_number file, byte_range,

@@ -34,7 +34,7 @@ void simulated_volume::mount(volume_rules rules, const clock_port& clock, std::s
         inodes_.at(inode).label = label_index(label_text(place, is_directory(inode)));
 }
 
-void simulated_volume::lose_unsynced() {
+void simulated_volume::lose_unsynced(const durable_disk::keeper& keep) {
     age();
     clock_ = nullptr;
     deferred_syncs_.clear();
@@ -42,9 +42,24 @@ void simulated_volume::lose_unsynced() {
     inodes_.clear();
     labelled_.reset();
     constexpr std::array roots{volume_root, flat_directory};
-    for (auto& [number, state] : durable_.crash(roots, keeper()))
+    for (auto& [number, state] : durable_.crash(roots, keep))
         inodes_.emplace_hint(inodes_.end(), number, visible_inode{.state = std::move(state)});
     for (const auto& [place, inode] : all_entries()) inodes_.at(inode).place = place;
+}
+
+simulated_volume simulated_volume::copy_for(const disk_watcher* watcher,
+                                            const clock_port* clock) const {
+    simulated_volume copy = *this;
+    copy.watcher_ = watcher;
+    copy.clock_ = clock;
+    copy.tap_ = nullptr;
+    return copy;
+}
+
+void simulated_volume::take_files(simulated_volume other) {
+    other.node_ = node_;
+    other.watcher_ = watcher_;
+    *this = std::move(other);
 }
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -160,14 +175,18 @@ simulated_volume::passed_site simulated_volume::pass_site(disk_verb verb, std::u
     return site;
 }
 
+disk_operation simulated_volume::operation_of(const change_header& change, byte_range range) const {
+    return {.verb = change.verb,
+            .file = labels_[change.label].text,
+            .ordinal = change.ordinal,
+            .offset = range.begin,
+            .bytes = range.end - range.begin,
+            .unsynced = true};
+}
+
 durable_disk::keeper simulated_volume::keeper() const {
     return [this](const change_header& change, byte_range range) {
-        disk_operation operation{.verb = change.verb,
-                                 .file = labels_[change.label].text,
-                                 .ordinal = change.ordinal,
-                                 .offset = range.begin,
-                                 .bytes = range.end - range.begin,
-                                 .unsynced = true};
+        disk_operation operation = operation_of(change, range);
         if (recorded_ && watcher_ != nullptr) record_unsynced(change.number);
         if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, operation);
         return std::move(operation.kept);
@@ -192,6 +211,7 @@ change_header simulated_volume::next_change(const passed_site& site, std::int64_
 }
 
 disk_result<inode_number> simulated_volume::submit(const volume_request::any& request) {
+    if (tap_) tap_(request);
     return recorded_ && watcher_ != nullptr ? record(request) : perform_any(request);
 }
 

@@ -46,12 +46,28 @@ class simulated_volume final : public volume_port, public recorded_volume {
     [[nodiscard]] duration take_delay() override { return std::exchange(delay_, {}); }
 
     /// Simulates a power loss: discards unsynced changes, except those that the watcher keeps.
-    void lose_unsynced();
+    void lose_unsynced() { lose_unsynced(keeper()); }
+    void lose_unsynced(const durable_disk::keeper&);
     /// Stops notifying the watcher.
     void abandon() {
         watcher_ = nullptr;
         durable_.on_stored = nullptr;
     }
+
+    // For the states of a crash test.
+
+    using request_tap = std::function<void(const volume_request::any&)>;
+    /// Receives each later request before it is performed.
+    void set_tap(request_tap tap) { tap_ = std::move(tap); }
+    /// A copy without the tap. Both arguments may be null, and must outlive it otherwise.
+    [[nodiscard]] simulated_volume copy_for(const disk_watcher*, const clock_port*) const;
+    /// Becomes the other volume, but keeps its node and its watcher.
+    void take_files(simulated_volume other);
+    /// Null unless it is mounted.
+    [[nodiscard]] const clock_port* clock() const { return clock_; }
+    [[nodiscard]] const durable_disk& durable() const { return durable_; }
+    /// An unsynced change as the watcher sees it.
+    [[nodiscard]] disk_operation operation_of(const change_header&, byte_range) const;
 
    private:
     using outcome = disk_result<inode_number>;
@@ -138,6 +154,7 @@ class simulated_volume final : public volume_port, public recorded_volume {
     node_id node_;
     const disk_watcher* watcher_;
     const clock_port* clock_ = nullptr;  // null unless mounted
+    request_tap tap_;                    // may be null
     std::string home_;                   // ends in `/`
     std::map<inode_number, visible_inode> inodes_;
     durable_disk durable_;

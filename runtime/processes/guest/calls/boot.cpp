@@ -107,6 +107,7 @@ program_request request_in(const protocol::start_job& header, std::string_view w
 void open_standard_streams(process& owner) {
     std::erase_if(*job_inputs, [](const auto& it) { return it.second->buffer()->readers == 0; });
     const auto input = make_pipe(owner.credentials);
+    input->job = owner.job;
     owner.descriptors->put(0, {std::make_shared<pipe_end>(input, O_RDONLY)});
     (*job_inputs)[owner.job] = std::make_shared<pipe_end>(input, O_WRONLY);
     for (const unsigned stream : {1U, 2U}) {

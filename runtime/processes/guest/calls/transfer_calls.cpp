@@ -76,8 +76,10 @@ class copy_side {
     result<std::string> look(std::size_t size) {
         std::string bytes(std::min(size, copied_bytes_max), '\0');
         if (pipe_end* const pipe = as_kind<pipe_end>(*target_);
-            pipe && !pipe->buffer()->bytes.empty())
+            pipe && !pipe->buffer()->bytes.empty()) {
+            pipe->buffer()->note_reading();
             return std::string(pipe->buffer()->bytes.view().substr(0, bytes.size()));
+        }
         io_buffer buffer = io_buffer::of_kernel(bytes);
         bytes.resize(as<std::size_t>(
             TRY(is_file(*target_) ? read_at(*target_, buffer, position_) : target_->read(buffer))));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "../tasks/lifecycle.hpp"
 #include "../tasks/signals.hpp"
 
 namespace partita::guest {
@@ -16,6 +17,10 @@ struct fifo_opening {
 };
 
 }  // namespace
+
+void pipe_buffer::note_reading() const {
+    if (job != 0) note_input_read(job);
+}
 
 std::size_t pipe_buffer::used_pages() const {
     const long consumed = written_ - as<long>(bytes.size());
@@ -82,6 +87,7 @@ void pipe_end::notify_ends(unsigned changed) {
 
 long pipe_end::read(io_buffer& target) {
     if (target.remaining() == 0) return 0;
+    buffer_->note_reading();
     if (buffer_->bytes.empty()) return buffer_->writers == 0 ? 0 : -EAGAIN;
     const bool was_full = buffer_->free_pages() == 0;
     const long count = TRY(buffer_->bytes.move_to(target));
@@ -113,6 +119,7 @@ unsigned pipe_end::events() {
 }
 
 long pipe_end::control(unsigned request, long argument) {
+    if (request == FIONREAD) buffer_->note_reading();
     return request == FIONREAD ? user<int>{argument}.write(as<int>(buffer_->bytes.size()))
                                : -ENOTTY;
 }

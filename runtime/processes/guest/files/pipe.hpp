@@ -21,7 +21,10 @@ struct pipe_buffer {
     wait_queue opens;
     struct stat status {};  ///< of its inode
     std::string path;       ///< of a FIFO
+    unsigned job = 0;       ///< whose standard input it is; 0: none
 
+    /// Call before any use of `bytes` whose result a program sees.
+    void note_reading() const;
     // Linux limits the pages of a pipe, and small writes leave parts of them empty.
     [[nodiscard]] std::size_t used_pages() const;
     [[nodiscard]] std::size_t free_pages() const;

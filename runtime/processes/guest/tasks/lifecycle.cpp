@@ -14,6 +14,7 @@ namespace {
 struct job_state {
     int first = 0;
     unsigned processes = 0;  ///< that have not exited
+    bool has_read_input = false;
     protocol::job_ended end;
 };
 constinit shared_state<std::map<unsigned, job_state>> jobs;
@@ -111,6 +112,7 @@ void leave_job(const process& member, int handled_fault) {
         send(protocol::sanitized_exit{member.job, member.id}, member.name);
     }
     if (job.processes != 0) return;
+    job.end.has_read_input = job.has_read_input ? 1 : 0;
     send(job.end);
     jobs->erase(member.job);
 }
@@ -124,6 +126,10 @@ void join_job(process& member, unsigned number) {
     job_state& job = (*jobs)[number];
     member.job = number;
     if (job.processes++ == 0) job.first = member.id;
+}
+
+void note_input_read(unsigned number) {
+    if (const auto job = jobs->find(number); job != jobs->end()) job->second.has_read_input = true;
 }
 
 void signal_job(unsigned number, int signal, bool to_all) {

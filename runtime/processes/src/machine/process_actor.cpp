@@ -85,12 +85,16 @@ class process_actor::session final : public machine_port, public inspected_machi
     }
 
     void start_program(context& self) {
+        start_program(self, program_.command,
+                      program_.has_input ? std::nullopt : std::optional<std::string>(""));
+    }
+
+    void start_program(context& self, const std::vector<std::string>& command,
+                       std::optional<std::string> input) {
         if (program_job_ != 0) return;
         ending_ = ending::none;
         program_job_ = last_job_ + 1;
-        job_options options{.is_workload = true};
-        if (!program_.has_input) options.input = "";
-        start_job(self, program_.command, options);
+        start_job(self, command, {.is_workload = true, .input = std::move(input)});
     }
 
     job_id start_job(context& self, const std::vector<std::string>& command,
@@ -409,6 +413,8 @@ class process_actor::session final : public machine_port, public inspected_machi
             const auto [job, stream] = next.as<protocol::job_output>();
             if (is_kill_pending_ && job == program_job_) return;
             if (log_) log_->add_job_output(job, detail::stream_numbered(stream), next.data);
+            if (job == program_job_)
+                owner_.on_output(self, detail::stream_numbered(stream), next.data);
             printing_ = &jobs_.at(job);
             printing_->add(detail::stream_numbered(stream), next.data, node_->real_clock().now(),
                            line_sink_of(self, job));
@@ -538,6 +544,11 @@ handling process_actor::on_envelope(context& self, const envelope& message) {
 
 void process_actor::boot(context& self) { session_->boot(self); }
 void process_actor::start_program(context& self) { session_->start_program(self); }
+void process_actor::start_program(context& self, const std::vector<std::string>& command,
+                                  std::string input) {
+    session_->start_program(self, command, std::move(input));
+}
+
 job_id process_actor::start_job(context& self, const std::vector<std::string>& command) {
     return session_->start_job(self, command, {});
 }

@@ -104,6 +104,7 @@ program_end job_output::finish(const protocol::job_ended& ending, const crash_ba
         (crash != nullptr && crash->signal != signal_name(end.status - signal_status)))
         crash = nullptr;
     end.failure = failures_.blame(now, crash);
+    end.has_read_input = ending.has_read_input != 0;
     if (signal == 0) end.failure.exit_code = end.status;
     if (signal != 0) end.failure.signal = signal_name(signal);
     if (ending.handled_fault != 0) end.failure.child_signals = {signal_name(ending.handled_fault)};

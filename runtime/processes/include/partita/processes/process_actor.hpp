@@ -146,7 +146,8 @@ struct program_end {
     std::string description;
     /// Its description has no subject, and `program` is empty; see attach_failure().
     program_failure failure{};
-    bool quotes_output = false;  ///< `description` has lines of standard output
+    bool quotes_output = false;   ///< `description` has lines of standard output
+    bool has_read_input = false;  ///< or has tried to
 };
 
 /// A program that has not ended.
@@ -183,6 +184,8 @@ class process_actor : public behaviour {
     void boot(context&);
     /// Starts the program, unless it is running. Requires: boot().
     void start_program(context&);
+    /// The same with another command, and with all of its standard input.
+    void start_program(context&, const std::vector<std::string>& command, std::string input);
     /// Starts another command on the machine, whether or not the program is running. Faults of the
     /// program do not affect it. Requires: boot().
     job_id start_job(context&, const std::vector<std::string>& command);
@@ -215,6 +218,8 @@ class process_actor : public behaviour {
 
     /// Receives each line that the program prints, without its end.
     virtual void on_line(context&, output_stream, std::string_view line) = 0;
+    /// Receives the same as it is written, before on_line().
+    virtual void on_output(context&, output_stream, std::string_view /*bytes*/) {}
     /// The program has ended without a fault. Override this or on_exit().
     virtual void on_end(context& self, const program_end& end) {
         on_exit(self, end.status, end.description);

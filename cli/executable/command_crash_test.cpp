@@ -1,0 +1,379 @@
+// `partita crash-test`: its options and its report.
+
+#include <algorithm>
+#include <cmath>
+
+#include <cli/commands/program_words.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/searches/findings.hpp>
+#include <partita/applications/crash_test.hpp>
+#include <partita/applications/processes.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/legible.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/workers/interruptions.hpp>
+
+#include "crash_search.hpp"
+#include "program_commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+constexpr std::uint64_t usual_states_per_point = 1'024;
+constexpr std::chrono::minutes usual_crash_budget{3};
+
+struct crash_arguments {
+    std::vector<std::string> command;
+    std::optional<std::string> setup;
+    std::string check;
+    std::vector<std::string> variables;
+    std::vector<std::string> set;
+    bool crashes_recovery = false;
+    bool has_disk_errors = false;
+    std::uint64_t states_per_point = usual_states_per_point;
+    std::uint64_t trials = UINT64_MAX;
+    std::optional<std::chrono::nanoseconds> budget;
+    bool stops_at_first = false;
+    bool prints = false;
+    bool no_save = false;
+    worker_options workers;
+    std::string corpus;
+    std::string progress;
+    bool json = false;
+};
+
+subject crash_subject(const session& invocation, const crash_arguments& args) {
+    if (args.check.find_first_not_of(" \t\n") == std::string::npos)
+        throw failure("--check: expected a shell command");
+    trial_options trial;
+    trial.target = "crash-test";
+    trial.set = {"command=" + shell_line(args.command), "check=" + args.check};
+    if (args.setup && !args.setup->empty()) trial.set.push_back("setup=" + *args.setup);
+    std::vector<std::string> assignments;
+    assignments.reserve(args.variables.size());
+    for (const std::string& each : args.variables) assignments.push_back(assignment_for(each));
+    if (!assignments.empty()) trial.set.push_back("env=" + shell_line(assignments));
+    trial.set.insert(trial.set.end(), args.set.begin(), args.set.end());
+    return subject_of(invocation, trial);
+}
+
+// ---- the report --------------------------------------------------------------------------------
+
+/// Beyond this, a double is not exact.
+constexpr double exact_count_max = 9e15;
+
+struct counts_report : state_counts {
+    bool complete = tried == listed && cut_points == 0 && !is_listing_cut;
+    /// Null unless all have been listed.
+    nullable<std::uint64_t> total{only_if(cut_points == 0 && !is_listing_cut, listed)};
+    /// Null if no bound is known, or if it is too large.
+    nullable<std::uint64_t> total_max{
+        only_if(!is_listing_cut && unlisted_max < exact_count_max,
+                listed + static_cast<std::uint64_t>(std::min(unlisted_max, exact_count_max)))};
+};
+PARTITA_PARTIAL_MESSAGE(counts_report, tried, failing, listed, total, total_max, complete, points,
+                        cut_points)
+
+/// `all 214 states`, `214 of 90,000 states`, `all 214 listed states, of at most 2^40`.
+std::string states_text(const counts_report& counts) {
+    const std::string part =
+        counts.tried == counts.listed ? "all " : grouped(counts.tried) + " of ";
+    if (counts.total.value_or_null) return part + counted(counts.listed, "state");
+    const std::string listed = part + counted(counts.listed, "listed state");
+    if (const auto& bound = counts.total_max.value_or_null)
+        return listed + ", of at most " + grouped(*bound);
+    if (counts.is_listing_cut || std::isinf(counts.unlisted_max)) return listed + ", of more";
+    return listed + ", of at most 2^" + std::to_string(std::ilogb(counts.unlisted_max) + 1);
+}
+
+struct crash_failure_report {
+    const crash_failure& failure;
+    bool has_tried_all_kills = false;
+    nullable<std::string> id;  ///< in the corpus
+    std::string replay;
+    partita::verdict verdict = failure.report.verdict;
+    nullable<partita::violation> violation{failure.report.violation};
+    const partita::schedule& schedule = failure.schedule;
+    std::string trace_hash = to_hex(failure.report.trace_hash);
+    std::uint64_t states = failure.states;
+    bool needs_disk_error = failure.has_disk_error;
+    /// Null if a kill that has not been tried may be enough.
+    nullable<bool> needs_power_loss{
+        only_if(!failure.has_power_loss || has_tried_all_kills, failure.has_power_loss)};
+};
+PARTITA_PARTIAL_MESSAGE(crash_failure_report, id, verdict, violation, states, needs_power_loss,
+                        needs_disk_error, schedule, trace_hash, replay)
+
+std::string need_of(const crash_failure_report& report) {
+    const crash_failure& failure = report.failure;
+    if (failure.has_disk_error)
+        return failure.has_power_loss ? "needs a disk error and a power loss"
+                                      : "a disk error is enough";
+    if (!failure.has_power_loss) return "a kill is enough";
+    return report.has_tried_all_kills ? "needs a power loss"
+                                      : "may need a power loss; not all kills were tried";
+}
+
+state_counts all_counts(const crash_search_result& result) {
+    state_counts all = result.command;
+    all.add(result.disk_errors);
+    all.add(result.recovery);
+    return all;
+}
+
+struct bound_report {
+    std::string option;
+    std::string text;
+};
+PARTITA_PARTIAL_MESSAGE(bound_report, option, text)
+
+std::vector<bound_report> bounds_of(const crash_arguments& args,
+                                    const crash_search_result& result) {
+    const state_counts all = all_counts(result);
+    std::vector<bound_report> bounds;
+    if (all.cut_points != 0) {
+        bounds.push_back({"--states-per-point",
+                          "at " + grouped(all.cut_points) + " of " +
+                              counted(all.points, "crash point") +
+                              ", only the usual patterns of lost and torn changes were listed, "
+                              "because of the bound of " +
+                              counted(args.states_per_point, "state")});
+    }
+    const bool has_only_cut_listing = result.stop == crash_stop::none && all.is_listing_cut;
+    if (result.stop == crash_stop::budget || has_only_cut_listing) {
+        bounds.push_back(
+            {"--budget",
+             std::string(has_only_cut_listing ? "listing used half of " : "the search used up ") +
+                 "the budget of " + to_text(args.budget.value_or(usual_crash_budget))});
+    }
+    if (result.stop == crash_stop::after_failure) {
+        bounds.push_back({"--budget", "without a budget, the search ends " +
+                                          to_text(duration(time_after_failure)) +
+                                          " after its first failure"});
+    }
+    if (result.stop == crash_stop::first_failure)
+        bounds.push_back({"--stop-at-first", "the search ended at its first failure"});
+    if (result.stop == crash_stop::trials)
+        bounds.push_back({"--trials", "at most " + counted(args.trials, "state")});
+    return bounds;
+}
+
+/// Why a search without a failure has no verdict.
+std::optional<violation> lack_of_states(const crash_search_result& result) {
+    if (result.undisturbed.violation) return result.undisturbed.violation;
+    if (!result.failures.empty() || result.leak) return std::nullopt;
+    if (result.stop == crash_stop::signal)
+        return violation{"bounds", "interrupted", "the results are partial"};
+    if (result.command.tried == 0)
+        return violation{"bounds", "no state was tried", "the budget is too small"};
+    if (result.changes_files || result.command.is_listing_cut) return std::nullopt;
+    return violation{"bounds", "no file changes",
+                     "the command changes no file, so no crash could fail the check"};
+}
+
+struct crash_report {
+    const crash_arguments& args;
+    const crash_search_result& result;
+    const subject& target;
+    std::vector<crash_failure_report> failures;
+    std::vector<std::string> counterexamples;
+    std::string application = target.app.name;
+    nullable<violation> reason{lack_of_states(result)};
+    partita::verdict verdict = !failures.empty()                     ? failures.front().verdict
+                               : reason.value_or_null || result.leak ? verdict::inconclusive
+                                                                     : verdict::holds;
+    std::string disk = target.config().value("disk");
+    counts_report states{all_counts(result)};
+    counts_report command{result.command};
+    std::optional<counts_report> disk_errors =
+        only_if(args.has_disk_errors, counts_report{result.disk_errors});
+    std::optional<counts_report> recovery =
+        only_if(args.crashes_recovery, counts_report{result.recovery});
+    bool reads_input = result.reads_input;
+    std::vector<bound_report> bounds = bounds_of(args, result);
+    std::uint64_t unlisted_failures = result.unlisted_failures;
+    bool interrupted = result.stop == crash_stop::signal;
+    std::optional<cli::nondeterminism> nondeterminism = result.leak;
+    const schedule& description = target.base;
+    double seconds = result.seconds;
+    double listing_seconds = result.listing_seconds;
+    double check_seconds = result.check_seconds;
+};
+PARTITA_PARTIAL_MESSAGE(crash_report, application, verdict, reason, disk, states, command,
+                        disk_errors, recovery, reads_input, bounds, failures, unlisted_failures,
+                        counterexamples, interrupted, nondeterminism, description, seconds,
+                        listing_seconds, check_seconds)
+
+std::string format_failure(const crash_report& report, std::size_t index) {
+    constexpr std::size_t lines_max = 12;
+    const crash_failure_report& each = report.failures[index];
+    const violation& problem = each.violation.value_or_null.value();
+    std::string text = "\nfailure " + grouped(index + 1) + " of " +
+                       grouped(report.failures.size() + report.unlisted_failures) + ", in " +
+                       counted(each.states, "state") + ": " +
+                       (each.verdict == verdict::violated ? need_of(each) : "inconclusive") + "\n" +
+                       wrapped("because: " + legible_lines(problem.explanation));
+    const std::vector<deviation>& lines = each.schedule.deviations;
+    for (std::size_t line = 0; line < std::min(lines.size(), lines_max); ++line)
+        text += "    " + to_text(with_host_names(report.target.app.host_names, lines[line])) + "\n";
+    if (lines.size() > lines_max)
+        text += "    and " + counted(lines.size() - lines_max, "more line") + "\n";
+    return index == 0 ? text : text + each.replay;
+}
+
+std::string format_states(const crash_report& report) {
+    const auto line = [](const std::optional<counts_report>& counts, const std::string& subject) {
+        if (!counts) return std::string();
+        return subject + ": " + states_text(*counts) + "; " + grouped(counts->failing) + " failing";
+    };
+    std::vector<std::string> bounds;
+    bounds.reserve(report.bounds.size());
+    for (const auto& [option, text] : report.bounds) bounds.push_back(text + " (" + option + ")");
+    return fields("searched",
+                  {line(report.command, "crashes of the command"),
+                   line(report.disk_errors, "disk errors, and a power loss at the end"),
+                   line(report.recovery, "further crashes of the check"),
+                   "kills and power losses at " + counted(report.states.points, "crash point") +
+                       " on " + report.disk + ", in " + rough_duration(report.seconds)}) +
+           fields("output", {report.reads_input ? "the check reads what the command had printed"
+                                                : "the check does not read what the command had "
+                                                  "printed, so only the files count"}) +
+           fields("bounds", bounds) +
+           fields("not tried",
+                  {report.recovery ? "" : "crashes of the check (--crash-recovery)",
+                   report.disk_errors ? "" : "operations that fail (--disk-errors)",
+                   report.disk == "ext4" ? "other file systems (--set disk=posix)" : "",
+                   "other orders of threads and processes"});
+}
+
+std::string format_report(const crash_report& report) {
+    std::string text = format_verdict(report.verdict, report.reason.value_or_null);
+    if (report.result.undisturbed.violation) return text;
+    if (report.verdict == verdict::holds)
+        text = wrapped("verdict: holds in " + states_text(report.states));
+    if (report.interrupted && !report.reason.value_or_null)
+        text += "interrupted: the results are partial\n";
+    for (std::size_t index = 0; index < report.failures.size(); ++index)
+        text += format_failure(report, index);
+    if (report.unlisted_failures != 0)
+        text += "\n" + counted(report.unlisted_failures, "further failure") + " not shown\n";
+    return text + "\n" + format_states(report) +
+           (report.failures.empty() ? "" : report.failures.front().replay);
+}
+
+// ---- the command -------------------------------------------------------------------------------
+
+/// A limit of Partita is no fault of the input, and leaves the result inconclusive.
+void refuse_failure_without_crash(const trial_report& report) {
+    if (!report.violation) return;
+    const violation& problem = *report.violation;
+    if (problem.property == setup_property && problem.kind == setup_failed)
+        throw failure(legible_lines(problem.explanation));
+    if (problem.property == crash_check_property || problem.property == "exits")
+        throw failure("without a crash, " + legible_lines(problem.explanation));
+}
+
+std::vector<crash_failure_report> store_failures(const session& invocation, const subject& target,
+                                                 const crash_arguments& args,
+                                                 const crash_search_result& result,
+                                                 findings& store) {
+    std::vector<crash_failure_report> reports;
+    for (const crash_failure& each : result.failures) {
+        const auto id = each.report.verdict == verdict::violated
+                            ? store.name_of(store.add(each.schedule, each.report))
+                            : std::nullopt;
+        const schedule named = with_host_names(target.app.host_names, each.schedule);
+        reports.push_back({each,
+                           result.has_tried_all_kills,
+                           {id},
+                           id ? replay_line(invocation, *id, args.corpus)
+                              : "replay: " + run_document(invocation, named, std::nullopt)});
+    }
+    return reports;
+}
+
+int run_crash_test(const session& invocation, const crash_arguments& args) {
+    const subject target = crash_subject(invocation, args);
+    if (args.prints) {
+        print(args.json ? to_json(target.base) + "\n" : to_text(target.base));
+        return exit_code::holds;
+    }
+    const isolation_options isolation = isolation_of(args.workers);
+    findings store(
+        target.app, isolation,
+        {.corpus_file = args.corpus, .save = !args.no_save, .strategy = "crash-test", .seed = {}});
+    const interruptions signal_guard;
+    const crash_search_result result =
+        search_crash_states(target.app, {.base = target.base,
+                                         .isolation = isolation,
+                                         .budget = args.budget.value_or(usual_crash_budget),
+                                         .ends_soon_after_failure = !args.budget,
+                                         .stops_at_first = args.stops_at_first,
+                                         .trials_max = args.trials,
+                                         .states_per_point_max = args.states_per_point,
+                                         .crashes_recovery = args.crashes_recovery,
+                                         .has_disk_errors = args.has_disk_errors,
+                                         .progress = args.progress});
+    refuse_failure_without_crash(result.undisturbed);
+    std::vector<crash_failure_report> failures =
+        store_failures(invocation, target, args, result, store);
+    const crash_report report{args, result, target, std::move(failures), store.stored_ids()};
+    if (args.json) {
+        print_json(report);
+    } else {
+        print(result.leak ? format_nondeterminism(invocation, *result.leak, std::nullopt)
+                          : format_report(report));
+    }
+    store.warn_if_unsaved();
+    if (result.leak) return exit_code::nondeterministic;
+    return report.interrupted ? exit_code::inconclusive : exit_code_of(report.verdict);
+}
+
+}  // namespace
+
+void add_crash_test(declaration& parser, session& invocation) {
+    declaration command =
+        parser.sub("crash-test", "Check each state in which a crash can leave a command's files",
+                   "--setup 'echo old > a' --check 'test -s a' -- sed -i s/old/new/ a");
+    auto& args = command.runs<crash_arguments>(invocation, run_crash_test);
+    command.words({"COMMAND", "", "After --: the program and its arguments", true}, args.command);
+    command.word({"--setup", "SHELL", "A shell command that runs first; its files are durable"},
+                 args.setup);
+    command.word({"--check", "SHELL",
+                  "A shell command that must exit with 0 in each state; it reads what COMMAND had "
+                  "printed until the crash",
+                  true},
+                 args.check);
+    command.words({"--env", "NAME[=VALUE]",
+                   "A variable for all three, by default with your value; schedules store it; may "
+                   "be repeated"},
+                  args.variables);
+    command.words({"--set", "NAME=VALUE", "A parameter, such as disk=posix; may be repeated"},
+                  args.set);
+    command.toggle("--crash-recovery", "Also crash the check in each state, and run it again",
+                   args.crashes_recovery);
+    command.toggle("--disk-errors",
+                   "Also make each disk operation fail once: full disk, I/O error, failed sync",
+                   args.has_disk_errors);
+    command.number({"--states-per-point", "N",
+                    "If one power loss can leave more states, try only patterns (default: 1024)"},
+                   {1, 1'000'000'000}, args.states_per_point);
+    command.number({"--trials", "N", "Stop after N states"}, {1, UINT64_MAX}, args.trials);
+    command.duration({"--budget", "DURATION",
+                      "Stop after this real time (default: 3m, or 20s after the first failure)"},
+                     {1ms, 24h * 365}, args.budget);
+    command.toggle("--stop-at-first", "Stop at the first failing state", args.stops_at_first);
+    command.toggle("--print", "Only print the test as a schedule, which other commands accept",
+                   args.prints);
+    command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
+    declare(command, args.workers, true);
+    declare_progress(command, args.progress);
+    declare_corpus(command, args.corpus);
+    command.toggle("--json", "Print JSON", args.json);
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <partita/schedules/trial.hpp>
+#include <partita/sim/crash_states.hpp>
+#include <partita/sim/workspace.hpp>
+#include <partita/trials/application.hpp>
+
+/// The application `crash-test`, and what a search needs to try all its states; see
+/// docs/crash-test.md.
+namespace partita {
+
+/// One machine runs the parameter `setup`, then `command`, and then `check`, however the command
+/// has ended. A check that a fault ends runs again.
+[[nodiscard]] application crash_test();
+
+/// The property that the check violates.
+inline constexpr std::string_view crash_check_property = "check";
+/// Whether the check of that trial has read its standard input.
+[[nodiscard]] bool has_check_read_input(const trial_report&);
+
+/// The part of a trial that is recorded.
+enum class crash_window : std::uint8_t {
+    command,  ///< from its start to its end
+    end,      ///< only the end of the command
+    check,    ///< its first run
+};
+
+struct recorded_trial {
+    std::optional<disk_recording> disk;  ///< nothing if the window has not ended
+    std::uint64_t trace_hash = 0;        ///< for crash_window::end, of a trial without the check
+};
+
+/// Runs a schedule of crash_test() in this process. It must have no fault within the window.
+[[nodiscard]] recorded_trial record_trial(const schedule&, crash_window, workspace&);
+
+/// The lines that add the crash to the recorded schedule.
+[[nodiscard]] std::vector<deviation> crash_lines(crash_replay&, const crash_recipe&);
+/// One line for each way in which one of the recorded operations can fail.
+[[nodiscard]] std::vector<deviation> disk_error_lines(crash_replay&);
+
+/// A state as the check finds it.
+struct replayed_state {
+    crash_replay& replay;
+    const crash_recipe& recipe;
+};
+
+inline constexpr std::string_view state_parameter = "state-number";
+
+/// crash_test() with a short cut: if a schedule sets state_parameter, its trial begins with that
+/// state on a new machine, and runs only the check. It does not excuse a failure, so a search must
+/// confirm each with its ordinary schedule.
+[[nodiscard]] application crash_test_on_states(std::function<replayed_state(std::size_t number)>);
+
+}  // namespace partita

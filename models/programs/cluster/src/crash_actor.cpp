@@ -1,0 +1,162 @@
+#include "crash_actor.hpp"
+
+#include <utility>
+
+#include <partita/partita.hpp>
+
+#include "cluster_actor.hpp"
+
+namespace partita::detail {
+namespace {
+
+// Timers. Their names are in the labels of sites, and so in stored schedules.
+struct command_begins {};
+PARTITA_MESSAGE(command_begins)
+struct command_ended {};
+PARTITA_MESSAGE(command_ended)
+struct check_begins {};
+PARTITA_MESSAGE(check_begins)
+struct check_ended {};
+PARTITA_MESSAGE(check_ended)
+
+/// After a program has ended, the last stores through its mappings reach the disk within this time.
+constexpr std::chrono::milliseconds unmapping_time{1};
+
+class crash_actor final : public process_actor {
+   public:
+    explicit crash_actor(crash_actor_options options)
+        : process_actor(options.program), options_(std::move(options)) {}
+
+    void on_start(context& self) override {
+        // A trial can begin again, for example with the site of a loop.
+        if (recorder() != nullptr && options_.is_first_start)
+            *recorder() = {.window = recorder()->window};
+        if (options_.restore) options_.restore(*self.storage().volume());
+        boot(self);
+        if (!options_.is_first_start) return;
+        if (options_.setup.empty() || options_.restore) return self.note(setup_done{});
+        self.note(setup_start{options_.setup});
+        start_job(self, shell_command(options_.setup), {.input = ""});
+    }
+
+    handling on_envelope(context& self, const envelope& message) override {
+        const handling status = handle(self, message);
+        if (!message.is_timer || recorder() == nullptr) return status;
+        const std::string type(message.type->name);
+        const std::string event =
+            "at timer " + type + " #" + std::to_string(++recorder()->timers[type]);
+        if (recording() == nullptr) return status;
+        if (*message.type == message_type_of<command_ended> ||
+            *message.type == message_type_of<check_ended>) {
+            recording()->finish(event);
+            recorder()->has_ended = true;
+        } else if (is_running_) {
+            // Otherwise all that precedes a long sleep would be durable at the next site.
+            recording()->add_moment("after " + self.node().name() + " " + event);
+        }
+        return status;
+    }
+
+   private:
+    [[nodiscard]] window_recorder* recorder() const { return options_.recorder; }
+    /// Null outside the window.
+    [[nodiscard]] disk_recording* recording() const {
+        const bool is_open = recorder() != nullptr && recorder()->disk && !recorder()->has_ended;
+        return is_open ? &*recorder()->disk : nullptr;
+    }
+
+    void open_window(context& self, crash_window window, std::string_view output) {
+        if (recorder() == nullptr || recorder()->window != window || recorder()->disk) return;
+        recorder()->disk.emplace(*self.storage().volume()).add_output(output);
+    }
+
+    handling handle(context& self, const envelope& message) {
+        const message_type& type = *message.type;
+        if (type == message_type_of<begin_command>) {
+            self.send_after(duration{0}, command_begins{});
+        } else if (type == message_type_of<command_begins>) {
+            sync_disk(self);
+            open_window(self, crash_window::command, "");
+            run(self, options_.program.command, "");
+        } else if (type == message_type_of<command_ended>) {
+            open_window(self, crash_window::end, output_);
+            self.note(phase_end{});
+        } else if (type == message_type_of<begin_check>) {
+            (void)decode(message.payload, check_);
+            self.send_after(duration{0}, check_begins{});
+        } else if (type == message_type_of<check_begins>) {
+            is_checking_ = true;
+            self.note(check_start{});
+            open_window(self, crash_window::check, check_.input);
+            run(self, shell_command(options_.check), check_.input);
+        } else if (type == message_type_of<check_ended>) {
+            self.note(phase_end{});
+        } else if (type == message_type_of<inspect_waits>) {
+            const program_status status = inspect_program(self);
+            self.note(program_waits{waits_text(status.threads) + status.last_errors});
+        } else {
+            return process_actor::on_envelope(self, message);
+        }
+        return handling::handled;
+    }
+
+    void run(context& self, const word_list& command, const std::string& input) {
+        is_running_ = true;
+        self.note(program_start{subject()});
+        start_program(self, command, input);
+    }
+
+    [[nodiscard]] std::string subject() const { return is_checking_ ? "the check" : "the command"; }
+
+    void on_output(context& self, output_stream stream, std::string_view bytes) override {
+        if (is_checking_ || stream != output_stream::standard_output) return;
+        self.note(command_output{std::string(bytes)});
+        if (recorder() != nullptr) output_ += bytes;
+        if (recording() != nullptr) recording()->add_output(bytes);
+    }
+
+    void on_line(context& self, output_stream, std::string_view line) override {
+        if (options_.logs) self.note(program_output{std::string(line)});
+    }
+
+    void on_job_line(context& self, job_id, output_stream stream, std::string_view line) override {
+        on_line(self, stream, line);
+    }
+
+    void on_job_exit(context& self, job_id, const program_end& end) override {
+        if (end.status == 0) return self.note(setup_done{});
+        self.note(job_failure{"the set-up " + end.description});
+        attach_failure(self, end, "the set-up", "the set-up");
+    }
+
+    void on_end(context& self, const program_end& end) override {
+        is_running_ = false;
+        if (is_checking_ && end.has_read_input) self.note(reached{std::string(input_mark)});
+        self.note(program_exit{end.status != 0, subject() + " " + end.description});
+        if (end.status != 0) attach_failure(self, end, subject(), subject());
+        if (is_checking_) {
+            self.send_after(unmapping_time, check_ended{});
+        } else {
+            self.send_after(unmapping_time, command_ended{});
+        }
+    }
+
+    void on_killed(context& self, const program_end& end) override {
+        is_running_ = false;
+        self.note(program_killed{end.description});
+    }
+
+    crash_actor_options options_;
+    begin_check check_;
+    std::string output_;  // of the command, for a recorder
+    bool is_checking_ = false;
+    bool is_running_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<behaviour> make_crash_actor(crash_actor_options options) {
+    return std::make_unique<crash_actor>(std::move(options));
+}
+
+}  // namespace partita::detail

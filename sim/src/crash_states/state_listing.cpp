@@ -1,0 +1,238 @@
+// Walks through a recording, and collects the states of its points.
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <partita/sim/crash_states.hpp>
+#include <partita/text/hash.hpp>
+
+#include "disk_log.hpp"
+#include "kept_subsets.hpp"
+#include "tree_digest.hpp"
+
+namespace partita {
+namespace {
+
+/// Whether the entry at most adds an unsynced change, and has no effect on the earlier ones.
+bool only_adds_change(const log_entry& entry) {
+    using namespace volume_request;
+    return !entry.request || entry.as<volume_request::write>() || entry.as<create>() ||
+           entry.as<volume_request::link>() || entry.as<volume_request::remove>() ||
+           entry.as<volume_request::rename>() || entry.as<volume_request::close>() ||
+           entry.as<release>() || entry.as<adopt>() || entry.as<fill>() || entry.as<check_space>();
+}
+
+bool is_adoption(const log_entry& entry) {
+    return entry.as<volume_request::adopt>() != nullptr ||
+           entry.as<volume_request::fill>() != nullptr;
+}
+
+/// Direct I/O is not told apart from stores through a mapping.
+bool may_be_mapped_store(const log_entry& entry) {
+    const auto* const write = entry.as<volume_request::write>();
+    return write != nullptr && !write->is_interruptible;
+}
+
+class state_lister {
+   public:
+    state_lister(const disk_log& log, const listing_options& options)
+        : entries_(log.entries),
+          options_(options),
+          cursor_(log),
+          has_mappings_(std::ranges::any_of(entries_, may_be_mapped_store)),
+          states_left_(options.states_per_point_max * full_points_max) {}
+
+    [[nodiscard]] state_listing list() && {
+        for (std::size_t index = 0; index < entries_.size() && !must_stop(); ++index) {
+            if (is_adoption(entries_[index])) index = pass_adoptions(index);
+            if (!entries_[index].is_point()) continue;
+            cursor_.move_to(index);
+            ++result_.points;
+            add_power_losses(index);
+            if (index + 1 < entries_.size()) add_kills(index);
+        }
+        for (disk_state& each : result_.states) each.files += adopted_;
+        std::ranges::stable_sort(result_.states, {}, [](const disk_state& it) {
+            return std::pair(it.rank, it.recipe().point);
+        });
+        return std::move(result_);
+    }
+
+   private:
+    // Time must stay linear in the number of points. So they share an allowance of states, which
+    // grows with each operation.
+    static constexpr std::uint64_t full_points_max = 8;
+    static constexpr std::uint64_t states_per_operation = 16;
+
+    [[nodiscard]] bool must_stop() {
+        if (options_.must_stop && options_.must_stop()) result_.has_stopped = true;
+        return result_.has_stopped;
+    }
+
+    [[nodiscard]] std::uint64_t visible_digest(const simulated_volume& volume) {
+        return digester_
+            .digest_of([&](inode_number it) -> const inode_state& { return volume.state_of(it); })
+            .files;
+    }
+
+    /// A file of the computer joins the disk before its first change, which programs cannot see.
+    /// So digests are taken as if it had been there from the start. Returns the next other entry.
+    std::size_t pass_adoptions(std::size_t index) {
+        cursor_.move_to(index);
+        adopted_ -= visible_digest(cursor_.volume());
+        while (is_adoption(entries_[index])) ++index;
+        cursor_.move_to(index);
+        adopted_ += visible_digest(cursor_.volume());
+        return index;
+    }
+
+    /// Returns the index of the state.
+    std::size_t add(std::uint64_t files, state_rank rank, crash_recipe recipe) {
+        const bool is_kill = recipe.kind != crash_kind::power_loss;
+        const bool needs_trial = is_kill && has_mappings_;
+        files = needs_trial ? mix_bits(files + result_.states.size()) : files - adopted_;
+        const std::uint64_t output = entries_[recipe.point].output_digest;
+        const auto [entry, is_new] = indices_.try_emplace(
+            {files, options_.compares_output ? output : 0}, result_.states.size());
+        if (is_new)
+            result_.states.push_back(
+                {.files = files, .output = output, .needs_trial = needs_trial});
+        disk_state& state = result_.states[entry->second];
+        state.rank = std::min(state.rank, rank);
+        std::optional<crash_recipe>& best = is_kill ? state.kill : state.power_loss;
+        if (best && best->kept_changes <= recipe.kept_changes) return entry->second;
+        if (is_kill || !state.kill) state.output = output;  // of the recipe that is tried
+        best = std::move(recipe);
+        return entry->second;
+    }
+
+    [[nodiscard]] bool has_same_output(std::size_t point, std::size_t other) const {
+        return !options_.compares_output ||
+               entries_[point].output_bytes == entries_[other].output_bytes;
+    }
+
+    // ---- kills ----
+
+    void add_kills(std::size_t point) {
+        const log_entry& entry = entries_[point];
+        if (may_be_mapped_store(entry) && last_kill_) return;
+        const bool is_sync = entry.as<volume_request::sync>() != nullptr ||
+                             entry.as<volume_request::sync_all>() != nullptr;
+        const std::uint64_t before = visible_digest(cursor_.volume());
+        // Attributes change without a site, and so do mappings.
+        if (!last_kill_ || !has_same_output(point, *last_kill_) || before != last_kill_files_ ||
+            (has_mappings_ && (is_sync || !entry.request)))
+            add(before, state_rank::basic, {crash_kind::kill_before, point});
+        last_kill_ = point;
+        last_kill_files_ = before;
+        if (!entry.request || is_sync) return;
+        const auto* const write = entry.as<volume_request::write>();
+        if (write != nullptr && write->is_interruptible) add_cuts(point, *write, before);
+        cursor_.move_to(point + 1);
+        last_kill_files_ = visible_digest(cursor_.volume());
+        add(last_kill_files_, state_rank::basic, {crash_kind::kill_after, point});
+    }
+
+    void add_cuts(std::size_t point, const volume_request::write& write, std::uint64_t before) {
+        const byte_range range{write.offset, write.offset + write.bytes.size()};
+        const byte_range all = widened(range, kill_page_bytes);
+        const std::uint64_t pages = (all.end - all.begin) / kill_page_bytes;
+        if (pages < 2) return;
+        const bool overwrites = cursor_.volume().durable().content_of(write.file).has_data(range);
+        simulated_volume cut = cursor_.branch();
+        std::uint64_t previous = before;
+        for (std::uint64_t count = 1; count < pages && !must_stop(); ++count) {
+            (void)cut.submit(pages_of(write, count - 1, count));
+            const std::uint64_t files = visible_digest(cut);
+            const bool is_first = previous == before;
+            if (std::exchange(previous, files) == files) continue;
+            const state_rank rank = !overwrites ? state_rank::other
+                                    : is_first  ? state_rank::torn_overwrite
+                                                : state_rank::other_overwrite;
+            add(files, rank, {crash_kind::kill_within, point, count});
+        }
+    }
+
+    // ---- power losses ----
+
+    /// Whether a power loss at the next point can leave all that one at this point can.
+    [[nodiscard]] bool is_covered_by_next(std::size_t point) const {
+        std::size_t next = point;
+        do {
+            if (next + 1 == entries_.size() || !only_adds_change(entries_[next])) return false;
+        } while (!entries_[++next].is_point());
+        return has_same_output(point, next) &&
+               !cursor_.volume().durable().ages_by(entries_[next].time);
+    }
+
+    void add_power_losses(std::size_t point) {
+        states_left_ += states_per_operation;
+        if (is_covered_by_next(point)) return;
+        durable_disk disk = cursor_.volume().durable();
+        disk.age(entries_[point].time);
+        const std::vector<const divided_change*> changes = divider_.changes_of(disk);
+        const subset_search search{
+            .changes = changes,
+            .evaluate = [&](const kept_selection& it) { return digest_after_loss(disk, it); },
+            .is_ordered = disk.rules() == volume_rules::ext4};
+        const std::uint64_t states_max = std::min(options_.states_per_point_max, states_left_);
+        std::optional<std::vector<tried_subset>> subsets = all_subsets(search, states_max);
+        const bool is_complete = subsets.has_value();
+        states_left_ -= is_complete ? subsets->size() : states_max;
+        if (!is_complete) subsets = subset_patterns(search, last_listed_change_);
+        std::set<std::size_t> listed;
+        for (tried_subset& each : *subsets) {
+            crash_recipe recipe{.point = point, .kept = std::move(each.selection)};
+            for (const divided_change* const change : changes) {
+                if (sectors_kept_by(recipe.kept, change->number)) ++recipe.kept_changes;
+            }
+            listed.insert(add(each.digest.files, each.rank, std::move(recipe)));
+        }
+        if (!changes.empty()) last_listed_change_ = changes.back()->number;
+        if (!is_complete) count_unlisted(changes, listed.size());
+    }
+
+    void count_unlisted(const std::vector<const divided_change*>& changes, std::size_t listed) {
+        double parts = 0;
+        for (const divided_change* const each : changes)
+            parts += static_cast<double>(each->parts.size());
+        const double unlisted = std::exp2(parts) - static_cast<double>(listed);
+        if (unlisted <= 0) return;
+        ++result_.cut_points;
+        result_.unlisted_max += unlisted;
+    }
+
+    [[nodiscard]] std::optional<tree_digest> digest_after_loss(durable_disk disk,
+                                                               const kept_selection& selection) {
+        if (must_stop()) return std::nullopt;
+        constexpr std::array roots{volume_root};
+        const std::map<inode_number, inode_state> inodes = disk.crash(roots, keeper_of(selection));
+        return digester_.digest_of([&](inode_number it) -> const auto& { return inodes.at(it); });
+    }
+
+    const std::vector<log_entry>& entries_;
+    const listing_options& options_;
+    log_cursor cursor_;
+    tree_digester digester_;
+    change_divider divider_;
+    bool has_mappings_;
+    std::uint64_t states_left_;
+    std::uint64_t adopted_ = 0;  // the part of the adopted files in a digest, before any change
+    change_number last_listed_change_ = 0;
+    std::optional<std::size_t> last_kill_;  // its point
+    std::uint64_t last_kill_files_ = 0;
+    std::map<std::pair<std::uint64_t, std::uint64_t>, std::size_t> indices_;  // by digests
+    state_listing result_;
+};
+
+}  // namespace
+
+state_listing list_states(const disk_recording& recording, const listing_options& options) {
+    return state_lister(recording.log(), options).list();
+}
+
+}  // namespace partita
