@@ -48,7 +48,7 @@ def output_of(program: str, *arguments: str) -> str:
 
 def commands_in(text: str) -> list[str]:
     listing = re.search(r"\n(Subcommands:|Commands ).*", text, re.S)
-    return re.findall(r"\n  ([a-z]+)", listing[0]) if listing else []
+    return re.findall(r"\n  ([a-z][a-z-]*)", listing[0]) if listing else []
 
 
 def help_texts(program: str, *command: str) -> Iterator[tuple[str, str]]:

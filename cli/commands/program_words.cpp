@@ -61,6 +61,13 @@ std::string assignment_for(const std::string& argument) {
 std::vector<std::string> with_program_target(const session& invocation,
                                              std::vector<std::string> words) {
     const auto mark = std::ranges::find(words, "--");
+    if (mark != words.end() && mark + 1 != words.end() && words.front() == "crash-test") {
+        // CLI11 would split an argument in brackets at its commas.
+        const std::string line = shell_line({mark + 1, words.end()});
+        words.erase(mark, words.end());
+        words.insert(words.end(), {"--set", "command=" + line});
+        return words;
+    }
     if (mark == words.end() || std::ranges::count(program_commands, words.front()) == 0 ||
         !find_application(invocation, "program"))
         return words;

@@ -27,7 +27,7 @@ constexpr std::uint64_t usual_states_per_point = 1'024;
 constexpr std::chrono::minutes usual_crash_budget{3};
 
 struct crash_arguments {
-    std::vector<std::string> command;
+    std::vector<std::string> command;  ///< only without `--`; see with_program_target()
     std::optional<std::string> setup;
     std::string check;
     std::vector<std::string> variables;
@@ -49,9 +49,11 @@ struct crash_arguments {
 subject crash_subject(const session& invocation, const crash_arguments& args) {
     if (args.check.find_first_not_of(" \t\n") == std::string::npos)
         throw failure("--check: expected a shell command");
+    if (!args.command.empty())
+        throw failure("found " + shown(args.command.front()) + ", expected -- before the command");
     trial_options trial;
     trial.target = "crash-test";
-    trial.set = {"command=" + shell_line(args.command), "check=" + args.check};
+    trial.set = {"check=" + args.check};
     if (args.setup && !args.setup->empty()) trial.set.push_back("setup=" + *args.setup);
     std::vector<std::string> assignments;
     assignments.reserve(args.variables.size());
@@ -77,6 +79,9 @@ struct counts_report : state_counts {
 };
 PARTITA_PARTIAL_MESSAGE(counts_report, tried, failing, listed, total, total_max, complete, points,
                         cut_points)
+
+/// g++ 12 fails on this initialisation within the default value of a member.
+counts_report report_of_counts(const state_counts& counts) { return {counts}; }
 
 /// `all 214 states`, `214 of 90,000 states`, `all 214 listed states, of at most 2^40`.
 std::string states_text(const counts_report& counts) {
@@ -187,12 +192,12 @@ struct crash_report {
                                : reason.value_or_null || result.leak ? verdict::inconclusive
                                                                      : verdict::holds;
     std::string disk = target.config().value("disk");
-    counts_report states{all_counts(result)};
-    counts_report command{result.command};
+    counts_report states = report_of_counts(all_counts(result));
+    counts_report command = report_of_counts(result.command);
     std::optional<counts_report> disk_errors =
-        only_if(args.has_disk_errors, counts_report{result.disk_errors});
+        only_if(args.has_disk_errors, report_of_counts(result.disk_errors));
     std::optional<counts_report> recovery =
-        only_if(args.crashes_recovery, counts_report{result.recovery});
+        only_if(args.crashes_recovery, report_of_counts(result.recovery));
     bool reads_input = result.reads_input;
     std::vector<bound_report> bounds = bounds_of(args, result);
     std::uint64_t unlisted_failures = result.unlisted_failures;
@@ -340,7 +345,7 @@ void add_crash_test(declaration& parser, session& invocation) {
         parser.sub("crash-test", "Check each state in which a crash can leave a command's files",
                    "--setup 'echo old > a' --check 'test -s a' -- sed -i s/old/new/ a");
     auto& args = command.runs<crash_arguments>(invocation, run_crash_test);
-    command.words({"COMMAND", "", "After --: the program and its arguments", true}, args.command);
+    command.words({"COMMAND", "", "After --: the program and its arguments"}, args.command);
     command.word({"--setup", "SHELL", "A shell command that runs first; its files are durable"},
                  args.setup);
     command.word({"--check", "SHELL",

@@ -53,6 +53,8 @@ foreach(name assertions certificates cluster debugger disks failures faults inpu
              regressions sanitizers searches services sockets tested threads tree)
     partita_add_process_tests(${name})
 endforeach()
+partita_add_process_tests(crash_states)
+partita_add_process_tests(crash_test)
 partita_add_process_tests(cut_writes)
 partita_add_process_tests(delays)
 partita_add_process_tests(loops)
