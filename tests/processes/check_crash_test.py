@@ -1,0 +1,225 @@
+"""check_crash_test.py PARTITA [TEST...]: `partita crash-test` as its users see it."""
+import json
+import pathlib
+import signal
+import subprocess
+import unittest
+from typing import Any
+
+from case import PARTITA, Case
+
+OLD_OR_NEW = "grep -qx -e old -e new a"
+# If the command has printed anything, the file must be new.
+SAVED = f"if read line; then grep -qx new a; else {OLD_OR_NEW}; fi"
+REPLACE = "echo new > b; sync b; mv b a; sync .; echo saved"
+
+
+def python(code: str) -> list[str]:
+    return ["python3", "-SI", "-c", "import os, time\n" + code]
+
+
+class CrashCase(Case):
+    def words(self, command: str | list[str], check: str, *options: str,
+              setup: str = "echo old > a") -> list[str]:
+        program = ["sh", "-c", command] if isinstance(command, str) else command
+        jobs = [] if any(it.startswith("--jobs") for it in options) else ["--jobs=1"]
+        budget = [] if any(it.startswith("--budget") for it in options) else ["--budget=9m"]
+        return ["crash-test", *jobs, *budget, "--setup", setup, "--check", check, *options, "--",
+                *program]
+
+    def report(self, command: str | list[str], check: str, *options: str,
+               setup: str = "echo old > a", code: int = 0) -> dict[str, Any]:
+        words = self.words(command, check, "--json", *options, setup=setup)
+        return json.loads(self.partita(*words, code=code))
+
+    def lines_of(self, failure: dict[str, Any]) -> list[str]:
+        return sorted(" ".join([it["action"], it["site"], *it["arguments"]])
+                      for it in failure["schedule"]["deviations"])
+
+
+class Results(CrashCase):
+    def test_write_sync_rename_holds_in_all_states(self) -> None:
+        for disk in "ext4", "posix":
+            text = self.partita(*self.words(REPLACE, SAVED, f"--set=disk={disk}"))
+            self.assertIn("verdict: holds in all 5 states\n", text)
+
+    def test_a_missing_sync_of_the_directory_needs_a_power_loss(self) -> None:
+        report = self.report(REPLACE.replace("sync .;", ""), SAVED, code=1)
+        [failure] = report["failures"]
+        self.assertEqual((failure["needs_power_loss"], self.lines_of(failure)),
+                         (True, ["crash n1 at timer command_ended #1"]))
+
+    def test_an_acknowledgement_before_a_long_sleep_counts(self) -> None:
+        self.report("echo new > b; sync b; mv b a; echo saved; sleep 100", SAVED, code=1)
+
+    def test_failures_are_grouped_by_cause(self) -> None:
+        check = ("test -e a || { echo missing >&2; exit 1; }\n"
+                 "test -s a || { echo empty >&2; exit 1; }")
+        report = self.report("rm a; touch b c; echo new > a", check, code=1)
+        self.assertEqual([(it["violation"]["explanation"].split()[-1], it["states"],
+                           it["needs_power_loss"]) for it in report["failures"]],
+                         [("missing", 3, False), ("empty", 1, False)])
+
+    def test_a_torn_overwrite_comes_first_and_a_kill_is_enough(self) -> None:
+        command = python("for it in range(20): os.mkdir(str(it))\n"
+                         "os.write(os.open('a', os.O_WRONLY), b'n' * 8192)")
+        text = self.partita(*self.words(command, "! grep -q no a", "--trials=1",
+                                        setup="head -c 8192 /dev/zero | tr '\\0' o > a"), code=1)
+        self.assertIn("in 1 state: a kill is enough\n", text)
+        self.assertIn("    kill machine at write a #2 pages 1\n", text)
+
+    def test_a_bound_is_named_with_the_number_of_states(self) -> None:
+        command = python("file = os.open('a', os.O_WRONLY)\n"
+                         "for it in range(6): os.pwrite(file, b'n', it * 512)")
+        setup = "head -c 4096 /dev/zero > a"
+        text = self.partita(*self.words(command, "true", "--trials=10", setup=setup))
+        self.assertIn("verdict: holds in 10 of 64 states\n", text)
+        self.assertIn("at most 10 states (--trials)\n", text)
+        report = self.report(command, "true", "--states-per-point=8", setup=setup)
+        counts = report["states"]
+        self.assertEqual((counts["complete"], counts["total"], counts["total_max"]),
+                         (False, None, 64))
+        self.assertEqual([it["option"] for it in report["bounds"]], ["--states-per-point"])
+
+    def test_the_number_of_jobs_does_not_change_the_result(self) -> None:
+        reports = [self.report("echo new > a; echo 1 > b; echo 2 > c", OLD_OR_NEW, jobs, code=1)
+                   for jobs in ("--jobs=1", "--jobs=3")]
+        self.assertEqual(*([it["states"], it["failures"]] for it in reports))
+
+    def test_a_check_that_hangs_after_a_crash_is_a_failure(self) -> None:
+        report = self.report("mkdir lock; rmdir lock", "while test -d lock; do sleep 60; done",
+                             code=1)
+        self.assertEqual([it["violation"]["kind"] for it in report["failures"]],
+                         ["check does not exit"])
+
+    def test_files_of_this_computer_can_be_the_old_state(self) -> None:
+        pathlib.Path("a").write_text("old\n")
+        report = self.report("echo more >> a", "grep -q old a", setup="")
+        self.assertEqual((report["states"]["total"], pathlib.Path("a").read_text()), (2, "old\n"))
+
+    def test_stores_through_a_mapping_survive_a_kill(self) -> None:
+        command = python("import mmap\npage = mmap.mmap(os.open('a', os.O_RDWR), 0)\n"
+                         "page[:3] = b'new'\nprint('saved', flush=True)\npage.flush()")
+        [failure] = self.report(command, SAVED, code=1)["failures"]
+        self.assertEqual((failure["verdict"], failure["needs_power_loss"]), ("violated", True))
+
+    def test_the_set_up_can_create_the_command_and_all_get_the_variables(self) -> None:
+        setup = "echo old > a; printf '#!/bin/sh\\necho $WORD > b; mv b a' > save; chmod +x save"
+        self.report(["./save"], 'grep -qx -e old -e "$WORD" a', "--env=WORD=a b", setup=setup)
+
+
+class Options(CrashCase):
+    def test_a_recovery_that_cannot_be_repeated_fails_only_if_it_crashes(self) -> None:
+        command = "echo new > b; sync b; mv b log; sync .; echo saved; mv log a; sync ."
+        check = f"if test -e log; then text=$(cat log); rm log; echo $text > a; fi; {SAVED}"
+        self.report(command, check)
+        report = self.report(command, check, "--crash-recovery", code=1)
+        [failure] = report["failures"]
+        self.assertEqual((report["command"]["failing"], failure["verdict"],
+                          failure["needs_power_loss"]), (0, "violated", False))
+        self.assertEqual([it.split()[0] for it in self.lines_of(failure)].count("kill"), 2)
+        report = self.report(command, f"if test -e log; then mv log a; fi; {SAVED}",
+                             "--crash-recovery")
+        self.assertTrue(report["recovery"]["complete"])
+
+    def test_an_ignored_error_is_found(self) -> None:
+        careful = self.report("set -e; " + REPLACE, SAVED, "--disk-errors")
+        self.assertTrue(careful["disk_errors"]["complete"])
+        report = self.report(REPLACE, SAVED, "--disk-errors", code=1)
+        self.assertEqual({it["needs_disk_error"] for it in report["failures"]}, {True})
+
+    def test_a_repeated_sync_does_not_make_up_for_a_failed_one(self) -> None:
+        command = python("file = os.open('a', os.O_WRONLY)\nos.write(file, b'new')\n"
+                         "try: os.fsync(file)\nexcept OSError: os.fsync(file)\nprint('saved')")
+        [failure] = self.report(command, SAVED, "--disk-errors", code=1)["failures"]
+        self.assertEqual(self.lines_of(failure),
+                         ["crash n1 at timer command_ended #1", "fail n1 at sync a #1"])
+
+
+class OtherCommands(CrashCase):
+    def test_a_counterexample_is_an_ordinary_one(self) -> None:
+        pathlib.Path("save.sh").write_text("echo new > a; echo saved")
+        [name] = self.report(["sh", "save.sh"], SAVED, code=1)["counterexamples"]
+        self.assertIn("exact", self.partita("replay", name, code=1))
+        self.assertIn("the check exited with code 1", self.partita("why", name, code=1))
+        self.partita("shrink", name, code=1)
+        self.partita("regress", code=1)
+        pathlib.Path("save.sh").write_text(REPLACE)
+        self.assertIn("fixed", self.partita("regress"))
+
+    def test_the_printed_test_can_be_run_and_explored(self) -> None:
+        text = self.partita(*self.words("echo new > a\necho saved", SAVED, "--print"))
+        pathlib.Path("a.schedule").write_text(text)
+        self.partita("run", "a.schedule")
+        self.partita("explore", "crash-test", "--schedule=a.schedule", "--trials=100", code=1)
+
+
+class Refusals(CrashCase):
+    def test_what_fails_without_a_crash_is_bad_input(self) -> None:
+        for words, message in (
+                (self.words(REPLACE, "exit 3"), "without a crash, the check exited with code 3"),
+                (self.words("exit 4", "true"), "without a crash, the command exited with code 4"),
+                (self.words(REPLACE, "true", setup="exit 5"), "the set-up exited with code 5"),
+                (self.words(REPLACE, "sleep 9999"), "the check did not exit within 10 minutes"),
+                (self.words(["missing"], "true"), 'no program "missing" in PATH'),
+                (self.words(REPLACE, " "), "--check: expected a shell command"),
+                (["crash-test", "--check=true", "true"], "expected -- before the command"),
+                (["crash-test", "--check=true"], "expected a command and a check")):
+            with self.subTest(message):
+                text = self.partita(*words, code=2)
+                self.assertIn(message, text)
+                self.assertEqual(text.count("\n"), 1)
+
+    def test_a_command_that_changes_no_file_proves_nothing(self) -> None:
+        self.assertEqual(self.report("cat a", "true", code=4)["reason"]["kind"], "no file changes")
+
+    def test_a_signal_ends_the_search_with_partial_results(self) -> None:
+        command = "for it in $(seq 300); do echo $it >> a; echo $it; done"
+        words = self.words(command, "cat", "--json", "--progress=json")
+        with subprocess.Popen([PARTITA, *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as search:
+            assert search.stderr is not None
+            search.stderr.readline()
+            search.send_signal(signal.SIGINT)
+            report = json.loads(search.communicate()[0])
+        self.assertEqual((search.returncode, report["interrupted"]), (4, True))
+
+
+class Stores(CrashCase):
+    def sqlite(self, journal: str, synchronous: str, code: int) -> dict[str, Any]:
+        pathlib.Path("work.sql").write_text(
+            f"PRAGMA synchronous={synchronous};\n"
+            + "".join(f"INSERT INTO t VALUES ({it});\n.print {it}\n" for it in range(1, 4)))
+        check = ('test "$(sqlite3 db "PRAGMA integrity_check" '
+                 '"SELECT count(*) >= $(wc -l) FROM t")" = "ok\n1"')
+        setup = f"sqlite3 db 'PRAGMA journal_mode={journal}' 'CREATE TABLE t (n PRIMARY KEY)'"
+        return self.report(["sqlite3", "db", ".read work.sql"], check, setup=setup, code=code)
+
+    def test_sqlite_holds_with_a_journal_and_extra_and_with_wal_and_full(self) -> None:
+        for settings in ("DELETE", "EXTRA"), ("WAL", "FULL"):
+            self.assertTrue(self.sqlite(*settings, code=0)["states"]["complete"], settings)
+
+    def test_sqlite_loses_a_commit_with_a_journal_and_full_or_off(self) -> None:
+        for synchronous in "FULL", "OFF":
+            failures = self.sqlite("DELETE", synchronous, code=1)["failures"]
+            self.assertEqual({it["needs_power_loss"] for it in failures}, {True})
+
+    def test_lmdb_holds(self) -> None:
+        start = "import lmdb, sys\nstore = lmdb.open('db')\n"
+        pathlib.Path("check.py").write_text(
+            start + "assert all(store.begin().get(it) for it in sys.stdin.buffer.read().split())")
+        command = ["python3", "-c", start + "for key in 'ab':\n"
+                   "    with store.begin(write=True) as it: it.put(key.encode(), b'1')\n"
+                   "    print(key, flush=True)"]
+        report = self.report(command, "python3 check.py", setup="python3 check.py")
+        self.assertTrue(report["states"]["complete"])
+
+    def test_git_does_not_survive_a_power_loss_by_default(self) -> None:
+        command = "git -c user.name=a -c user.email=a@example.org commit --allow-empty -m one"
+        report = self.report(command.split(), "git fsck", "--stop-at-first", setup="git init -q",
+                             code=1)
+        self.assertEqual([it["verdict"] for it in report["failures"]], ["violated"])
+
+
+if __name__ == "__main__":
+    unittest.main()
