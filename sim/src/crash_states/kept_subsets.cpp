@@ -61,11 +61,12 @@ std::vector<const divided_change*> change_divider::changes_of(const durable_disk
     std::set<inode_number> files;
     std::vector<const divided_change*> all;
     for (const auto& [number, content] : disk.unsynced_changes()) {
-        auto known = changes_.extract(number);
+        auto old_entry = changes_.extract(number);
         const bool is_oldest = content != nullptr && files.insert(content->file).second;
-        if (known.empty() && is_oldest) files_[content->file] = {disk.content_of(content->file)};
+        if (old_entry.empty() && is_oldest)
+            files_[content->file] = {disk.content_of(content->file)};
         divided_change change =
-            !known.empty() ? std::move(known.mapped())
+            !old_entry.empty() ? std::move(old_entry.mapped())
             : content != nullptr
                 ? divide(*content, disk)
                 : divided_change{.number = number, .parts = {whole_change(number)}};

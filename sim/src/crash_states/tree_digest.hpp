@@ -14,7 +14,7 @@ struct tree_digest {
     /// Of all that programs see, except times and the numbers of inodes. It is a sum over the
     /// inodes, so the part of one inode can be subtracted.
     std::uint64_t files = 0;
-    /// Also tells equal files apart that are different inodes, which later changes treat differently.
+    /// Also depends on the inodes, because later changes treat equal files differently.
     std::uint64_t inodes = 0;
 };
 

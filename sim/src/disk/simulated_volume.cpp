@@ -53,6 +53,8 @@ simulated_volume simulated_volume::copy_for(const disk_watcher* watcher,
     copy.watcher_ = watcher;
     copy.clock_ = clock;
     copy.tap_ = nullptr;
+    copy.recorded_ = nullptr;
+    copy.durable_.on_stored = nullptr;
     return copy;
 }
 

@@ -59,7 +59,7 @@ class simulated_volume final : public volume_port, public recorded_volume {
     using request_tap = std::function<void(const volume_request::any&)>;
     /// Receives each later request before it is performed.
     void set_tap(request_tap tap) { tap_ = std::move(tap); }
-    /// A copy without the tap. Both arguments may be null, and must outlive it otherwise.
+    /// A copy without a tap or a recording. The arguments must outlive it, or be null.
     [[nodiscard]] simulated_volume copy_for(const disk_watcher*, const clock_port*) const;
     /// Becomes the other volume, but keeps its node and its watcher.
     void take_files(simulated_volume other);
