@@ -1,3 +1,7 @@
+// Maelstrom's workloads. Their operations, arguments and checkers are those of the table in
+// partita/workloads. This file adds the names of the protocol, the checks for each node, and the
+// loads. A stored schedule draws its load again, so a load must keep its use of random numbers.
+
 #include "workloads.hpp"
 
 #include <algorithm>
@@ -7,26 +11,27 @@
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
+#include <partita/workloads/call.hpp>
 
 namespace partita::maelstrom {
 namespace {
 
 using words = std::vector<std::string>;
+namespace shared = partita::workloads;
+
+/// Requires: the table has it.
+const shared::workload& row_named(std::string_view name) { return *shared::find_workload(name); }
 
 /// Requires: that checker exists.
-result<check_outcome> check_as(std::string_view model, std::string_view consistency,
+result<check_outcome> check_as(const std::string& model, const std::string& consistency,
                                const client_history& operations) {
-    return std::ranges::find_if(history_checkers(),
-                                [&](const history_checker& it) {
-                                    return it.model == model && it.consistency == consistency;
-                                })
-        ->check(operations, {});
+    return shared::checker_named(model, consistency).check(operations, {});
 }
 
-property checked_as(const std::string& model, const std::string& consistency, const char* summary) {
-    return {consistency, summary, [=](const evidence& facts) {
+property checked_as(const shared::workload& row, const char* summary) {
+    return {row.consistency, summary, [&checker = row.checker()](const evidence& facts) {
                 const client_history operations = operations_of(facts.history);
-                return finding_of(check_as(model, consistency, operations), operations);
+                return finding_of(checker.check(operations, {}), operations);
             }};
 }
 
@@ -41,7 +46,8 @@ command_function request_with(const words& members, const std::string& result = 
     });
 }
 
-command_definition with_unique(command_definition definition, words (*values_of)(const command&)) {
+command_definition with_unique(command_definition definition,
+                               const std::function<words(const command&)>& values_of) {
     definition.precondition = when<written_values>([=](written_values all, const command& request) {
         std::ranges::copy(values_of(request), std::back_inserter(all));
         return std::set(all.begin(), all.end()).size() == all.size();
@@ -51,6 +57,24 @@ command_definition with_unique(command_definition definition, words (*values_of)
             std::ranges::copy(values_of(request), std::back_inserter(all));
         });
     return definition;
+}
+
+/// A command whose name and members are those of the operation. It returns the member `result`.
+command_definition command_for(const shared::operation& source, const std::string& result = {}) {
+    words members;
+    for (const shared::argument& each : source.arguments) members.push_back(each.name);
+    return {.usage = source.usage(),
+            .run = request_with(members, result),
+            .arguments = shared::generator_of(source)};
+}
+
+/// The update of a row, for a protocol that has other names for it and for its argument.
+command_definition update_of(const shared::workload& row, const char* usage, const char* member) {
+    const shared::operation& update = row.operations.front();
+    const command_definition definition{
+        .usage = usage, .run = request_with({member}), .arguments = shared::generator_of(update)};
+    const bool is_unique = update.arguments.front().kind == shared::argument_kind::unique;
+    return is_unique ? with_unique_value(definition) : definition;
 }
 
 /// Exports a command whose only argument, if it has one, is a number.
@@ -93,16 +117,15 @@ workload echo() {
 }
 
 workload unique_ids() {
+    const shared::workload& row = row_named("unique-ids");
     return {.name = "unique-ids",
             .summary = "generates identifiers",
-            .commands = {{.usage = "generate",
-                          .run = request_with({}, "id"),
-                          .arguments = no_arguments()}},
+            .commands = {command_for(row.at("generate"), "id")},
             .steps = {"n1 generate", "n2 generate", "n1 generate"},
             .spare_update = "generate",
             .load = [](const load_turn&) { return "generate"; },
             .for_jepsen = export_plain,
-            .safety = {checked_as("unique-ids", "unique", "no identifier is returned twice")}};
+            .safety = {checked_as(row, "no identifier is returned twice")}};
 }
 
 // ---- eventually consistent objects ----
@@ -138,7 +161,7 @@ workload replicated(const std::string& name, const char* summary, const command_
         if (turn.random.chance(1, 2)) return std::string("read");
         return verb + " " + std::to_string(argument(updates++, turn.random));
     };
-    const std::string model = name == "g-set" ? "set-full" : name;
+    const std::string model = name == "g-set" ? row_named("set").model : name;
     const auto check = [model](const evidence& facts) -> std::optional<finding> {
         bool is_complete = true;
         for (const node_id each : facts.nodes) {
@@ -173,11 +196,9 @@ workload replicated(const std::string& name, const char* summary, const command_
 std::int64_t next_element(std::int64_t number, random_source&) { return number; }
 
 workload broadcast() {
-    workload definition = replicated("broadcast", "spreads values to all nodes",
-                                     with_unique_value({.usage = "broadcast NUMBER",
-                                                        .run = request_with({"message"}),
-                                                        .arguments = one_integer(0, 99)}),
-                                     next_element);
+    workload definition =
+        replicated("broadcast", "spreads values to all nodes",
+                   update_of(row_named("set"), "broadcast NUMBER", "message"), next_element);
     definition.parameters = {
         {.name = "topology",
          .usual = "grid",
@@ -188,20 +209,16 @@ workload broadcast() {
 
 workload grow_only_set() {
     return replicated("g-set", "replicates a set that only grows",
-                      with_unique_value({.usage = "add NUMBER",
-                                         .run = request_with({"element"}),
-                                         .arguments = one_integer(0, 99)}),
-                      next_element);
+                      update_of(row_named("set"), "add NUMBER", "element"), next_element);
 }
 
 workload counter(const std::string& name, const char* summary, int delta_min) {
     constexpr int delta_max = 5;
-    return replicated(
-        name, summary,
-        {.usage = "add DELTA",
-         .run = request_with({"delta"}),
-         .arguments = one_integer(delta_min, delta_max)},
-        [=](std::int64_t, random_source& random) { return random.between(delta_min, delta_max); });
+    command_definition add = update_of(row_named("counter"), "add DELTA", "delta");
+    add.arguments = one_integer(delta_min, delta_max);
+    return replicated(name, summary, add, [=](std::int64_t, random_source& random) {
+        return random.between(delta_min, delta_max);
+    });
 }
 
 // ---- registers and transactions ----
@@ -251,61 +268,38 @@ workload linearizable_keys() {
             return "null";
         }
     };
-    const argument_generator key = one_of({"0", "0", "0", "1"});
-    const argument_generator value = one_of({"0", "1", "2", "3", "4"});
-    return {
-        .name = "lin-kv",
-        .summary = "is a linearizable key-value store",
-        .commands = {{.usage = "read KEY", .run = with_client(read), .arguments = key},
-                     {.usage = "write KEY VALUE",
-                      .run = request_with({"key", "value"}),
-                      .arguments = each_of(key, value)},
-                     {.usage = "cas KEY FROM TO",
-                      .run = request_with({"key", "from", "to"}),
-                      .arguments = each_of(key, value, value)}},
-        .steps = {"n1 write 0 1", "n2 cas 0 1 2"},
-        .spare_update = "write 0 5",
-        .load = register_load,
-        .for_jepsen = export_register,
-        .safety = {checked_as("cas-register", "linearizable", "each key is an atomic register")},
-        .final_reads = reads_of_all_keys};
+    const shared::workload& row = row_named("register");
+    const auto by_key = [&](const char* function) {
+        shared::operation keyed = row.at(function);
+        keyed.arguments.insert(keyed.arguments.begin(),
+                               {"key", shared::argument_kind::key, one_of({"0", "0", "0", "1"})});
+        return command_for(keyed);
+    };
+    command_definition read_command = by_key("read");
+    read_command.run = with_client(read);
+    return {.name = "lin-kv",
+            .summary = "is a linearizable key-value store",
+            .commands = {read_command, by_key("write"), by_key("cas")},
+            .steps = {"n1 write 0 1", "n2 cas 0 1 2"},
+            .spare_update = "write 0 5",
+            .load = register_load,
+            .for_jepsen = export_register,
+            .safety = {checked_as(row, "each key is an atomic register")},
+            .final_reads = reads_of_all_keys};
 }
 
 /// `txn r 1 w 1 6` is `[["r",1,null],["w",1,6]]`.
-std::string micro_operations(const command& request, const std::string& update) {
-    words all;
-    for (std::size_t index = 0; index < request.arguments.size();) {
-        const std::string& verb = request.arguments[index++];
-        if (verb != "r" && verb != update)
-            throw bad_argument("'" + to_text(request) + "': expected r KEY or " + update +
-                               " KEY VALUE");
-        const std::string key = std::to_string(request.number(index++));
-        all.push_back(json_array({json_quoted(verb), key,
-                                  verb == "r" ? "null" : std::to_string(request.number(index++))}));
-    }
-    return json_array(all);
+history_value micro_operations(const command& request, const shared::operation& transaction) {
+    const result<shared::call> parsed = shared::call_of(transaction, request.arguments);
+    if (!parsed) throw bad_argument(parsed.error().message);
+    return shared::values_of(*parsed).front().value;
 }
 
-words values_in_transaction(const command& request) {
+words values_in_transaction(const command& request, const shared::operation& transaction) {
     words values;
-    for (std::size_t index = 2; index < request.arguments.size(); ++index) {
-        const std::string& verb = request.arguments[index - 2];
-        if (verb == "w" || verb == "append") values.push_back(request.arguments[index]);
-    }
+    for (const std::size_t each : shared::unique_arguments({&transaction, request.arguments}))
+        values.push_back(request.arguments[each]);
     return values;
-}
-
-/// One to four micro-operations on three keys.
-argument_generator random_transaction(const std::string& update) {
-    const argument_generator operands = each_of(one_of({"0", "1", "2"}), one_integer(1, 999));
-    const auto micro = [&](words verbs) {
-        return made_from(each_of(one_of(std::move(verbs)), operands), [](words all) {
-            if (all[0] == "r") all.pop_back();
-            return all[0].empty() ? words{} : all;
-        });
-    };
-    const argument_generator optional = micro({"r", update, "", ""});
-    return each_of(micro({"r", update}), optional, optional, optional);
 }
 
 load_generator transaction_load(const std::string& update) {
@@ -340,38 +334,39 @@ std::string micro_operations_as_edn(const json_value& transaction) {
 }
 
 workload transactions(const std::string& model, const char* summary, const std::string& update) {
-    const auto run = [update](client& node, const command& request) {
-        return json_text(
-            node.call("txn", json_object().raw("txn", micro_operations(request, update)))["txn"]
-                .value());
+    const shared::operation transaction = shared::transaction(update);
+    const auto run = [transaction](client& node, const command& request) {
+        const std::string steps = to_text(micro_operations(request, transaction));
+        return json_text(node.call("txn", json_object().raw("txn", steps))["txn"].value());
     };
     const auto check = [=](const evidence& facts) {
         client_history operations = operations_of(facts.history);
         auto source = facts.history.begin();
         for (client_operation& each : operations) {
             each.key = {};
-            each.argument =
-                history_value_of(json_of(micro_operations((source++)->command, update)));
+            each.argument = micro_operations((source++)->command, transaction);
         }
         return finding_of(check_as(model, facts.settings.value("consistency"), operations));
     };
-    const auto for_jepsen = [update](const operation& source, jepsen_operation& target) {
-        target.argument =
-            micro_operations_as_edn(json_of(micro_operations(source.command, update)));
+    const auto for_jepsen = [transaction](const operation& source, jepsen_operation& target) {
+        target.argument = micro_operations_as_edn(
+            json_of(to_text(micro_operations(source.command, transaction))));
         if (source.response.kind == response_kind::ok)
             target.result = micro_operations_as_edn(json_of(source.response.value));
     };
-    parameter level{"consistency", "strict-serializable", "the isolation level"};
+    parameter level{"consistency", row_named("list-append").consistency, "the isolation level"};
     for (const history_checker& each : history_checkers()) {
         if (each.model == model) level.choices.push_back(each.consistency);
     }
     return {.name = "txn-" + model,
             .summary = summary,
-            .commands = {with_unique({.usage = "txn OPERATION ...",
+            .commands = {with_unique({.usage = transaction.usage(),
                                       .about = "each is r KEY, or " + update + " KEY VALUE",
                                       .run = with_client(run),
-                                      .arguments = random_transaction(update)},
-                                     values_in_transaction)},
+                                      .arguments = shared::generator_of(transaction)},
+                                     [transaction](const command& it) {
+                                         return values_in_transaction(it, transaction);
+                                     })},
             .steps = {"n1 txn " + update + " 0 1", "n2 txn r 0 " + update + " 0 2"},
             .spare_update = "txn " + update + " 0 1000000000",
             .load = transaction_load(update),

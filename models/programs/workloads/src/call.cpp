@@ -83,6 +83,13 @@ result<call> call_of(const operation& definition, std::vector<std::string> argum
     } else if (!std::ranges::all_of(arguments, is_number)) {
         return refuse(definition.usage() + ", with whole numbers");
     }
+    for (std::size_t index = 1; index < definition.arguments.size(); ++index) {
+        if (definition.arguments[index].kind == argument_kind::other &&
+            arguments[index] == arguments[index - 1]) {
+            return refuse("different numbers for " + definition.arguments[index - 1].name +
+                          " and " + definition.arguments[index].name);
+        }
+    }
     return call{&definition, std::move(arguments)};
 }
 

@@ -45,10 +45,7 @@ class step_writer {
 
     /// `server` is an index of repertoire::servers.
     void add(call request, std::size_t server, duration gap) {
-        for (const argument& each : request.operation->arguments) {
-            const std::vector<std::string> words = draw_argument(each, request.arguments);
-            request.arguments.insert(request.arguments.end(), words.begin(), words.end());
-        }
+        draw_arguments_of(request);
         for (const std::size_t index : unique_arguments(request))
             request.arguments[index] = std::to_string(++last_unique_);
         if (server != 0) request.server = offer_.servers.at(server);
@@ -59,21 +56,26 @@ class step_writer {
     [[nodiscard]] std::vector<step> take() { return std::move(steps_); }
 
    private:
-    std::vector<std::string> draw_argument(const argument& definition,
-                                           const std::vector<std::string>& earlier) {
-        constexpr int attempts_max = 64;
-        for (int attempt = 1;; ++attempt) {
-            std::vector<std::string> words = detail::draw_arguments(definition.values, random_);
-            if (definition.kind != argument_kind::other || words.back() != earlier.back() ||
-                attempt == attempts_max)
-                return words;
+    /// A workload without an update would show nothing, so its first transaction must write.
+    void draw_arguments_of(call& request) {
+        constexpr int attempts_max = 256;
+        const operation& definition = *request.operation;
+        const argument_generator generator = generator_of(definition);
+        for (int attempt = 0;; ++attempt) {
+            PARTITA_ASSERT(attempt < attempts_max);
+            request.arguments = detail::draw_arguments(generator, random_);
+            if (call_of(definition, request.arguments) &&
+                (has_update_ || is_update(request) == definition.is_update))
+                break;
         }
+        has_update_ = has_update_ || is_update(request);
     }
 
     const repertoire& offer_;
     random_source& random_;
     std::vector<step> steps_;
     std::uint64_t last_unique_ = 0;
+    bool has_update_ = false;
 };
 
 /// Each operation as often as its weight, in rounds, so that the first round has all of them.
@@ -147,7 +149,6 @@ std::vector<step> draw_steps(const repertoire& offer, random_source& random) {
 
     step_writer steps(offer, random);
     for (std::uint64_t index = 0; index < calls; ++index) {
-        // A workload without a successful update would show nothing.
         call request{index == 0 ? mix.front() : mix[sample(from_to(0, mix.size() - 1), random)]};
         request.client = static_cast<std::uint32_t>(sample(from_to(1, clients), random));
         if (request.operation->is_update) request.size = sample(from_to(0, size_max), random);

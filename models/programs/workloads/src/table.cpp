@@ -42,7 +42,9 @@ const operation& workload::at(std::string_view function) const {
     return *match;
 }
 
-const history_checker& workload::checker() const {
+const history_checker& workload::checker() const { return checker_named(model, consistency); }
+
+const history_checker& checker_named(std::string_view model, std::string_view consistency) {
     const auto match = std::ranges::find_if(history_checkers(), [&](const history_checker& it) {
         return it.model == model && it.consistency == consistency;
     });

@@ -18,7 +18,7 @@ enum class argument_kind : std::uint8_t {
     number,
     key,     ///< a number that names the object; the `key` of the history
     unique,  ///< a number that the checker requires to differ from all others of this kind
-    other,   ///< a number that is drawn to differ from the preceding argument
+    other,   ///< a number that must differ from the preceding argument
     /// All remaining words: `r KEY` and `VERB KEY VALUE`, whose values are unique.
     micro_operations,
 };
@@ -77,6 +77,10 @@ struct workload {
 [[nodiscard]] const std::vector<workload>& table();
 /// Returns null if there is none.
 [[nodiscard]] const workload* find_workload(std::string_view name);
+
+/// Requires: it exists.
+[[nodiscard]] const history_checker& checker_named(std::string_view model,
+                                                   std::string_view consistency);
 
 /// `txn`: one to four micro-operations on three keys, which read or use `verb`.
 [[nodiscard]] operation transaction(const std::string& verb);
