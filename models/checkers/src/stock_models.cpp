@@ -384,8 +384,11 @@ result<check_outcome> check_model(kept_order order, const client_history& histor
     if (auto status = validate(history, error_of); !status) return tl::unexpected(status.error());
     // The search is exponential for queues, but it can say what the queue could have held.
     constexpr std::size_t searched_operations_max = 24;
+    constexpr std::ptrdiff_t searched_unknown_max = 4;  // each may take effect at any later point
     if (std::is_same_v<Model, sequence_model<false>> && order == kept_order::real_time &&
-        history.size() > searched_operations_max) {
+        (history.size() > searched_operations_max ||
+         std::ranges::count(history, response_kind::unknown, &client_operation::outcome) >
+             searched_unknown_max)) {
         if (auto outcome = check_fifo_queue(history, bounds)) return *std::move(outcome);
     }
     return check_order(family_of(Model(history)), order, history, bounds, options);
