@@ -176,7 +176,7 @@ std::vector<std::string> not_tried(const application& app, const fault_plan& pla
     if (has_overlay) std::ranges::move(gaps_at_overlay(plan), std::back_inserter(gaps));
     std::vector<std::string> lines = gap_lines(gaps);
     if (app.draw_workload)
-        lines.emplace_back("other commands of the template, and other orders and times of them");
+        lines.emplace_back("other workloads: other commands, and other orders and times of them");
     if (found.stopped && found.uncontested != 0)
         lines.emplace_back("orders at nodes that have had one sender so far");
     return lines;

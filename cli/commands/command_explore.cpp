@@ -251,6 +251,7 @@ std::string workload_of(const subject& target, const explore_outcome& outcome,
         return "the given schedule";
     if (target.app.script) return "the commands of its script";
     if (target.app.commands.empty()) return "no commands";
+    if (outcome.starts_clients && !target.has_schedule) return "drawn workloads";
     if (!outcome.draws_commands) return "the workload of the clients";
     return "up to " +
            counted(commands_max != 0 ? commands_max : target.app.commands_most, "command");

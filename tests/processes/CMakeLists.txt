@@ -60,6 +60,7 @@ partita_add_process_tests(delays)
 partita_add_process_tests(loops)
 partita_add_process_tests(wrapper)
 partita_add_process_tests(doubts)
+partita_add_process_tests(drawn)
 
 # The short form of a class that tests/slow.txt lists as long.
 function(partita_add_short_form name class case)

@@ -221,7 +221,7 @@ class Templates(ClusterCase):
         self.assertNotIn("idle", schedule)
 
     def test_exhaust_names_the_workloads_that_it_leaves_out(self):
-        self.assertIn("other commands of the template",
+        self.assertIn("other workloads: other commands",
                       self.text("exhaust", self.template(anytime_a=""), "--kinds=kill"))
 
     def test_a_template_may_have_data_but_no_command_that_cannot_run(self):

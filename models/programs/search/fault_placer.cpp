@@ -1,6 +1,7 @@
 #include "fault_placer.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include <partita/text/assert.hpp>
@@ -57,6 +58,23 @@ bool fault_placer::place_torn_write(const moment& place, const measured_trial& t
     power_loss.details = std::move(changes);
     faults.add(std::move(power_loss));
     return true;
+}
+
+void fault_placer::place_torn_file(const moment& place, const measured_trial& trial,
+                                   timed_faults& faults) {
+    PARTITA_ASSERT(!place.site.empty());
+    const placement_draw draw = inputs_for(fault_kind::crash, place, trial, faults);
+    placed_fault power_loss = place_at_node(draw);
+    power_loss.details = draw_torn_changes(draw);
+    // Mostly the first page, which a kill can leave too. A sector also tears a single page.
+    const std::string sectors = random_.chance(1, 4) ? "1" : "1..8";
+    for (deviation& each : power_loss.details) {
+        const site_parts site = each.site.parts();
+        each.arguments.clear();
+        if (is_site_of(site_place::writing, site) && site.object() == place.site.parts().object())
+            each.arguments = {"sectors", sectors};
+    }
+    faults.add(std::move(power_loss));
 }
 
 }  // namespace partita::detail

@@ -37,6 +37,8 @@ class fault_placer {
     /// A power loss that keeps all changes but the last write, and a part of that. Returns false if
     /// no write is unsynced at the moment, which must have a site.
     [[nodiscard]] bool place_torn_write(const moment&, const measured_trial&, timed_faults&);
+    /// The same, but only the beginning of each write to the file of the moment is kept.
+    void place_torn_file(const moment&, const measured_trial&, timed_faults&);
     /// One of the plan's sizes, if it has any. Nullopt: permanent.
     [[nodiscard]] std::optional<duration> draw_length(fault_kind kind) {
         return draw_fault_length(kind, plan_, random_);

@@ -1,9 +1,10 @@
 #pragma once
 
-#include <map>
 #include <vector>
 
 #include <partita/trials/application.hpp>
+
+#include "timed_steps.hpp"
 
 namespace partita::detail {
 
@@ -33,16 +34,6 @@ class given_lines {
     [[nodiscard]] schedule removed_from(schedule trial) const;
 
    private:
-    /// Steps by their time from the first.
-    struct timed_steps {
-        std::multimap<duration, step> steps;  ///< without those that only let time pass
-        duration length{0};
-        /// From the step that runs the epilogue on. No drawn fault may follow that.
-        std::vector<step> tail;
-    };
-
-    [[nodiscard]] timed_steps timed(const std::vector<step>&) const;
-    [[nodiscard]] static std::vector<step> in_order(const timed_steps&);
     [[nodiscard]] bool has_given_site(const deviation&) const;
 
     const application& application_;

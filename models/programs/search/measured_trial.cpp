@@ -1,6 +1,7 @@
 #include "measured_trial.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -24,7 +25,10 @@ bool is_among(const std::vector<node_id>& nodes, node_id id) {
 std::optional<moment> packet_moment(const site_parts& site, const std::vector<node_id>& servers) {
     const bool is_sent = site.is_at_send();
     const std::string_view type = site.type();
-    if (type != "tcp_data" && type != "udp" && type != "tcp_connect") return std::nullopt;
+    // The last two carry the operations of a server that is an adapter.
+    constexpr std::array<std::string_view, 5> work_types{"tcp_data", "udp", "tcp_connect",
+                                                         "op_request", "op_reply"};
+    if (std::ranges::count(work_types, type) == 0) return std::nullopt;
     moment found;
     found.peer = node_id(site.peer());
     const bool is_at_server = is_among(servers, node_id(site.node()));

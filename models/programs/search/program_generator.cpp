@@ -1,6 +1,7 @@
 #include "program_generator.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 
 #include <partita/text/duration.hpp>
@@ -8,6 +9,7 @@
 #include <partita/trials/stalls.hpp>
 
 #include "actors/generate.hpp"
+#include "timed_steps.hpp"
 
 namespace partita::detail {
 namespace {
@@ -31,6 +33,24 @@ void keep(std::deque<Item>& items, Item item) {
 
 /// Faults just after the last reply find what only final clients notice.
 constexpr duration time_after_work = 100ms;
+
+/// For each step that starts work, the last reply before the next such step. Earlier ones may be
+/// mere greetings.
+std::vector<const moment*> last_replies_in(const application& app, const measured_trial& world,
+                                           const fault_plan& plan) {
+    const timed_steps timed(app, world.schedule.steps);
+    std::map<duration, const moment*> replies;
+    for (const moment& each : world.moments) {
+        const auto next = timed.steps.upper_bound(each.time);
+        if (each.kind == moment_kind::reply && plan.covers(each.node) &&
+            next != timed.steps.begin())
+            replies[std::prev(next)->first] = &each;
+    }
+    std::vector<const moment*> all;
+    all.reserve(replies.size());
+    for (const auto& [time, reply] : replies) all.push_back(reply);
+    return all;
+}
 
 }  // namespace
 
@@ -151,6 +171,30 @@ bool program_generator::can_tear_write() const {
     return has_syncs_ && plan_.allows(fault_kind::writeback) && is_usable(fault_kind::crash);
 }
 
+/// Most drawn workloads are those of stores, and their most common bug is a reply before a sync.
+bool program_generator::is_turn_of_durability() const {
+    constexpr std::uint64_t turns = 3;
+    return draws_workloads_ && losses_after_replies_ < turns && is_usable(fault_kind::crash) &&
+           !last_replies_in(application_, worlds_.front(), plan_).empty();
+}
+
+std::uint64_t program_generator::turns_per_sync_class() const {
+    // A tear does no harm if it spares the changed bytes, so one turn is not enough.
+    constexpr std::uint64_t first_turns = 4;
+    constexpr std::uint64_t draws_per_further_turn = 64;
+    return first_turns + draws_ / draws_per_further_turn;
+}
+
+/// A torn write is a harsher fault than most, so others come first.
+const measured_trial* program_generator::world_with_untorn_syncs() const {
+    constexpr std::uint64_t draws_before = 5;
+    if (!draws_workloads_ || draws_ < draws_before || !can_tear_write()) return nullptr;
+    const auto world = std::ranges::find_if(worlds_, [this](const measured_trial& it) {
+        return syncs_.has_due(it, turns_per_sync_class());
+    });
+    return world == worlds_.end() ? nullptr : &*world;
+}
+
 bool program_generator::can_fail_together() const {
     return plan_.tolerance > 1 && (plan_.nodes.empty() ? nodes_ : plan_.nodes).size() > 1 &&
            !rules_with(&fault_placement::hits_several_nodes, true).empty();
@@ -269,6 +313,14 @@ bool program_generator::add_fault(const rule_list& rules, const measured_trial& 
     return false;
 }
 
+std::vector<node_id> program_generator::draw_victims(node_id first) {
+    std::vector<node_id> victims = plan_.nodes.empty() ? nodes_ : plan_.nodes;
+    std::erase(victims, first);
+    random_.shuffle(victims);
+    victims.insert(victims.begin(), first);
+    return victims;
+}
+
 /// timed_faults knows when each fault lasts, so only the steps' groups are left for the tolerance.
 schedule program_generator::finish(const timed_faults& faults) {
     ++draws_;
@@ -323,6 +375,51 @@ schedule program_generator::draw_torn_write() {
         const moment* const place =
             draw_moment(at_syncs, world, {world.work_begin, last_moment_of(world)}, faults);
         if (place != nullptr && placer_.place_torn_write(*place, world, faults)) break;
+    }
+    return finish(faults);
+}
+
+schedule program_generator::draw_loss_after_reply() {
+    const measured_trial& world = worlds_.front();
+    const std::vector<const moment*> replies = last_replies_in(application_, world, plan_);
+    // The first trial has the first step, which makes the smallest counterexample.
+    const moment& reply =
+        *(losses_after_replies_++ == 0 ? replies.front() : pick(replies, random_));
+    std::vector<node_id> victims = draw_victims(reply.node);
+    victims.resize(std::min<std::size_t>(victims.size(), plan_.tolerance));
+    timed_faults faults(application_, world);
+    const std::optional<duration> length = placer_.draw_length(fault_kind::crash);
+    for (const node_id each : victims)
+        faults.add_step(reply.time + 1us, node_step(fault_kind::crash, each), length);
+    (void)faults.take_late_launches();
+    return finish(faults);
+}
+
+schedule program_generator::draw_at_each_sync() {
+    constexpr std::uint64_t usual_turns = 2;
+    // A drawn workload may be too short for a second checkpoint, and the usual one is not.
+    const measured_trial* world =
+        syncs_.has_due(worlds_.front(), usual_turns) ? &worlds_.front() : &draw_origin();
+    if (!syncs_.has_due(*world, turns_per_sync_class())) world = world_with_untorn_syncs();
+    PARTITA_ASSERT(world != nullptr);
+    timed_faults faults(application_, *world);
+    placer_.place_torn_file(syncs_.draw(*world, turns_per_sync_class(), random_), *world, faults);
+    return finish(faults);
+}
+
+/// A short workload would otherwise end before a long fault has any effect, such as an election.
+schedule program_generator::draw_work_in_fault() {
+    constexpr duration recovery_time = 2s;
+    const measured_trial& world = draw_origin();
+    timed_faults faults(application_, world);
+    const duration middle = (world.work_begin + world.work_end) / 2;
+    if (!add_fault(usable_rules_, world, {world.work_begin, middle}, faults)) return draw_any();
+    const duration first = faults.last_begin() + 1ns;
+    const duration last = std::max(first, faults.last_end());
+    if (random_.chance(1, 2)) {
+        faults.move_launches(first, last);
+    } else {
+        faults.move_launches(std::max(first, last - recovery_time), last + recovery_time);
     }
     return finish(faults);
 }
@@ -387,10 +484,7 @@ schedule program_generator::draw_together() {
     const moment* const place =
         draw_moment(rule, world, {world.work_begin, last_moment_of(world)}, faults);
     if (place == nullptr) return finish(faults);
-    std::vector<node_id> victims = plan_.nodes.empty() ? nodes_ : plan_.nodes;
-    std::erase(victims, place->node);
-    random_.shuffle(victims);
-    victims.insert(victims.begin(), place->node);
+    std::vector<node_id> victims = draw_victims(place->node);
     const std::size_t count_max = std::min<std::size_t>(victims.size(), plan_.tolerance);
     victims.resize(random_.chance(1, 2) ? count_max : 2);
     const bool ends_together = random_.chance(1, 2);

@@ -8,6 +8,7 @@
 
 #include "fault_placer.hpp"
 #include "given_lines.hpp"
+#include "sync_classes.hpp"
 
 namespace partita::detail {
 
@@ -33,6 +34,9 @@ class program_generator {
     [[nodiscard]] bool can_place_any() const { return !usable_rules_.empty(); }
     [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
     [[nodiscard]] bool can_tear_write() const;
+    [[nodiscard]] bool is_turn_of_durability() const;
+    [[nodiscard]] bool has_untorn_syncs() const { return world_with_untorn_syncs() != nullptr; }
+    [[nodiscard]] bool can_move_workload() const { return draws_workloads_ && can_place_any(); }
     [[nodiscard]] bool can_fail_together() const;
     [[nodiscard]] bool has_recoveries() const { return !recoveries_.empty(); }
     [[nodiscard]] bool has_new_output() const { return !new_output_.empty(); }
@@ -45,6 +49,13 @@ class program_generator {
     [[nodiscard]] schedule draw_any();
     /// A power loss during a sync, which keeps a part of the last write.
     [[nodiscard]] schedule draw_torn_write();
+    /// A power loss of as many nodes as the plan allows, just after the last reply to one step. The
+    /// later steps are left out.
+    [[nodiscard]] schedule draw_loss_after_reply();
+    /// A power loss during a sync of the class that has had the fewest, which tears all its writes.
+    [[nodiscard]] schedule draw_at_each_sync();
+    /// One fault, with the rest of the workload during it or around its end.
+    [[nodiscard]] schedule draw_work_in_fault();
     /// A fault of a kind that has no placement_rule, or in a form that its rule does not draw.
     [[nodiscard]] schedule draw_other_kind();
     /// The same fault of several nodes at once.
@@ -86,6 +97,10 @@ class program_generator {
     [[nodiscard]] bool is_usable(fault_kind) const;
     /// The latest time for the first fault of a trial.
     [[nodiscard]] duration last_moment_of(const measured_trial&) const;
+    /// How many power losses each class of sync may have had by now.
+    [[nodiscard]] std::uint64_t turns_per_sync_class() const;
+    /// Returns null if there is none, or if it is not the time for it.
+    [[nodiscard]] const measured_trial* world_with_untorn_syncs() const;
     [[nodiscard]] const measured_trial& draw_origin();
     [[nodiscard]] const moment* draw_moment(const placement_rule&, const measured_trial&,
                                             const moment_filter&, const timed_faults&);
@@ -93,6 +108,8 @@ class program_generator {
     bool add_fault(const rule_list&, const measured_trial&, const moment_filter&, timed_faults&);
     [[nodiscard]] schedule with_one_fault(const rule_list&, const measured_trial&,
                                           const moment_filter&);
+    /// That node, and then the others that the plan covers in a random order.
+    [[nodiscard]] std::vector<node_id> draw_victims(node_id first);
     [[nodiscard]] schedule finish(const timed_faults&);
 
     const application& application_;
@@ -103,6 +120,7 @@ class program_generator {
     std::vector<node_id> nodes_;
     random_source random_;
     fault_placer placer_;
+    sync_classes syncs_{plan_};
 
     std::deque<measured_trial> worlds_;  // the first, and the latest
     std::deque<measured_trial> recoveries_;
@@ -118,6 +136,7 @@ class program_generator {
     std::map<std::pair<fault_kind, std::uint64_t>, std::uint32_t> uses_;
     std::uint64_t turns_ = 0;  // of any shape
     std::uint64_t draws_ = 0;
+    std::uint64_t losses_after_replies_ = 0;
     std::uint64_t draws_at_last_world_ = 0;
 };
 

@@ -17,6 +17,7 @@
 #include "failures/anchoring.hpp"
 #include "failures/candidates.hpp"
 #include "failures/reductions.hpp"
+#include "fewer_launches.hpp"
 #include "stalls/nearby_stalls.hpp"
 
 namespace partita {
@@ -31,6 +32,7 @@ std::vector<schedule> weaker_for_programs(const application& app, const schedule
     const auto append = [&](const std::vector<schedule>& more) {
         candidates.insert(candidates.end(), more.begin(), more.end());
     };
+    add_simpler_launches(app, failing, candidates);
     if (app.runs_programs) append(milder_for_programs(failing, report.sites));
     append(with_weaker_faults(failing, report.trace));
     if (app.has_slow_trials) append(with_anchored_faults(app, failing, report, space));
@@ -81,14 +83,15 @@ class program_reductions final : public reductions {
         return options;
     }
 
-    shrink_outcome finish_shrink(const application& app, shrink_outcome result, runner& trials,
-                                 const shrink_options& options,
-                                 const parameter_names& fixed) const override {
-        result = with_fewer_stalls(std::move(result), trials, options, fixed);
+    void run_stages(const application& app, const schedule& start, shrink_outcome& result,
+                    runner& trials, const shrink_options& options,
+                    const parameter_names& fixed) const override {
+        result = shrink(with_fewer_launches(app, start, result, trials, options), trials, options);
+        result = with_fewer_stalls(result, trials, options, fixed);
         // The middle of its window would make a race look like a missed deadline.
         if (is_judged_by_delay(app) && stall_count(result.smallest) == fault_count(result.smallest))
-            return result;
-        return centred_in_windows(app, std::move(result), trials);
+            return;
+        result = centred_in_windows(app, result, trials);
     }
 
     nearby_scope scope_near(const application& app, const schedule& stored) const override {

@@ -81,6 +81,13 @@ constexpr std::array shapes_of_programs{
     program_shape{"clock jump", 3, can_place<clock_jump>, one_of<clock_jump>},
     program_shape{"other kinds", 6, for_programs<&programs::has_other_kinds>,
                   of_programs<&programs::draw_other_kind>},
+    // Where the search draws the workload too. The first has few turns, and takes them at once.
+    program_shape{"after a reply", 10'000, for_programs<&programs::is_turn_of_durability>,
+                  of_programs<&programs::draw_loss_after_reply>},
+    program_shape{"each sync", 100, for_programs<&programs::has_untorn_syncs>,
+                  of_programs<&programs::draw_at_each_sync>},
+    program_shape{"work in a fault", 8, for_programs<&programs::can_move_workload>,
+                  of_programs<&programs::draw_work_in_fault>},
     // Several faults of programs.
     program_shape{"together", 6, for_programs<&programs::can_fail_together>,
                   of_programs<&programs::draw_together>},

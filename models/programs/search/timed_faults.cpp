@@ -1,11 +1,13 @@
 #include "timed_faults.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 #include <partita/faults/fault.hpp>
 #include <partita/text/assert.hpp>
 
 #include "actors/generate.hpp"
+#include "timed_steps.hpp"
 
 namespace partita::detail {
 namespace {
@@ -103,30 +105,31 @@ std::set<node_id> timed_faults::faulty_at(duration time) const {
     return nodes;
 }
 
-schedule timed_faults::to_schedule() const {
-    return canonical({reference_, with_waits(steps_, last_end_ + 100ms), deviations_});
+std::vector<step> timed_faults::take_late_launches() {
+    std::vector<step> launches;
+    for (auto it = steps_.upper_bound(last_begin_); it != steps_.end();) {
+        const bool is_launch = has_effect(*application_, it->second, command_effect::launch);
+        if (is_launch) launches.push_back(std::move(it->second));
+        it = is_launch ? steps_.erase(it) : std::next(it);
+    }
+    return launches;
 }
 
-std::vector<step> with_waits(const std::multimap<duration, step>& timed_steps, duration end) {
-    std::vector<step> steps;
-    duration now{0};
-    const auto wait_until = [&](duration time) {
-        // A random search abandons a trial that is busy during one long wait. A very long wait is
-        // one that the user has asked for, and would have too many parts.
-        constexpr duration divided_max = 24h;
-        while (now < time) {
-            const duration rest = time - now;
-            const duration part = rest > divided_max ? rest : std::min(rest, long_wait / 2);
-            steps.emplace_back(wait_step{part});
-            now += part;
-        }
-    };
-    for (const auto& [time, each] : timed_steps) {
-        wait_until(time);
-        steps.push_back(each);
+void timed_faults::move_launches(duration begin, duration end) {
+    PARTITA_ASSERT(last_begin_ < begin && begin <= end);
+    std::vector<step> launches = take_late_launches();
+    for (std::int64_t index = 0; index < std::ssize(launches); ++index) {
+        const duration offset = (end - begin) * index / std::ssize(launches);
+        steps_.emplace(std::chrono::ceil<std::chrono::milliseconds>(begin + offset),
+                       std::move(launches[static_cast<std::size_t>(index)]));
     }
-    wait_until(end);
-    return steps;
+}
+
+schedule timed_faults::to_schedule() const {
+    timed_steps all;
+    all.steps = steps_;
+    all.length = last_end_ + 100ms;
+    return canonical({reference_, all.in_order(), deviations_});
 }
 
 }  // namespace partita::detail

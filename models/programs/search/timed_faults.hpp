@@ -11,9 +11,6 @@
 
 namespace partita::detail {
 
-/// The steps in order, with the waits that take each to its time, and the last at least to `end`.
-[[nodiscard]] std::vector<step> with_waits(const std::multimap<duration, step>&, duration end);
-
 /// The faults of a schedule for programs, by their time from the first step. A new fault must not
 /// begin before an earlier one, whose site it could move.
 class timed_faults {
@@ -30,6 +27,12 @@ class timed_faults {
     void add(placed_fault);
     /// For a line that only changes the effect of another.
     void add_detail(deviation line) { deviations_.push_back(std::move(line)); }
+
+    /// Spreads the starts of clients that follow the latest fault's beginning evenly over this
+    /// time, in their order. Requires: that beginning precedes `begin`, and `begin` <= `end`.
+    void move_launches(duration begin, duration end);
+    /// Removes those starts, and returns them.
+    std::vector<step> take_late_launches();
 
     [[nodiscard]] duration last_begin() const { return last_begin_; }
     [[nodiscard]] duration last_end() const { return last_end_; }

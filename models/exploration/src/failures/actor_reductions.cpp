@@ -36,9 +36,10 @@ class actor_reductions final : public reductions {
                 .work_max = shrink_work_for(report, work)};
     }
 
-    shrink_outcome finish_shrink(const application&, shrink_outcome result, runner&,
-                                 const shrink_options&, const parameter_names&) const override {
-        return result;
+    void run_stages(const application&, const schedule& start, shrink_outcome& result,
+                    runner& trials, const shrink_options& options,
+                    const parameter_names&) const override {
+        result = shrink(start, trials, options);
     }
 
     nearby_scope scope_near(const application&, const schedule&) const override {

@@ -33,10 +33,10 @@ class reductions {
                                                             const schedule& failing,
                                                             const trial_report&,
                                                             const parameter_names& fixed) const = 0;
-    /// The stages that follow shrink(). Returns the smallest so far if the runner is interrupted.
-    [[nodiscard]] virtual shrink_outcome finish_shrink(const application&, shrink_outcome, runner&,
-                                                       const shrink_options&,
-                                                       const parameter_names& fixed) const = 0;
+    /// Runs shrink() and the stages around it, from `start`. The outcome must have its failure, and
+    /// is the smallest so far, also after an exception.
+    virtual void run_stages(const application&, const schedule& start, shrink_outcome&, runner&,
+                            const shrink_options&, const parameter_names& fixed) const = 0;
 
     [[nodiscard]] virtual nearby_scope scope_near(const application&,
                                                   const schedule& stored) const = 0;

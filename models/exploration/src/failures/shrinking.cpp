@@ -45,8 +45,8 @@ void run_shrink_stages(const application& app, shrink_outcome& result, runner& t
         steps.work_max = UINT64_MAX;
     }
     const fault_plan* const plan = options.plan ? &*options.plan : nullptr;
-    result = shrink(steadied(result.smallest, trials, plan, fixed), trials, steps);
-    result = reductions.finish_shrink(app, result, trials, steps, fixed);
+    reductions.run_stages(app, steadied(result.smallest, trials, plan, fixed), result, trials,
+                          steps, fixed);
 }
 
 }  // namespace

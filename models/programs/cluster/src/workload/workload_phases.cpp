@@ -1,6 +1,7 @@
 #include "workload_phases.hpp"
 
 #include <algorithm>
+#include <any>
 #include <utility>
 
 #include <partita/checkers/operation_counts.hpp>
@@ -52,6 +53,10 @@ command_definition op_command(const cluster_workload& workload) {
         .usage = std::string(workloads::call_command) + " FUNCTION [ARGUMENT ...]",
         .about = "hands an operation to a client; client=N, server=NAME and size=BYTES may follow",
         .run = start,
+        .precondition =
+            [workload](const std::any&, const command& step) {
+                return checked_call(workload, step.arguments).has_value();
+            },
         .on_node = false,
         .effect = command_effect::launch};
 }
