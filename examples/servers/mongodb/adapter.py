@@ -1,14 +1,14 @@
 #!/usr/bin/python3
-"""Each number is the key of a document."""
+"""Each number is the key of a document. The driver chooses the server."""
 import sys
 
 from pymongo import MongoClient  # type: ignore[import]
-from workload import main, retry
+from set_adapter import retry, serve
 
 HOSTS = ["db-1", "db-2", "db-3"]
 database = MongoClient(HOSTS, replicaSet="rs", w="majority", journal=True,
-                       readConcernLevel="linearizable" if sys.argv[1] == "read" else "local",
-                       serverSelectionTimeoutMS=1000, socketTimeoutMS=1000).test
+                       readConcernLevel="linearizable", serverSelectionTimeoutMS=1000,
+                       socketTimeoutMS=1000).test
 
 
 def initiate() -> None:
@@ -23,9 +23,9 @@ def wait_for_primary() -> None:
     database.ready.insert_one({})
 
 
-if sys.argv[1] == "initiate":
+if "initiate" in sys.argv:
     retry(initiate)
     retry(wait_for_primary)
 else:
-    main(lambda number: database.numbers.insert_one({"_id": number}),
-         lambda: map(int, database.numbers.distinct("_id")))
+    serve(lambda _, number: database.numbers.insert_one({"_id": number}),
+          lambda _: map(int, database.numbers.distinct("_id")))

@@ -3,7 +3,7 @@
 from typing import Any, Iterable
 
 from redis.cluster import ClusterNode, RedisCluster  # type: ignore[import]
-from workload import NUMBERS, main
+from set_adapter import serve
 
 
 def connect() -> Any:
@@ -11,17 +11,17 @@ def connect() -> Any:
     return RedisCluster(startup_nodes=servers, socket_timeout=1, cluster_error_retry_attempts=1)
 
 
-def add(number: int) -> None:
+def add(_: str, number: int) -> None:
     with connect() as cluster:
         master = cluster.get_node_from_key(str(number)).redis_connection
-        _, replicas = master.pipeline(transaction=False).set(number, 1).wait(1, 500).execute()
+        replicas = master.pipeline(transaction=False).set(number, 1).wait(1, 500).execute()[-1]
         if replicas == 0:
             raise TimeoutError("no replica has the write")
 
 
-def read() -> Iterable[int]:
+def read(_: str) -> Iterable[int]:
     with connect() as cluster:
-        return [number for number in range(1, NUMBERS + 1) if cluster.get(number)]
+        return map(int, cluster.keys(target_nodes=RedisCluster.PRIMARIES))
 
 
-main(add, read)
+serve(add, read)

@@ -1,21 +1,18 @@
 #!/usr/bin/python3
-"""Each number is a message in the stream `set`. Requests go to the servers in turn."""
+"""Each number is a message in the stream `set`."""
 import base64
-import itertools
 import json
 import socket
 import sys
 import time
 from typing import Any, Iterable
 
-from workload import main, retry
-
-servers = itertools.cycle(["nats1", "nats2", "nats3"])
+from set_adapter import retry, serve
 
 
-def request(subject: str, body: object) -> Any:
+def request(server: str, subject: str, body: object) -> Any:
     text, inbox = json.dumps(body), f"inbox.{time.time_ns()}"
-    with socket.create_connection((next(servers), 4222), timeout=1) as connection:
+    with socket.create_connection((server, 4222), timeout=1) as connection:
         connection.sendall(f'CONNECT {{"verbose":false}}\r\nSUB {inbox} 1\r\n'
                            f"PUB {subject} {inbox} {len(text)}\r\n{text}\r\n".encode())
         lines = connection.makefile()
@@ -26,14 +23,14 @@ def request(subject: str, body: object) -> Any:
     return reply
 
 
-def read() -> Iterable[int]:
-    last = request("add", 0)["seq"]  # A write finds the true end of the stream.
-    replies = [request("$JS.API.STREAM.MSG.GET.set", {"seq": it}) for it in range(1, last)]
+def read(server: str) -> Iterable[int]:
+    last = request(server, "add", 0)["seq"]  # A write finds the true end of the stream.
+    replies = [request(server, "$JS.API.STREAM.MSG.GET.set", {"seq": it}) for it in range(1, last)]
     return {int(base64.b64decode(it["message"]["data"])) for it in replies} - {0}
 
 
-if sys.argv[1] == "create":
+if "create" in sys.argv:
     stream = {"name": "set", "subjects": ["add"], "num_replicas": 3}
-    retry(lambda: request("$JS.API.STREAM.CREATE.set", stream))
+    retry(lambda: request("nats1", "$JS.API.STREAM.CREATE.set", stream))
 else:
-    main(lambda number: request("add", number), read)
+    serve(lambda server, number: request(server, "add", number), read)

@@ -1,16 +1,13 @@
 #!/usr/bin/python3
-"""Each number is a message in the quorum queue `set`. Connections go to the nodes in turn."""
-import itertools
+"""Each number is a message in the quorum queue `set`."""
 import signal
 import sys
 from typing import Any, Iterable
 
 import pika  # type: ignore[import]
-from workload import main, retry
+from set_adapter import retry, serve
 
 NODES = ["rabbit1", "rabbit2", "rabbit3"]
-nodes = itertools.cycle(NODES)
-numbers: set[int] = set()  # A read that fails keeps its messages checked out for some time.
 
 
 def connect(node: str) -> Any:
@@ -22,10 +19,10 @@ def create() -> None:
     channels[0].queue_declare("set", durable=True, arguments={"x-queue-type": "quorum"})
 
 
-def add(number: int) -> None:
+def add(node: str, number: int) -> None:
     signal.alarm(1)  # pika has no timeout for requests.
     try:
-        channel = connect(next(nodes)).channel()
+        channel = connect(node).channel()
         channel.confirm_delivery()
         channel.basic_publish("", "set", str(number), mandatory=True)
         channel.connection.close()
@@ -37,16 +34,21 @@ def time_out(*_: object) -> None:
     raise TimeoutError
 
 
-def read() -> Iterable[int]:
-    with connect(next(nodes)) as connection:
-        channel = connection.channel()
-        while body := channel.basic_get("set")[2]:
-            numbers.add(int(body))
+def read(node: str) -> Iterable[int]:
+    numbers = set()  # An attempt that fails keeps its messages checked out for some time.
+
+    def collect() -> None:
+        with connect(node) as connection:
+            channel = connection.channel()
+            while body := channel.basic_get("set")[2]:
+                numbers.add(int(body))
+
+    retry(collect)
     return numbers
 
 
 signal.signal(signal.SIGALRM, time_out)
-if sys.argv[1] == "create":
+if "create" in sys.argv:
     retry(create)
 else:
-    main(add, read)
+    serve(add, read)

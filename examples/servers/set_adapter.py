@@ -1,0 +1,34 @@
+"""What the adapters of the examples share. Each supplies the operations `add` and `read`."""
+import json
+import sys
+import time
+from typing import Callable, Iterable, TypeVar
+
+Result = TypeVar("Result")
+
+ATTEMPTS_MAX = 120
+
+
+def retry(action: Callable[[], Result]) -> Result:
+    """Repeats the action once a second until it raises no exception."""
+    for _ in range(ATTEMPTS_MAX - 1):
+        try:
+            return action()
+        except Exception as error:
+            print(f"retrying after {error!r}", file=sys.stderr)
+            time.sleep(1)
+    return action()
+
+
+def serve(add: Callable[[str, int], object], read: Callable[[str], Iterable[int]]) -> None:
+    """Both get the name of a server. `add` returns only if the number is acknowledged."""
+    for request in map(json.loads, sys.stdin):
+        answer: dict[str, object] = {}
+        try:
+            if request["f"] == "add":
+                add(request["server"], request["value"])
+            else:
+                answer["value"] = sorted(set(read(request["server"])))
+        except Exception as error:  # Each driver has its own classes.
+            answer["error"] = repr(error)
+        print(json.dumps(answer), flush=True)
