@@ -80,7 +80,18 @@ class sync_search {
         : app_(app), schedule_(std::move(input)), log_(log) {}
 
     std::vector<missing_sync> run(std::vector<sync_places> groups) {
-        if (!holds_with(groups)) return {};
+        // A sync just before the power loss saves everything, and so hides a wrong order of two
+        // changes. Syncs that would have kept the order say more.
+        std::vector<sync_places> ordering = groups;
+        std::size_t others = 0;
+        for (sync_places& each : ordering)
+            others += std::erase_if(each, [](const missing_sync& it) { return !it.survivor; });
+        std::erase_if(ordering, [](const sync_places& it) { return it.empty(); });
+        if (!ordering.empty() && others != 0 && holds_with(ordering)) {
+            groups = std::move(ordering);
+        } else if (!holds_with(groups)) {
+            return {};
+        }
         shorten(groups, groups);
         // The last group is needed, or shorten() would have removed it.
         for (std::size_t index = groups.size() - 1; index-- > 0 && trials_left_ > 0;) {
@@ -125,7 +136,7 @@ class sync_search {
     schedule schedule_;
     const file_log& log_;
     workspace space_;  // the trials are equal up to their power loss
-    int trials_left_ = 14;
+    int trials_left_ = 20;
 };
 
 }  // namespace

@@ -18,7 +18,7 @@ struct missing_sync {
 PARTITA_MESSAGE(missing_sync, after, survivor, own_sync)
 
 /// Returns few and early syncs with which the trial holds, or none. That is the result of at most
-/// 14 trials in a worker. A sync counts only where something follows that may rely on it; otherwise
+/// 20 trials in a worker. A sync counts only where something follows that may rely on it; otherwise
 /// the power loss could just as well come before the sync.
 [[nodiscard]] std::vector<missing_sync> missing_syncs_of(const application&, const schedule&,
                                                          const outcome& original, const file_log&,

@@ -18,8 +18,8 @@ class event_counter final : public observer {
     std::uint64_t& count_;
 };
 
-/// A kill lets the operation at its site complete, so a schedule stops a program before an operation
-/// by also making it fail. The program never sees that error.
+/// A kill lets the operation at its site complete. To stop a program before an operation, a
+/// schedule also makes it fail. The program never sees that error.
 void mark_prevented_calls(file_log& log, const trace& events) {
     for (disk_call& call : log.calls) {
         if (call.fault != call_fault::failed || call.action == file_action::sync) continue;

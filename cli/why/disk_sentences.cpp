@@ -37,6 +37,8 @@ void describe_disk_events(timeline& run, const trace& log, const disk_story& sto
                    is_kept && missing != missing_bytes.end()) {
             event.clause = label + " of " + node + " is torn: " + grouped(missing->second) +
                            " of its " + counted(call->done_bytes, "byte") + " are lost";
+        } else if (is_kept) {
+            event.minor = true;  // the event of the fault `keep` says as much
         }
     }
 }

@@ -156,6 +156,13 @@ class Strace(FolderCase):
         self.assert_fails(folder, "check.sh")
         self.assert_fails(folder, "reproduce.sh")
 
+    def test_a_call_that_a_kill_prevents_is_the_one_for_strace(self) -> None:
+        folder = self.export(self.store("replace", "sleep 1", "fail db at rename data.new #1",
+                                        "kill db at rename data.new #1 for 1ms"))
+        self.assertIn("! the call is prevented by the kill", (folder / "calls.txt").read_text())
+        self.assertIn("inject=rename:signal=KILL:when=1", (folder / "reproduce.sh").read_text())
+        self.assert_fails(folder, "reproduce.sh")
+
     def test_a_tear_is_imitated_and_the_folder_says_so(self) -> None:
         folder = self.export(self.store("pages", *TORN))
         self.assertIn("strace cannot tear a write", (folder / "README.md").read_text())

@@ -24,15 +24,17 @@ bool is_library_frame(const stack_frame& frame) {
            std::ranges::any_of(prefixes, [&](auto it) { return frame.function.starts_with(it); });
 }
 
-/// A stripped executable has only its file name to offer, and needs it once.
+/// A stripped file names only the functions that it exports. Without any, its own name serves.
 std::vector<std::string> own_functions(const std::vector<stack_frame>& stack) {
     std::vector<std::string> names;
     for (const stack_frame& each : stack) {
-        if (is_library_frame(each) || (each.function.empty() && !names.empty())) continue;
-        std::string name = each.function.empty() ? each.file : each.function;
+        if (is_library_frame(each) || each.function.empty()) continue;
+        std::string name = each.function;
         if (!each.line.empty()) name += " (" + each.line + ")";
         if (names.empty() || names.back() != name) names.push_back(std::move(name));
     }
+    const auto first = std::ranges::find_if_not(stack, is_library_frame);
+    if (names.empty() && first != stack.end()) names.push_back(first->file);
     return names;
 }
 
