@@ -37,14 +37,25 @@ int weight_of(const disk_story& story, const disk_damage& damage, bool has_faili
     if (damage.kind == damage_kind::torn || damage.kind == damage_kind::altered)
         return damage.reader ? unusual : 0;
     // Every update destroys old bytes, so that matters only if the recovery fails.
-    if (damage.kind == damage_kind::destroyed && !has_failing_job) return 0;
+    if (damage.kind >= damage_kind::destroyed && !has_failing_job) return 0;
     // The experiment has shown that the other losses are harmless.
     if (damage.kind == damage_kind::lost && !story.missing_syncs.empty()) return 0;
     return damage.is_read_exactly ? read : damage.reader ? 1 : 0;
 }
 
+/// A program that has heard from other nodes may have failed because of what they have sent.
+bool fails_in_isolation(const logged_job& job, const trace& log) {
+    return std::ranges::none_of(
+        log.events().subspan(job.start_event, job.end_event - job.start_event),
+        [&](const traced_event& it) {
+            return it.kind == event_kind::deliver && it.node == job.node &&
+                   it.source.node != job.node;
+        });
+}
+
 void select_findings(disk_story& story, const outcome& result) {
-    const bool has_failing_job = failing_job(*story.log, result, story.incidents).has_value();
+    const std::optional<std::size_t> job = failing_job(*story.log, result, story.incidents);
+    const bool has_failing_job = job.has_value();
     std::vector<std::pair<int, damage_index>> weighted;
     for (std::size_t incident = story.incidents.size(); incident-- > 0;) {
         for (std::size_t damage = 0; damage < story.incidents[incident].damages.size(); ++damage) {
@@ -64,8 +75,9 @@ void select_findings(disk_story& story, const outcome& result) {
         if (weight == 1 && weighted.front().first > 1 && !is_companion) continue;
         if (story.findings.size() == findings_max) break;
         story.findings.push_back(index);
-        story.is_conclusive = story.is_conclusive || has_failing_job;
     }
+    if (job && !story.findings.empty() && fails_in_isolation(story.log->jobs[*job], result.trace))
+        story.is_conclusive = true;
     std::ranges::sort(story.findings, {}, [&](damage_index it) {
         return std::pair(it.incident, story[it].calls.back());
     });
@@ -131,7 +143,10 @@ class story_writer {
         const std::size_t count = std::min(all.size(), findings_max);
         const auto place_of = [&](const missing_sync& it) {
             const disk_call& change = log_.calls[it.after];
-            return (change.changes_name() ? "the directory " : "") + legible(synced_path(change)) +
+            const std::string path = legible(synced_path(change));
+            return (!change.changes_name() ? path
+                    : path == "."          ? "the working directory"
+                                           : "the directory " + path) +
                    " after " + event_text(change.event);
         };
         std::string text = std::string(all.size() == 1 ? "A sync is" : "Syncs are") +
@@ -204,6 +219,7 @@ class story_writer {
         const std::string cause = cause_text(incident);
         if (damage.kind == damage_kind::altered) return "That change " + fault_text(change) + ".";
         if (damage.kind == damage_kind::destroyed) return cause + " leaves that change in place.";
+        if (damage.kind == damage_kind::last) return cause + " comes before any further change.";
         const std::vector<file_range> missing = missing_bytes(incident, damage);
         if (damage.kind == damage_kind::torn) {
             const std::vector<file_range> present = set_of(missing).gaps_in(change.range);
@@ -254,7 +270,7 @@ struct damage_report {
     const disk_story& story;
     const name_map& hosts;
     const disk_incident& incident = story.incidents[index.incident];
-    std::string_view kind = std::array{"torn", "altered", "lost", "destroyed"}.at(
+    std::string_view kind = std::array{"torn", "altered", "lost", "destroyed", "last"}.at(
         static_cast<std::size_t>(story[index].kind));
     std::string node = host_name(hosts, incident.node);
     std::string_view fault = incident.kind == incident_kind::kill ? "kill" : "power loss";

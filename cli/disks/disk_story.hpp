@@ -25,7 +25,7 @@ struct disk_story {
     std::vector<missing_sync> missing_syncs{};
     power_loss_need power_loss{power_loss_role::no_crash};
     std::vector<damage_index> findings{};  ///< the few damages that it describes, in order
-    /// An experiment, or a failure after a torn write, shows that the findings are the cause.
+    /// An experiment, or a command that fails on the files alone, shows that the disk is the cause.
     bool is_conclusive = false;
 
     [[nodiscard]] const disk_damage& operator[](damage_index index) const {

@@ -190,6 +190,15 @@ void add_destructions(const file_log& log, disk_incident& incident) {
         incident.damages.push_back({damage_kind::destroyed, {index}, {log.calls[index].range}});
 }
 
+/// A stale lock file, or a log that ends in half a record, has neither lost nor replaced bytes.
+void add_last_change(const file_log& log, disk_incident& incident) {
+    const auto last = std::find_if(incident.sites.rbegin(), incident.sites.rend(), [&](auto it) {
+        return log.calls[it].action != file_action::sync && log.calls[it].fault == call_fault::none;
+    });
+    if (last != incident.sites.rend())
+        incident.damages.push_back({damage_kind::last, {*last}, {log.calls[*last].range}});
+}
+
 void add_damages(const file_log& log, disk_incident& incident, std::uint64_t last_event) {
     if (incident.kind == incident_kind::error) return;
     if (incident.kind == incident_kind::power_loss) {
@@ -204,6 +213,7 @@ void add_damages(const file_log& log, disk_incident& incident, std::uint64_t las
     }
     add_losses(log, incident);
     add_destructions(log, incident);
+    if (incident.damages.empty()) add_last_change(log, incident);
     const reader_finder readers(log, incident, last_event);
     for (disk_damage& each : incident.damages) readers.find(each);
     std::ranges::stable_sort(incident.damages, {}, [&](const disk_damage& it) {

@@ -20,6 +20,7 @@ enum class damage_kind : std::uint8_t {
     altered,    ///< the disk has ignored, flipped or misdirected one change
     lost,       ///< the unsynced changes of one file's content, or one change of a name
     destroyed,  ///< one change has replaced durable bytes in an update that was not finished
+    last,       ///< nothing is damaged, but the files are as this change has left them
 };
 
 struct disk_damage {

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import subprocess
@@ -176,6 +177,43 @@ class Strace(FolderCase):
         folder = self.export(self.store("replace", "sleep 1", kill, file=shlex.quote(name)))
         self.assertRegex((folder / "reproduce.sh").read_text(), "inject=rename:signal=KILL:when=2")
         self.assert_fails(folder, "reproduce.sh")
+
+
+@unittest.skipUnless(shutil.which("strace"), "needs strace")
+class CrashTests(FolderCase):
+    """The check fails with the code 3 if acknowledged work is lost, or the file is empty."""
+
+    def found(self, script: str, *options: str) -> str:
+        check = "read -r line; grep -qx \"${line:-...}\" file || { echo lost >&2; exit 3; }"
+        text = self.partita("crash-test", "--jobs=1", "--stop-at-first", *options,
+                            "--setup=echo old > file", "--check=" + check, "--", "sh", "-c", script,
+                            code=1)
+        return str(re.findall(r" replay (\w+)", text)[0])
+
+    def assert_reproduces(self, found: str) -> None:
+        self.partita("debug", found, "--export=bug")
+        for script in "check.sh", "reproduce.sh":
+            self.assert_fails(pathlib.Path("bug").resolve(), script)
+
+    def test_the_check_reads_what_the_killed_command_has_printed(self) -> None:
+        self.assert_reproduces(self.found(": > log; echo new; echo new > next; mv next file"))
+
+    def test_an_error_is_injected_too(self) -> None:
+        self.assert_reproduces(self.found(
+            "echo new > next; sync next; mv next file; sync .; echo new", "--disk-errors"))
+
+    def test_a_stale_lock_file_is_the_last_change(self) -> None:
+        self.partita("crash-test", "--jobs=1", "--check=test ! -e lock", "--",
+                     "sh", "-c", ": > lock; rm lock", code=1)
+        found, = re.findall(r'"id":"(\w+)"', self.partita("corpus", "list", "--json"))
+        damage, = self.why(found)[1]["disk"]["damages"]
+        self.assertEqual((damage["kind"], damage["change"]["text"], damage["reader"]["text"]),
+                         ("last", "creates lock", "looks up lock"))
+
+    def test_a_lost_rename_needs_a_sync_of_its_directory(self) -> None:
+        text, report = self.why(self.found("echo new > next; sync next; mv next file; echo new"))
+        self.assertIn("mv on machine renames next to file, which replaces 4 durable bytes", text)
+        self.assertEqual([it["path"] for it in report["disk"]["missing_syncs"]], ["."])
 
 
 if __name__ == "__main__":

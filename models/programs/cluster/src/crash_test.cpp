@@ -327,6 +327,7 @@ application crash_test() {
                 return "prints " + without_controls(it.line, logged_bytes_max);
             }));
     app.runs_programs = true;
+    app.read_requests = make_request_reader;  // explanations are then those of programs
     app.host_names = crash_hosts();
     app.log_parameter = "logs";
     app.former_defaults.erase("sync-time");
