@@ -232,7 +232,7 @@ function showFile(file) {
         .attr("title", `${kind}: ${end - begin} bytes at offset ${begin}`);
     }
   }
-  const names = { old: "earlier content", stored: "in the file after the fault", lost: "lost",
+  const names = { old: "earlier content", stored: "written", lost: "lost",
                   discarded: "discarded", read: "read" };
   const legend = card.append("p").attr("class", "hint key");
   for (const [kind, name] of Object.entries(names)) {
