@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import unittest
 
-from case import EXAMPLES
+from case import EXAMPLES, PARTITA
 from cluster_case import ClusterCase, write
 
 ADD = "op add: sh -c 'echo ${value} >> numbers'"
@@ -293,6 +293,14 @@ class Examples(OperationsCase):
         os.chdir("mine")
         self.assertIn("lost element", self.text("explore", "test.cluster", code=1))
         self.text("explore", "test.cluster", "--set=SYNC=EXTRA", "--trials=20")
+
+    def test_the_new_crash_test_fails_until_it_is_fixed(self):
+        self.partita("new", "mine", "--crash-test")
+        environment = os.environ | {"PATH": os.path.dirname(PARTITA) + ":" + os.environ["PATH"]}
+        for options, code in ([], 1), (["--sync"], 0):
+            test = subprocess.run(["sh", "test.sh", *options], cwd="mine", env=environment,
+                                  capture_output=True, text=True)
+            self.assertEqual(test.returncode, code, test.stdout + test.stderr)
 
     def test_only_one_kind_of_project_is_written(self):
         self.assertIn("only one of", self.text("new", "a", "--workload", "--service", code=2))
