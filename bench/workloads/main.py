@@ -22,8 +22,11 @@ from searching import executable, pattern, positive  # noqa: E402
 FOLDER = Path(__file__).resolve().parent
 PACKAGES = ["nats-server", "redis-server"]
 TRIALS_MAX = 1000
-COLUMNS = "{:<16} {:>4} {:>6} {:>8} {:>11} {:>10}  {}"
+COLUMNS = "{:<20} {:>4} {:>6} {:>8} {:>11} {:>10}  {}"
+NATS_WRITTEN = FOLDER / "nats" / "written.cluster"
+NATS_GENERATED = FOLDER.parents[1] / "examples" / "servers" / "nats" / "nats.cluster"
 # The example of NATS leaves power losses out, because it does not survive them.
+USUAL_FAULTS = ("--kinds", "usual", "--tolerance", "2")
 POWER_LOSSES = ("--kinds", "crash", "--tolerance", "3")
 
 
@@ -37,9 +40,10 @@ class Subject:
 SUBJECTS = [
     Subject("redis-written", FOLDER / "redis" / "written.cluster"),
     Subject("redis-generated", FOLDER / "redis" / "generated.cluster"),
-    Subject("nats-written", FOLDER / "nats" / "written.cluster", POWER_LOSSES),
-    Subject("nats-generated", FOLDER.parents[1] / "examples" / "servers" / "nats" / "nats.cluster",
-            POWER_LOSSES)]
+    Subject("nats-usual-written", NATS_WRITTEN, USUAL_FAULTS),
+    Subject("nats-usual-generated", NATS_GENERATED, USUAL_FAULTS),
+    Subject("nats-crash-written", NATS_WRITTEN, POWER_LOSSES),
+    Subject("nats-crash-generated", NATS_GENERATED, POWER_LOSSES)]
 
 
 def processor_seconds() -> float:
