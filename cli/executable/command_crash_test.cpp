@@ -69,9 +69,9 @@ subject crash_subject(const session& invocation, const crash_arguments& args) {
 constexpr double exact_count_max = 9e15;
 
 struct counts_report : state_counts {
-    bool complete = tried == listed && cut_points == 0 && !is_listing_cut;
+    bool complete = tried == listed && unlisted_max == 0 && !is_listing_cut;
     /// Null unless all have been listed.
-    nullable<std::uint64_t> total{only_if(cut_points == 0 && !is_listing_cut, listed)};
+    nullable<std::uint64_t> total{only_if(unlisted_max == 0 && !is_listing_cut, listed)};
     /// Null if no bound is known, or if it is too large.
     nullable<std::uint64_t> total_max{
         only_if(!is_listing_cut && unlisted_max < exact_count_max,
@@ -147,6 +147,11 @@ std::vector<bound_report> bounds_of(const crash_arguments& args,
                               ", only the usual patterns of lost and torn changes were listed, "
                               "because of the bound of " +
                               counted(args.states_per_point, "state")});
+    }
+    if (all.cut_kills != 0) {
+        bounds.push_back({"--states-per-point",
+                          counted(all.cut_kills, "kill") +
+                              " left out, because with a shared mapping each needs a whole trial"});
     }
     const bool has_only_cut_listing = result.stop == crash_stop::none && all.is_listing_cut;
     if (result.stop == crash_stop::budget || has_only_cut_listing) {

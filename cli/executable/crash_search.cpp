@@ -76,8 +76,9 @@ class crash_search {
         const std::shared_ptr<crash_run> command = record_command();
         if (command) {
             const std::vector<crash_case> passed = try_runs({command}, result_.command);
-            result_.has_tried_all_kills =
-                !result_.command.is_listing_cut && kills_tried_ == result_.command.kills;
+            result_.has_tried_all_kills = !result_.command.is_listing_cut &&
+                                          result_.command.cut_kills == 0 &&
+                                          kills_tried_ == result_.command.kills;
             if (options_.has_disk_errors) try_disk_errors(command);
             if (options_.crashes_recovery) try_after(passed, crash_window::check, result_.recovery);
             if (!result_.leak) confirm_groups();
@@ -135,7 +136,7 @@ class crash_search {
         state_counts counts;
         for (;;) {
             const bool compares_output = result_.reads_input;
-            counts.points = counts.cut_points = 0;
+            counts.points = counts.cut_points = counts.cut_kills = 0;
             counts.unlisted_max = 0;
             std::vector<crash_case> cases;
             for (const auto& each : runs) list_cases(each, cases, counts);
@@ -159,6 +160,7 @@ class crash_search {
         result_.listing_seconds += seconds_since(start);
         counts.points += listing.points;
         counts.cut_points += listing.cut_points;
+        counts.cut_kills += listing.cut_kills;
         counts.unlisted_max += listing.unlisted_max;
         counts.is_listing_cut = counts.is_listing_cut || listing.has_stopped;
         for (disk_state& state : listing.states) {
@@ -381,6 +383,7 @@ void state_counts::add(const state_counts& other) {
     kills += other.kills;
     points += other.points;
     cut_points += other.cut_points;
+    cut_kills += other.cut_kills;
     unlisted_max += other.unlisted_max;
     is_listing_cut = is_listing_cut || other.is_listing_cut;
 }

@@ -39,6 +39,7 @@ struct state_counts {
     std::uint64_t kills = 0;  ///< of the listed ones, those that need no power loss
     std::uint64_t points = 0;
     std::uint64_t cut_points = 0;  ///< see state_listing
+    std::uint64_t cut_kills = 0;
     double unlisted_max = 0;
     bool is_listing_cut = false;  ///< by a crash_stop
 

@@ -102,6 +102,8 @@ class Results(CrashCase):
                          "page[:3] = b'new'\nprint('saved', flush=True)\npage.flush()")
         [failure] = self.report(command, SAVED, code=1)["failures"]
         self.assertEqual((failure["verdict"], failure["needs_power_loss"]), ("violated", True))
+        report = self.report(command, OLD_OR_NEW, "--states-per-point=4")
+        self.assertEqual((report["states"]["complete"], len(report["bounds"])), (False, 1))
 
     def test_the_set_up_can_create_the_command_and_all_get_the_variables(self) -> None:
         setup = "echo old > a; printf '#!/bin/sh\\necho $WORD > b; mv b a' > save; chmod +x save"
@@ -172,6 +174,14 @@ class Refusals(CrashCase):
 
     def test_a_command_that_changes_no_file_proves_nothing(self) -> None:
         self.assertEqual(self.report("cat a", "true", code=4)["reason"]["kind"], "no file changes")
+
+    def test_a_command_that_differs_between_runs_is_refused(self) -> None:
+        # The instruction rdrand cannot be controlled: rdrand eax; ret.
+        command = python("import ctypes, mmap\ncode = mmap.mmap(-1, 4096, prot=7)\n"
+                         "code.write(bytes.fromhex('0fc7f0c3'))\n"
+                         "address = ctypes.addressof(ctypes.c_char.from_buffer(code))\n"
+                         "print(ctypes.CFUNCTYPE(ctypes.c_int)(address)())")
+        self.assertIn("nondeterminism", self.report(command, "true", code=3))
 
     def test_a_signal_ends_the_search_with_partial_results(self) -> None:
         command = "for it in $(seq 300); do echo $it >> a; echo $it; done"

@@ -59,6 +59,7 @@ class state_lister {
         std::ranges::stable_sort(result_.states, {}, [](const disk_state& it) {
             return std::pair(it.rank, it.recipe().point);
         });
+        thin_out_trials();
         return std::move(result_);
     }
 
@@ -155,6 +156,24 @@ class state_lister {
                                                 : state_rank::other_overwrite;
             add(files, rank, {crash_kind::kill_within, point, count});
         }
+    }
+
+    /// The cost of a trial grows with the command, so their number must not. Keeps an even sample.
+    void thin_out_trials() {
+        constexpr std::uint64_t states_per_trial = 4;
+        const std::uint64_t count_max = (options_.states_per_point_max - 1) / states_per_trial + 1;
+        const auto count = static_cast<std::uint64_t>(
+            std::ranges::count(result_.states, true, &disk_state::needs_trial));
+        if (count <= count_max) return;
+        std::vector<disk_state> states;
+        std::uint64_t index = 0;
+        for (disk_state& each : result_.states) {
+            if (!each.needs_trial || index++ * count_max % count < count_max)
+                states.push_back(std::move(each));
+        }
+        result_.states = std::move(states);
+        result_.cut_kills = count - count_max;
+        result_.unlisted_max += static_cast<double>(result_.cut_kills);
     }
 
     // ---- power losses ----

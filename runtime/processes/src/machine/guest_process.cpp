@@ -43,6 +43,16 @@ namespace {
     _exit(1);
 }
 
+/// The cost of fork() grows with the memory of the caller, which holds earlier trials. The child
+/// only makes system calls. Returns its id, or -1.
+[[gnu::noinline]] int spawn_guest(int socket, int parent) {
+    // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
+    const int child = ::vfork();
+    if (child == 0) become_guest(socket, parent);
+    // NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
+    return child;
+}
+
 [[noreturn]] void lose_process() {
     cannot_simulate("process lost: the system ended the node's process or did not start it");
 }
@@ -102,10 +112,8 @@ guest_process::guest_process() : parent_(getpid()) {}
 std::unique_ptr<guest_process> guest_process::start() {
     std::unique_ptr<guest_process> process(new guest_process);
     const int other_end = process->open_socket();
-    process->group_ = ::fork();
-    if (process->group_ == 0) become_guest(other_end, process->parent_);
+    process->group_ = spawn_guest(other_end, process->parent_);
     close(other_end);
-    if (process->group_ > 0) setpgid(process->group_, process->group_);
     return process;
 }
 

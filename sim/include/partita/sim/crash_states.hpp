@@ -99,7 +99,8 @@ struct state_listing {
     std::vector<disk_state> states;  ///< by rank, then by time
     std::size_t points = 0;
     std::size_t cut_points = 0;  ///< that have more states than are listed
-    double unlisted_max = 0;     ///< an upper bound of those states; may be infinite
+    std::size_t cut_kills = 0;   ///< that need a trial, and are too many
+    double unlisted_max = 0;     ///< an upper bound of the states of both; may be infinite
     bool has_stopped = false;    ///< because of must_stop; then `unlisted_max` is no bound
 };
 
