@@ -9,7 +9,7 @@ import tempfile
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from searching import executable, positive
+from searching import executable
 
 NATIVE_RUNS = 30
 GROWTH = 10
@@ -19,24 +19,25 @@ OPEN = "import os\nfile = os.open('log', os.O_WRONLY)\n"
 @dataclass(frozen=True)
 class Workload:
     name: str
+    count: int  # the usual one
     setup: str
     command: str  # in Python; `count` is the number of writes or commits
     check: str
 
 
 WORKLOADS = (
-    Workload("synced appends", "touch log",
+    Workload("synced appends", 100, "touch log",
              OPEN + "for it in range(count):\n"
              "    os.write(file, b'%99d\\n' % it), os.fsync(file), print(it, flush=True)",
              'test "$(wc -l < log)" -ge "$(wc -l)"'),
-    Workload("unsynced appends", "touch log",
+    Workload("unsynced appends", 100, "touch log",
              OPEN + "for it in range(count): os.write(file, b'%99d\\n' % it)", "cksum log"),
-    Workload("SQLite", "sqlite3 db 'PRAGMA journal_mode=WAL' 'CREATE TABLE t (n)'",
+    Workload("SQLite", 8, "sqlite3 db 'PRAGMA journal_mode=WAL' 'CREATE TABLE t (n)'",
              "import sqlite3\nstore = sqlite3.connect('db', isolation_level=None)\n"
              "for it in range(count):\n"
              "    store.execute('INSERT INTO t VALUES (?)', [it]), print(it, flush=True)",
              'test "$(sqlite3 db "SELECT count(*) FROM t")" -ge "$(wc -l)"'),
-    Workload("check in Python", "touch log",
+    Workload("check in Python", 20, "touch log",
              OPEN + "for it in range(count): os.write(file, b'%d\\n' % it), os.fsync(file)",
              "python3 -c 'import json; list(map(json.loads, open(\"log\")))'"),
 )
@@ -85,13 +86,11 @@ def row_of(program: Path, workload: Workload, count: int) -> Row:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=executable)
-    parser.add_argument("--writes", type=positive, default=100,
-                        help=f"the usual number; each workload also runs with {GROWTH} times that")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     os.environ["PATH"] = "/usr/bin:/bin"
     rows = [row_of(options.program, workload, count) for workload in WORKLOADS
-            for count in (options.writes, GROWTH * options.writes)]
+            for count in (workload.count, GROWTH * workload.count)]
     if options.json:
         print(json.dumps([asdict(it) for it in rows]))
         return

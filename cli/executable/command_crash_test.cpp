@@ -257,6 +257,7 @@ std::string format_states(const crash_report& report) {
                   {report.recovery ? "" : "crashes of the check (--crash-recovery)",
                    report.disk_errors ? "" : "operations that fail (--disk-errors)",
                    report.disk == "ext4" ? "other file systems (--set disk=posix)" : "",
+                   "zeros at the end of a file, in place of appended data",
                    "other orders of threads and processes"});
 }
 
