@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -26,8 +28,9 @@ call_list calls_of_job(const file_log& log, std::size_t job) {
     return calls;
 }
 
-file_log log_of_variant(const application& app, const schedule& variant, node_id id) {
-    file_recording recording{.logged_nodes = {id}};
+file_log log_of_variant(const application& app, const schedule& variant, node_id id,
+                        duration added_uptime = duration{0}) {
+    file_recording recording{.logged_nodes = {id}, .added_uptime = added_uptime};
     (void)run_recorded(app, variant, recording);
     return std::move(recording.log);
 }
@@ -62,17 +65,44 @@ call_list continued(const application& app, const schedule& input, const disk_in
     return calls;
 }
 
-/// Whether the file has the same name with other random numbers. One from mkstemp() has not.
-bool has_stable_name(const application& app, schedule input, const disk_call& call) {
-    std::string& seed = input.application.parameters["seed"];
-    seed = std::to_string(parse_number(seed).value_or(1) + 1);
-    input.deviations.clear();
-    const file_log other = log_of_variant(app, input, call.node);
-    // A run without the faults may never reach the call, so only a different name counts.
-    const auto is_elsewhere = [&](const disk_call& it) { return it.action == call.action; };
-    return std::ranges::count(other.calls, call.path, &disk_call::path) != 0 ||
-           std::ranges::none_of(other.calls, is_elsewhere);
-}
+/// Tells the names that a program also uses on Linux from those that have random letters, the time
+/// or a process id in them.
+class stable_names {
+   public:
+    /// Runs the schedule without its faults, with other random numbers and at another time.
+    stable_names(const application& app, schedule input, node_id id) {
+        constexpr duration added_uptime = std::chrono::microseconds(7'654'321);
+        std::string& seed = input.application.parameters["seed"];
+        seed = std::to_string(parse_number(seed).value_or(1) + 1);
+        input.deviations.clear();
+        for (const disk_call& each : log_of_variant(app, input, id, added_uptime).calls) {
+            paths_.insert(each.path);
+            actions_.insert(each.action);
+            if (each.origin) process_ids_.insert(std::to_string(each.origin->process));
+        }
+    }
+
+    [[nodiscard]] bool has_name_of(const disk_call& call) const {
+        // A run without the faults may never reach the call, so only a different name counts.
+        return !has_process_id(call.path) &&
+               (paths_.contains(call.path) || !actions_.contains(call.action));
+    }
+
+   private:
+    [[nodiscard]] bool has_process_id(const std::string& path) const {
+        constexpr const char* digits = "0123456789";
+        for (std::size_t begin = path.find_first_of(digits); begin != std::string::npos;) {
+            const std::size_t end = path.find_first_not_of(digits, begin);
+            if (process_ids_.contains(path.substr(begin, end - begin))) return true;
+            begin = path.find_first_of(digits, end);
+        }
+        return false;
+    }
+
+    std::set<std::string> paths_;
+    std::set<file_action> actions_;
+    std::set<std::string> process_ids_;
+};
 
 /// Whether a log has all calls of that name, and not only those on the files of the disk.
 bool is_only_for_files(const std::string& system_call) {
@@ -112,14 +142,13 @@ std::optional<injection> counted_injection(const call_list& calls, std::size_t t
     return result;
 }
 
-std::optional<injection> injection_at(const application& app, const schedule& input,
-                                      const call_list& calls, std::size_t target) {
+std::optional<injection> injection_at(const stable_names& names, const call_list& calls,
+                                      std::size_t target) {
     const disk_call& call = calls[target];
     const std::string& name = call.origin->system_call;
     // These name no file, or not as their first path.
     const bool has_path = call.file != 0 || call.action != file_action::sync;
-    if (has_path && name != "msync" && !name.starts_with("symlink") &&
-        has_stable_name(app, input, call)) {
+    if (has_path && name != "msync" && !name.starts_with("symlink") && names.has_name_of(call)) {
         if (auto result = counted_injection(calls, target, true)) return result;
     }
     return is_only_for_files(name) ? counted_injection(calls, target, false) : std::nullopt;
@@ -134,13 +163,21 @@ tl::expected<injection, std::string> injection_of(const application& app, const 
         "strace cannot select the call: its file has a random name, or another thread or process "
         "makes as many such calls before it");
     call_list calls = calls_of_job(log, *incident.job);
+    const stable_names names(app, input, incident.node);
     const bool is_kill = incident.kind == incident_kind::kill;
     const auto faulty = std::ranges::find_if(calls, [&](const disk_call& it) {
         return is_kill ? it.fault == call_fault::cut : it.is_site() && it.event == incident.event;
     });
-    if (faulty != calls.end()) {
+    // A temporary file cannot matter before it gets its name, so the kill can also come then.
+    const auto is_temporary = [&](const disk_call& it) {
+        return (it.action == file_action::create || it.action == file_action::write) &&
+               !names.has_name_of(it);
+    };
+    std::size_t next = static_cast<std::size_t>(faulty - calls.begin());
+    if (faulty != calls.end() &&
+        !(is_kill && faulty->action == file_action::create && is_temporary(*faulty))) {
         const auto target = static_cast<std::size_t>(faulty - calls.begin());
-        std::optional<injection> result = injection_at(app, input, calls, target);
+        std::optional<injection> result = injection_at(names, calls, target);
         if (!result) return cannot_select;
         result->action = is_kill                             ? "signal=KILL"
                          : faulty->fault == call_fault::full ? "error=ENOSPC"
@@ -157,15 +194,15 @@ tl::expected<injection, std::string> injection_of(const application& app, const 
         return *result;
     }
     // A kill lets the call at its site complete, so strace must stop the next one.
-    std::size_t next = calls.size();
     calls = continued(app, input, incident, std::move(calls));
     for (; next < calls.size(); ++next) {
         if (!calls[next].is_site()) continue;
-        if (std::optional<injection> result = injection_at(app, input, calls, next)) {
+        if (std::optional<injection> result = injection_at(names, calls, next)) {
             result->action = "signal=KILL";
             return *result;
         }
-        if (calls[next].action != file_action::sync) return cannot_select;
+        if (calls[next].action != file_action::sync && !is_temporary(calls[next]))
+            return cannot_select;
     }
     return tl::unexpected<std::string>(
         "the program makes no further disk call at which strace could stop it. Send SIGKILL at any "

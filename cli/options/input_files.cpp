@@ -1,8 +1,10 @@
 #include <cli/options/input_files.hpp>
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -26,10 +28,17 @@
 namespace partita::cli {
 namespace {
 
+/// A link such as /etc/mtab leads to a file that the simulator makes up, and not to the real one.
+bool is_regular_input(const std::string& path, const struct stat& status) {
+    struct statfs system {};
+    return S_ISREG(status.st_mode) &&
+           (::statfs(path.c_str(), &system) != 0 || system.f_type != PROC_SUPER_MAGIC);
+}
+
 /// Changes whenever the file is written or replaced. Much cheaper than a digest.
 std::string stamp_of(const std::string& path) {
     struct stat status {};
-    if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return "none";
+    if (::stat(path.c_str(), &status) != 0 || !is_regular_input(path, status)) return "none";
     return std::to_string(status.st_ino) + " " + std::to_string(status.st_size) + " " +
            std::to_string(status.st_mtim.tv_sec) + "." + std::to_string(status.st_mtim.tv_nsec);
 }
@@ -40,7 +49,7 @@ std::string digest_of_file(const std::filesystem::path& path) {
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0) return "missing";
     std::error_code no_link;
-    if (!S_ISREG(status.st_mode))
+    if (!is_regular_input(path, status))
         return "no regular file" + std::filesystem::read_symlink(path, no_link).string();
     std::ifstream file(path, std::ios::binary);
     if (!file) return "unreadable";

@@ -198,6 +198,13 @@ class CrashTests(FolderCase):
     def test_the_check_reads_what_the_killed_command_has_printed(self) -> None:
         self.assert_reproduces(self.found(": > log; echo new; echo new > next; mv next file"))
 
+    def test_strace_does_not_look_for_a_temporary_name(self) -> None:
+        for step in "sed -i s/a/b/ file", "echo a > other.$$; mv other.$$ other":
+            with self.subTest(step=step):
+                shutil.rmtree("bug", ignore_errors=True)
+                self.assert_reproduces(self.found(f": > file; {step}; echo new > file"))
+                self.assertNotRegex(pathlib.Path("bug/reproduce.sh").read_text(), r"-P \S*(sed|other\.)")
+
     def test_an_error_is_injected_too(self) -> None:
         self.assert_reproduces(self.found(
             "echo new > next; sync next; mv next file; sync .; echo new", "--disk-errors"))

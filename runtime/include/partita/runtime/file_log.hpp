@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -140,6 +141,8 @@ struct file_recording {
     std::uint64_t events = 0;          ///< of the trace so far
     std::set<node_id> logged_nodes{};  ///< the others log only their jobs
     std::vector<added_sync> added_syncs{};
+    /// Added to the time for which each machine has been up. glibc derives temporary names from it.
+    std::chrono::nanoseconds added_uptime{0};
     /// Called before a job starts, with its index. May be empty.
     std::function<void(std::size_t job, const volume_port&)> at_job{};
 

@@ -60,14 +60,16 @@ class process_actor::session final : public machine_port, public inspected_machi
         const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
         seeds_ = detail::draw_boot_seeds(self, node_->incarnation(), host - program_.hosts.begin(),
                                          program_.has_fresh_start);
+        const auto* const recorded = dynamic_cast<const recorded_volume*>(volume);
+        file_recording* const recording = recorded != nullptr ? recorded->recording() : nullptr;
+        if (recording != nullptr) seeds_.uptime += recording->added_uptime;
         clock_.emplace(node_->real_clock(), seeds_.uptime);
         const auto is_killed = [this] { return is_kill_pending_; };
         network_.emplace(program_.hosts, mix_bits(seeds_.later.random), is_killed);
         disk_.emplace(*volume, node_->real_clock(), program_,
                       std::string(protocol::working_directory), is_killed);
-        if (const auto* const recorded = dynamic_cast<const recorded_volume*>(volume);
-            recorded != nullptr && recorded->recording() != nullptr)
-            log_.emplace(*recorded->recording(), self.node(), *volume, files_.working_directory());
+        if (recording != nullptr)
+            log_.emplace(*recording, self.node(), *volume, files_.working_directory());
         threads_.emplace(program_, files_, self.node(), node_->thread_sites());
         if (!program_.search_path)
             program_.search_path = detail::directories_for({program_.command}, files_);
