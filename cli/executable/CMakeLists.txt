@@ -1,7 +1,7 @@
 # The program with the stock applications. A user's own program links partita::cli in the same way.
 add_executable(partita_program main.cpp command_crash_test.cpp command_debug.cpp command_doctor.cpp
-                               command_maelstrom.cpp crash_search.cpp maelstrom_extension.cpp
-                               program_wrapper.cpp)
+                               command_maelstrom.cpp crash_causes.cpp crash_search.cpp
+                               maelstrom_extension.cpp program_wrapper.cpp)
 add_executable(partita::program ALIAS partita_program)
 set_target_properties(
     partita_program PROPERTIES OUTPUT_NAME partita EXPORT_NAME program

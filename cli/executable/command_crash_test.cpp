@@ -46,6 +46,16 @@ struct crash_arguments {
     bool json = false;
 };
 
+/// These parameters also have an option, and the last value would silently replace the others.
+void refuse_repeated_parameters(const std::vector<std::string>& assignments) {
+    for (const std::string name : {"command", "check", "setup", "env"}) {
+        const auto sets_it = [&](const std::string& it) { return it.starts_with(name + "="); };
+        if (std::ranges::count_if(assignments, sets_it) < 2) continue;
+        throw failure("--set " + name + ": expected either this or " +
+                      (name == "command" ? "a command after --" : "--" + name) + ", and only once");
+    }
+}
+
 subject crash_subject(const session& invocation, const crash_arguments& args) {
     if (args.check.find_first_not_of(" \t\n") == std::string::npos)
         throw failure("--check: expected a shell command");
@@ -60,6 +70,7 @@ subject crash_subject(const session& invocation, const crash_arguments& args) {
     for (const std::string& each : args.variables) assignments.push_back(assignment_for(each));
     if (!assignments.empty()) trial.set.push_back("env=" + shell_line(assignments));
     trial.set.insert(trial.set.end(), args.set.begin(), args.set.end());
+    refuse_repeated_parameters(trial.set);
     return subject_of(invocation, trial);
 }
 
@@ -149,9 +160,9 @@ std::vector<bound_report> bounds_of(const crash_arguments& args,
                               counted(args.states_per_point, "state")});
     }
     if (all.cut_kills != 0) {
-        bounds.push_back({"--states-per-point",
-                          counted(all.cut_kills, "kill") +
-                              " left out, because with a shared mapping each needs a whole trial"});
+        bounds.push_back({"--states-per-point", counted(all.cut_kills, "kill") +
+                                                    " left out, because with a shared mapping or "
+                                                    "files in memory each needs a whole trial"});
     }
     const bool has_only_cut_listing = result.stop == crash_stop::none && all.is_listing_cut;
     if (result.stop == crash_stop::budget || has_only_cut_listing) {
@@ -170,6 +181,25 @@ std::vector<bound_report> bounds_of(const crash_arguments& args,
     if (result.stop == crash_stop::trials)
         bounds.push_back({"--trials", "at most " + counted(args.trials, "state")});
     return bounds;
+}
+
+std::vector<std::string> untried_kinds(const crash_arguments& args, const unlisted_states& unlisted,
+                                       const std::string& disk) {
+    std::vector<std::string> kinds{
+        unlisted.between_stores ? "states between the stores through a shared mapping" : "",
+        unlisted.lost_attributes ? "a power loss that undoes a change of mode, owner or extended "
+                                   "attributes, but no earlier change"
+                                 : "",
+        unlisted.late_points
+            ? "crashes at the later prints and changes of attributes or memory, which are too many"
+            : "",
+        args.crashes_recovery ? "" : "crashes of the check (--crash-recovery)",
+        args.has_disk_errors ? "" : "operations that fail (--disk-errors)",
+        disk == "ext4" ? "other file systems (--set disk=posix)" : "",
+        "zeros at the end of a file, in place of appended data",
+        "other orders of threads and processes"};
+    std::erase(kinds, "");
+    return kinds;
 }
 
 /// Why a search without a failure has no verdict.
@@ -205,6 +235,7 @@ struct crash_report {
         only_if(args.crashes_recovery, report_of_counts(result.recovery));
     bool reads_input = result.reads_input;
     std::vector<bound_report> bounds = bounds_of(args, result);
+    std::vector<std::string> not_tried = untried_kinds(args, result.unlisted, disk);
     std::uint64_t unlisted_failures = result.unlisted_failures;
     bool interrupted = result.stop == crash_stop::signal;
     std::optional<cli::nondeterminism> nondeterminism = result.leak;
@@ -214,9 +245,9 @@ struct crash_report {
     double check_seconds = result.check_seconds;
 };
 PARTITA_PARTIAL_MESSAGE(crash_report, application, verdict, reason, disk, states, command,
-                        disk_errors, recovery, reads_input, bounds, failures, unlisted_failures,
-                        counterexamples, interrupted, nondeterminism, description, seconds,
-                        listing_seconds, check_seconds)
+                        disk_errors, recovery, reads_input, bounds, not_tried, failures,
+                        unlisted_failures, counterexamples, interrupted, nondeterminism,
+                        description, seconds, listing_seconds, check_seconds)
 
 std::string format_failure(const crash_report& report, std::size_t index) {
     constexpr std::size_t lines_max = 12;
@@ -232,7 +263,7 @@ std::string format_failure(const crash_report& report, std::size_t index) {
         text += "    " + to_text(with_host_names(report.target.app.host_names, lines[line])) + "\n";
     if (lines.size() > lines_max)
         text += "    and " + counted(lines.size() - lines_max, "more line") + "\n";
-    return index == 0 ? text : text + each.replay;
+    return text + each.replay;
 }
 
 std::string format_states(const crash_report& report) {
@@ -252,13 +283,7 @@ std::string format_states(const crash_report& report) {
            fields("output", {report.reads_input ? "the check reads what the command had printed"
                                                 : "the check does not read what the command had "
                                                   "printed, so only the files count"}) +
-           fields("bounds", bounds) +
-           fields("not tried",
-                  {report.recovery ? "" : "crashes of the check (--crash-recovery)",
-                   report.disk_errors ? "" : "operations that fail (--disk-errors)",
-                   report.disk == "ext4" ? "other file systems (--set disk=posix)" : "",
-                   "zeros at the end of a file, in place of appended data",
-                   "other orders of threads and processes"});
+           fields("bounds", bounds) + fields("not tried", report.not_tried);
 }
 
 std::string format_report(const crash_report& report) {
@@ -272,8 +297,7 @@ std::string format_report(const crash_report& report) {
         text += format_failure(report, index);
     if (report.unlisted_failures != 0)
         text += "\n" + counted(report.unlisted_failures, "further failure") + " not shown\n";
-    return text + "\n" + format_states(report) +
-           (report.failures.empty() ? "" : report.failures.front().replay);
+    return text + "\n" + format_states(report);
 }
 
 // ---- the command -------------------------------------------------------------------------------

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <memory>
 #include <set>
 #include <span>
@@ -10,7 +11,10 @@
 
 #include <cli/report/progress_bar.hpp>
 #include <partita/applications/crash_test.hpp>
+#include <partita/text/hash.hpp>
 #include <partita/workers/interruptions.hpp>
+
+#include "crash_causes.hpp"
 
 namespace partita::cli {
 namespace {
@@ -19,9 +23,14 @@ using real_clock = std::chrono::steady_clock;
 
 /// A trial, and the part of it that may crash.
 struct crash_run {
-    crash_run(crash_failure origin_of_run, disk_recording recording)
-        : origin(std::move(origin_of_run)), disk(std::move(recording)) {}
+    crash_run(std::uint64_t number_of_run, crash_failure origin_of_run, recorded_trial trial)
+        : number(number_of_run),
+          lacks_points(trial.unlisted.late_points),
+          origin(std::move(origin_of_run)),
+          disk(std::move(trial.disk).value()) {}
 
+    std::uint64_t number;
+    bool lacks_points;
     crash_failure origin;  ///< the schedule, and which faults it has
     disk_recording disk;
     crash_replay replay{disk};
@@ -76,9 +85,9 @@ class crash_search {
         const std::shared_ptr<crash_run> command = record_command();
         if (command) {
             const std::vector<crash_case> passed = try_runs({command}, result_.command);
-            result_.has_tried_all_kills = !result_.command.is_listing_cut &&
-                                          result_.command.cut_kills == 0 &&
-                                          kills_tried_ == result_.command.kills;
+            result_.has_tried_all_kills =
+                !result_.command.is_listing_cut && !result_.unlisted.late_points &&
+                result_.command.cut_kills == 0 && kills_tried_ == result_.command.kills;
             if (options_.has_disk_errors) try_disk_errors(command);
             if (options_.crashes_recovery) try_after(passed, crash_window::check, result_.recovery);
             if (!result_.leak) confirm_groups();
@@ -114,9 +123,18 @@ class crash_search {
         workspace space;
         recorded_trial second = record_trial(base_, crash_window::command, space);
         if (second.trace_hash == first.trace_hash && second.disk)
-            return std::make_shared<crash_run>(crash_failure{base_, {}}, std::move(*second.disk));
+            return add_run(crash_failure{base_, {}}, std::move(second));
         note_leak(base_);
         return nullptr;
+    }
+
+    /// Requires: the window of the trial has ended.
+    std::shared_ptr<crash_run> add_run(crash_failure origin, recorded_trial trial) {
+        unlisted_states& unlisted = result_.unlisted;
+        unlisted.between_stores = unlisted.between_stores || trial.unlisted.between_stores;
+        unlisted.lost_attributes = unlisted.lost_attributes || trial.unlisted.lost_attributes;
+        unlisted.late_points = unlisted.late_points || trial.unlisted.late_points;
+        return std::make_shared<crash_run>(++runs_, std::move(origin), std::move(trial));
     }
 
     void note_leak(const schedule& input) {
@@ -163,9 +181,11 @@ class crash_search {
         counts.cut_kills += listing.cut_kills;
         counts.unlisted_max += listing.unlisted_max;
         counts.is_listing_cut = counts.is_listing_cut || listing.has_stopped;
+        if (run->lacks_points) counts.unlisted_max = std::numeric_limits<double>::infinity();
+        const std::uint64_t first_files = listing.states.empty() ? 0 : listing.states.front().files;
         for (disk_state& state : listing.states) {
-            result_.changes_files =
-                result_.changes_files || state.files != listing.states.front().files;
+            result_.changes_files = result_.changes_files || state.files != first_files;
+            if (state.needs_trial) state.files = mix_bits(state.files + run->number);
             const bool is_known = result_.reads_input ? unread_files_.contains(state.files)
                                                       : listed_files_.contains(state.files);
             if (is_known || !listed_.emplace(state.files, state.output).second) continue;
@@ -194,9 +214,7 @@ class crash_search {
                      cases = cases.subspan(1)) {
                     crash_failure origin = cases.front().describe();
                     recorded_trial trial = record_trial(origin.schedule, window, space);
-                    if (!trial.disk) continue;
-                    runs.push_back(
-                        std::make_shared<crash_run>(std::move(origin), std::move(*trial.disk)));
+                    if (trial.disk) runs.push_back(add_run(std::move(origin), std::move(trial)));
                 }
             }
             (void)try_runs(runs, counts);
@@ -333,10 +351,24 @@ class crash_search {
         return failure;
     }
 
+    /// Requires: the simplest group is the first.
+    void merge_groups_by_cause() {
+        std::vector<violation> failures;
+        failures.reserve(groups_.size());
+        for (const case_group& each : groups_) failures.push_back(each.failure);
+        const std::vector<std::size_t> firsts = first_with_same_cause(failures);
+        for (std::size_t index = 0; index < groups_.size(); ++index) {
+            if (firsts[index] != index)
+                groups_[firsts[index]].count += std::exchange(groups_[index].count, 0);
+        }
+        std::erase_if(groups_, [](const case_group& it) { return it.count == 0; });
+    }
+
     void confirm_groups() {
         constexpr std::size_t confirmed_max = 10;
         std::ranges::stable_sort(groups_, {},
                                  [](const case_group& it) { return it.simplest.front().weight(); });
+        merge_groups_by_cause();
         std::vector<crash_failure>& failures = result_.failures;
         for (const case_group& group : groups_) {
             if (failures.size() == confirmed_max) {
@@ -363,6 +395,7 @@ class crash_search {
     real_clock::time_point deadline_ = start_ + options_.budget;
     crash_stop deadline_reason_ = crash_stop::budget;
     crash_search_result result_;
+    std::uint64_t runs_ = 0;
     std::uint64_t trials_ = 0;
     std::uint64_t failing_ = 0;
     std::uint64_t kills_tried_ = 0;  // of the command

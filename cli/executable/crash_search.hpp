@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <partita/applications/crash_test.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/workers/isolation.hpp>
 
@@ -62,7 +63,8 @@ struct crash_search_result {
     state_counts command{};
     state_counts disk_errors{};  ///< each error, and the states of a power loss after it
     state_counts recovery{};
-    bool reads_input = false;  ///< the check, in some state
+    unlisted_states unlisted{};  ///< in any of these parts
+    bool reads_input = false;    ///< the check, in some state
     bool changes_files = false;
     bool has_tried_all_kills = false;  ///< of the command
     crash_stop stop = crash_stop::none;

@@ -202,8 +202,10 @@ class CrashTests(FolderCase):
         for step in "sed -i s/a/b/ file", "echo a > other.$$; mv other.$$ other":
             with self.subTest(step=step):
                 shutil.rmtree("bug", ignore_errors=True)
-                self.assert_reproduces(self.found(f": > file; {step}; echo new > file"))
-                self.assertNotRegex(pathlib.Path("bug/reproduce.sh").read_text(), r"-P \S*(sed|other\.)")
+                # strace kills only one process, so the shell must end with it.
+                self.assert_reproduces(self.found(f"set -e; : > file; {step}; echo new > file"))
+                self.assertNotRegex(pathlib.Path("bug/reproduce.sh").read_text(),
+                                    r"-P \S*(sed|other\.)")
 
     def test_an_error_is_injected_too(self) -> None:
         self.assert_reproduces(self.found(

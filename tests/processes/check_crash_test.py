@@ -1,6 +1,7 @@
 """check_crash_test.py PARTITA [TEST...]: `partita crash-test` as its users see it."""
 import json
 import pathlib
+import re
 import signal
 import subprocess
 import unittest
@@ -59,6 +60,22 @@ class Results(CrashCase):
         self.assertEqual([(it["violation"]["explanation"].split()[-1], it["states"],
                            it["needs_power_loss"]) for it in report["failures"]],
                          [("missing", 3, False), ("empty", 1, False)])
+
+    def test_combinations_of_damage_are_no_further_causes(self) -> None:
+        check = ("for it in a b c; do test -s $it || { echo error: $it is empty; bad=1; }; done\n"
+                 'test -z "$bad" || { echo check failed; exit 1; }')
+        text = self.partita(*self.words("for it in a b c; do echo new > $it; done", check,
+                                        "--set=disk=posix", setup="echo old | tee a b c"), code=1)
+        # Each failure ends with its own line for a replay.
+        self.assertEqual(re.findall(r"^(failure . of .|replay|searched)", text, re.MULTILINE),
+                         ["failure 1 of 3", "replay", "failure 2 of 3", "replay",
+                          "failure 3 of 3", "replay", "searched"])
+
+    def test_none_is_a_command_like_any_other(self) -> None:
+        pathlib.Path("none").write_text("#!/bin/sh\necho ran >> log\n")
+        pathlib.Path("none").chmod(0o755)
+        report = self.report(["none"], "none", "--env=PATH=.:/usr/bin:/bin", setup="none")
+        self.assertEqual(report["states"]["total"], 2)
 
     def test_a_torn_overwrite_comes_first_and_a_kill_is_enough(self) -> None:
         command = python("for it in range(20): os.mkdir(str(it))\n"
@@ -165,12 +182,24 @@ class Refusals(CrashCase):
                 (self.words(REPLACE, "sleep 9999"), "the check did not exit within 10 minutes"),
                 (self.words(["missing"], "true"), 'no program "missing" in PATH'),
                 (self.words(REPLACE, " "), "--check: expected a shell command"),
+                (self.words(REPLACE, "none"), "without a crash, the check exited with code 127"),
+                (self.words(REPLACE, "true", setup="none"), "the set-up exited with code 127"),
+                (self.words(REPLACE, "true", "--set=command=ls"), "this or a command after --"),
+                (self.words(REPLACE, "true", "--set=check=ls"), "either this or --check"),
                 (["crash-test", "--check=true", "true"], "expected -- before the command"),
                 (["crash-test", "--check=true"], "expected a command and a check")):
             with self.subTest(message):
                 text = self.partita(*words, code=2)
                 self.assertIn(message, text)
                 self.assertEqual(text.count("\n"), 1)
+
+    def test_a_carriage_return_belongs_to_the_name_of_an_interpreter(self) -> None:
+        pathlib.Path("save").write_bytes(b"#!/bin/sh\r\necho new > a\n")
+        pathlib.Path("save").chmod(0o755)
+        self.assertRaises(FileNotFoundError, subprocess.run, ["./save"])
+        self.assertIn("no interpreter",
+                      self.partita(*self.words(["./save"], "true", setup=""), code=2))
+        self.assertIn("exited with code 127", self.partita(*self.words("./save", "true"), code=2))
 
     def test_a_command_that_changes_no_file_proves_nothing(self) -> None:
         self.assertEqual(self.report("cat a", "true", code=4)["reason"]["kind"], "no file changes")

@@ -67,6 +67,15 @@ class Shards(ProjectCase):
                 edit(f"project/{name}")
                 self.assertNotIn("up to date", self.shard(1))
 
+    def test_a_link_into_proc_is_no_changed_file(self) -> None:
+        # As /etc/mtab is. The real file differs for each process that reads it.
+        os.symlink("/proc/self/stat", "project/status")
+        script("project/settings.sh", "cat status /etc/mtab; :")
+        self.shard(1)
+        self.assertIn("up to date", self.shard(1))
+        self.shard(2)
+        self.merge()
+
     def test_run_again_after_a_folder_has_gone_or_an_empty_file_has_come(self) -> None:
         script("project/settings.sh", "[ -d data ]; [ -e one ]; [ -e other ]; :")
         pathlib.Path("project/one").touch()

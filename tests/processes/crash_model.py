@@ -1,6 +1,6 @@
 """The states that a crash of programs/file_steps.py can leave, by the rules of docs/disks.md.
 
-It tries every subset of unsynced sectors and names before each operation and at the end, and
+It tries every subset of unsynced sectors and names before each step and at the end, and
 shares no code with Partita.
 """
 import copy
@@ -185,14 +185,12 @@ def states_of(steps: list[list], rules: str) -> tuple[set[State], set[State]]:
     machine = Machine(rules)
     losses, kills = set(), set()
     for verb, *words in steps:
-        if verb != "print":
-            losses.update(machine.power_losses())
-            kills.add(machine.kill())
+        losses.update(machine.power_losses())
+        kills.add(machine.kill())
         if verb == "write":
             kills.update(machine.cut_writes(*words))
         machine.perform(verb, *words)
-        if verb != "print":
-            kills.add(machine.kill())
+        kills.add(machine.kill())
     return losses | kills | set(machine.power_losses()), kills
 
 

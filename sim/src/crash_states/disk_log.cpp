@@ -26,7 +26,8 @@ simulated_volume& as_simulated(volume_port& volume) {
 log_entry& add_entry(disk_log& log) {
     return log.entries.emplace_back(log_entry{.time = log.clock->now(),
                                               .output_bytes = log.output.size(),
-                                              .output_digest = log.output_digest});
+                                              .output_digest = log.output_digest,
+                                              .memory_changes = log.memory_changes});
 }
 
 void add_request(disk_log& log, volume_request::any request) {
@@ -100,13 +101,17 @@ void disk_recording::add_output(std::string_view bytes) {
         log_->output_digest = mix_bits(log_->output_digest + static_cast<unsigned char>(each) + 1);
 }
 
+void disk_recording::add_memory_change() { ++log_->memory_changes; }
+
 void disk_recording::add_moment(std::string site) {
     if (log_->clock == nullptr) return;
     if (!log_->entries.empty()) {
         // A sync has no effect until a later request finishes it.
         const log_entry& last = log_->entries.back();
         const bool has_effect = last.request && last.as<volume_request::sync>() == nullptr;
-        if (!has_effect && last.output_bytes == log_->output.size()) return;
+        if (!has_effect && last.output_bytes == log_->output.size() &&
+            last.memory_changes == log_->memory_changes)
+            return;
     }
     add_entry(*log_).moment = std::move(site);
 }

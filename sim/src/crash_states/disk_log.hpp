@@ -18,6 +18,7 @@ struct log_entry {
     time_point time{};
     std::size_t output_bytes = 0;  ///< printed before it
     std::uint64_t output_digest = 0;
+    std::uint64_t memory_changes = 0;  ///< before it
     std::optional<volume_request::any> request{};
     std::string moment{};
 
@@ -39,6 +40,7 @@ struct disk_log {
     std::deque<std::string> buffers{};  ///< to which the requests refer
     std::string output{};
     std::uint64_t output_digest = 0;
+    std::uint64_t memory_changes = 0;
 };
 
 /// The unit in which a kill cuts a write; see faults/src/kinds/kill.cpp.

@@ -37,6 +37,16 @@ bool may_be_mapped_store(const log_entry& entry) {
     return write != nullptr && !write->is_interruptible;
 }
 
+bool changes_attributes(const log_entry& entry) {
+    return entry.as<volume_request::set_attributes>() != nullptr ||
+           entry.as<volume_request::set_extended>() != nullptr;
+}
+
+std::uint64_t digest_of_kill(const crash_recipe& recipe) {
+    const std::uint64_t place = mix_bits(recipe.point + golden_step);
+    return mix_bits(mix_bits(place + static_cast<std::uint64_t>(recipe.kind)) + recipe.pages);
+}
+
 class state_lister {
    public:
     state_lister(const disk_log& log, const listing_options& options)
@@ -91,11 +101,15 @@ class state_lister {
         return index;
     }
 
+    [[nodiscard]] bool needs_trial_at(std::size_t point) const {
+        return has_mappings_ || entries_[point].memory_changes != 0;
+    }
+
     /// Returns the index of the state.
     std::size_t add(std::uint64_t files, state_rank rank, crash_recipe recipe) {
         const bool is_kill = recipe.kind != crash_kind::power_loss;
-        const bool needs_trial = is_kill && has_mappings_;
-        files = needs_trial ? mix_bits(files + result_.states.size()) : files - adopted_;
+        const bool needs_trial = is_kill && needs_trial_at(recipe.point);
+        files = needs_trial ? digest_of_kill(recipe) : files - adopted_;
         const std::uint64_t output = entries_[recipe.point].output_digest;
         const auto [entry, is_new] = indices_.try_emplace(
             {files, options_.compares_output ? output : 0}, result_.states.size());
@@ -118,14 +132,28 @@ class state_lister {
 
     // ---- kills ----
 
+    /// Whether the point is a moment, and a kill just before the next operation leaves the same.
+    /// That one is better, because its site names a call.
+    [[nodiscard]] bool is_kill_covered_by_next(std::size_t point) const {
+        if (entries_[point].request || needs_trial_at(point)) return false;
+        std::size_t next = point + 1;
+        for (; !entries_[next].is_point(); ++next) {
+            if (changes_attributes(entries_[next])) return false;
+        }
+        return entries_[next].is_operation() && !needs_trial_at(next) &&
+               has_same_output(point, next);
+    }
+
     void add_kills(std::size_t point) {
         const log_entry& entry = entries_[point];
+        if (is_kill_covered_by_next(point)) return;
         if (may_be_mapped_store(entry) && last_kill_) return;
         const bool is_sync = entry.as<volume_request::sync>() != nullptr ||
                              entry.as<volume_request::sync_all>() != nullptr;
         const std::uint64_t before = visible_digest(cursor_.volume());
-        // Attributes change without a site, and so do mappings.
+        // Attributes change without an operation, and so do memory and mappings.
         if (!last_kill_ || !has_same_output(point, *last_kill_) || before != last_kill_files_ ||
+            entry.memory_changes != entries_[*last_kill_].memory_changes ||
             (has_mappings_ && (is_sync || !entry.request)))
             add(before, state_rank::basic, {crash_kind::kill_before, point});
         last_kill_ = point;

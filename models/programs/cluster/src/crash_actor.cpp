@@ -36,21 +36,23 @@ class crash_actor final : public process_actor {
         if (!options_.is_first_start) return;
         if (options_.setup.empty() || options_.restore) return self.note(setup_done{});
         self.note(setup_start{options_.setup});
-        start_job(self, shell_command(options_.setup), {.input = ""});
+        start_job(self, shell_command(options_.setup), {.input = "", .has_loop_sites = true});
     }
 
     handling on_envelope(context& self, const envelope& message) override {
-        const handling status = handle(self, message);
-        if (!message.is_timer || recorder() == nullptr) return status;
+        if (!message.is_timer || recorder() == nullptr) return handle(self, message);
         const std::string type(message.type->name);
         const std::string event =
             "at timer " + type + " #" + std::to_string(++recorder()->timers[type]);
+        if (recording() != nullptr && is_running_ && is_at_crash_point())
+            recording()->add_moment(event);
+        const handling status = handle(self, message);
         if (recording() == nullptr) return status;
         if (*message.type == message_type_of<command_ended> ||
             *message.type == message_type_of<check_ended>) {
             recording()->finish(event);
             recorder()->has_ended = true;
-        } else if (is_running_) {
+        } else if (is_running_ && !is_at_crash_point()) {
             // Otherwise all that precedes a long sleep would be durable at the next site.
             recording()->add_moment("after " + self.node().name() + " " + event);
         }
@@ -68,6 +70,7 @@ class crash_actor final : public process_actor {
     void open_window(context& self, crash_window window, std::string_view output) {
         if (recorder() == nullptr || recorder()->window != window || recorder()->disk) return;
         recorder()->disk.emplace(*self.storage().volume()).add_output(output);
+        if (has_changed_memory_) recorder()->disk->add_memory_change();
     }
 
     handling handle(context& self, const envelope& message) {
@@ -115,6 +118,24 @@ class crash_actor final : public process_actor {
         if (recording() != nullptr) recording()->add_output(bytes);
     }
 
+    void on_siteless_change(siteless_change change) override {
+        if (change == siteless_change::memory) has_changed_memory_ = true;
+        if (recording() == nullptr) return;
+        switch (change) {
+            case siteless_change::memory:
+                return recording()->add_memory_change();
+            case siteless_change::attributes:
+                recorder()->unlisted.lost_attributes = true;
+                return;
+            case siteless_change::shared_stores:
+                recorder()->unlisted.between_stores = true;
+                return;
+            case siteless_change::beyond_limit:
+                recorder()->unlisted.late_points = true;
+                return;
+        }
+    }
+
     void on_line(context& self, output_stream, std::string_view line) override {
         if (options_.logs) self.note(program_output{std::string(line)});
     }
@@ -151,6 +172,7 @@ class crash_actor final : public process_actor {
     std::string output_;  // of the command, for a recorder
     bool is_checking_ = false;
     bool is_running_ = false;
+    bool has_changed_memory_ = false;  // since the boot
 };
 
 }  // namespace

@@ -46,6 +46,7 @@ PARTITA_MESSAGE(phase_end)
 struct window_recorder {
     crash_window window = crash_window::command;
     std::optional<disk_recording> disk{};
+    unlisted_states unlisted{};
     bool has_ended = false;
     std::map<std::string, std::uint64_t, std::less<>> timers{};  ///< how many have fired, by type
 };

@@ -28,8 +28,10 @@ namespace {
 
 constexpr std::string_view crash_node = "n1";
 constexpr std::string_view crash_host = "machine";
-/// The value of a parameter that has not been set.
-constexpr std::string_view no_value = "none";
+/// The value of a parameter that has not been set. Any word could be a command or a user.
+constexpr std::string_view no_value = "";
+/// In trial_report::occurred. input_mark is the first `reachable` condition of the application.
+constexpr std::uint64_t input_mark_bit = 1;
 
 name_map crash_hosts() { return {{std::string(crash_node), std::string(crash_host)}}; }
 
@@ -49,19 +51,18 @@ result<word_list> command_words(std::string line) {
     return std::move(lines->front().words);
 }
 
-std::string setup_in(const settings& parameters) {
-    return parameters.is("setup", no_value) ? "" : parameters.value("setup");
-}
+std::string setup_in(const settings& parameters) { return parameters.value("setup"); }
 
 /// Requires: the settings are valid, except for the existence of the program.
 program crash_program(const settings& parameters) {
     program target{.command = command_words(parameters.value("command")).value(),
                    .hosts = {{std::string(crash_host), node_id(crash_node)}},
                    .environment = {},
-                   .restarts = false};
+                   .restarts = false,
+                   .has_crash_points = true};
     if (!parameters.is("env", no_value))
         target.environment = command_words(parameters.value("env")).value();
-    if (!parameters.is("user", no_value)) target.user = parameters.value("user");
+    target.user = parameters.value("user");
     target.search_path = directories_for(
         {target.command, {setup_in(parameters)}, {parameters.value("check")}}, target.directory);
     apply_settings(parameters, target);
@@ -115,6 +116,7 @@ struct crash_progress {
     std::size_t events_read = 0;
     bool is_down = false;
     bool is_set_up = false;
+    std::uint64_t setup_end_event = 0;
     bool is_checking = false;
     bool has_phase_ended = false;
     bool is_cut_short = false;  ///< by a fault, since the phase began
@@ -135,7 +137,10 @@ struct crash_progress {
 
     void read_note(const trace& log, const traced_event& event) {
         if (const auto text = note_in<command_output>(log, event)) output += text->bytes;
-        if (note_in<setup_done>(log, event)) is_set_up = true;
+        if (note_in<setup_done>(log, event)) {
+            is_set_up = true;
+            setup_end_event = event.id.value;
+        }
         if (note_in<job_failure>(log, event)) setup_failure = event;
         if (note_in<check_start>(log, event)) is_checking = true;
         if (note_in<phase_end>(log, event)) has_phase_ended = true;
@@ -279,9 +284,10 @@ std::optional<finding> check_crash_command(const evidence& facts) {
 }
 
 std::optional<violation> excuse_crash_failure(const trace& log, const violation& failure) {
-    if (auto pause = after_loop_pause(log, failure)) return pause;
-    const auto gap = first_gap(crash_hosts(), log, failure.event.value_or(UINT64_MAX));
     const crash_progress progress = progress_in(log);
+    // The set-up only makes the input. A loop that it has calibrated would excuse every failure.
+    if (auto pause = after_loop_pause(log, failure, progress.setup_end_event)) return pause;
+    const auto gap = first_gap(crash_hosts(), log, failure.event.value_or(UINT64_MAX));
     if (progress.is_set_up) return after_gap(failure, gap);
     const std::string problem =
         progress.setup_failure ? description_of(log, *progress.setup_failure, "the set-up failed")
@@ -347,7 +353,9 @@ application crash_test() {
     return app;
 }
 
-bool has_check_read_input(const trial_report& report) { return (report.occurred & 1U) != 0; }
+bool has_check_read_input(const trial_report& report) {
+    return (report.occurred & detail::input_mark_bit) != 0;
+}
 
 recorded_trial record_trial(const schedule& input, crash_window window, workspace& space) {
     using namespace detail;
@@ -366,7 +374,8 @@ recorded_trial record_trial(const schedule& input, crash_window window, workspac
     app.excuse = nullptr;  // that could run another trial
     const outcome result =
         run(app, input, {.detail = trace_detail::notes, .record_sites = false}, space);
-    return {recorder.has_ended ? std::move(recorder.disk) : std::nullopt, result.trace_hash};
+    return {recorder.has_ended ? std::move(recorder.disk) : std::nullopt, result.trace_hash,
+            recorder.unlisted};
 }
 
 std::vector<deviation> crash_lines(crash_replay& replay, const crash_recipe& recipe) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include <partita/applications/program_nodes.hpp>
@@ -13,14 +15,25 @@
 namespace partita::detail {
 namespace {
 
+std::string function_of_loop(const loop_pause& pause) {
+    return pause.stack.empty() ? "" : pause.stack.front().file + " " + pause.stack.front().function;
+}
+
 /// Returns a pause before that event whose loop no other thread has ended; a tentative one if there
-/// is any.
-std::optional<loop_pause> unreleased_pause(const trace& events, std::uint64_t before_event) {
+/// is any. See after_loop_pause() for `first_event`.
+std::optional<loop_pause> unreleased_pause(const trace& events, std::uint64_t before_event,
+                                           std::uint64_t first_event = 0) {
+    std::set<std::string> early_loops;
     std::map<std::pair<node_id, std::uint32_t>, loop_pause> pauses;  // by thread
     for (const traced_event& each : events.events()) {
         if (each.id.value >= before_event) break;
         if (auto pause = note_in<loop_pause>(events, each)) {
+            if (each.id.value < first_event) {
+                if (!pause->is_tentative) early_loops.insert(function_of_loop(*pause));
+                continue;
+            }
             if (pause->is_tentative) return pause;
+            if (early_loops.contains(function_of_loop(*pause))) continue;
             pauses[{each.node, pause->thread}] = *pause;
         } else if (const auto release = note_in<loop_release>(events, each)) {
             pauses.erase({each.node, release->thread});
@@ -46,9 +59,10 @@ std::optional<std::pair<std::string, std::string>> amend_loop_sites(const trace&
     return std::pair(std::string("loop-sites"), to_text(loops));
 }
 
-std::optional<violation> after_loop_pause(const trace& events, const violation& failure) {
+std::optional<violation> after_loop_pause(const trace& events, const violation& failure,
+                                          std::uint64_t first_event) {
     if (failure.property == "schedule" || failure.property == "bounds") return std::nullopt;
-    const auto pause = unreleased_pause(events, failure.event.value_or(UINT64_MAX));
+    const auto pause = unreleased_pause(events, failure.event.value_or(UINT64_MAX), first_event);
     if (!pause) return std::nullopt;
     // The loop has outlasted the watchdog without a pause, so the program would not end either.
     const bool never_ends =

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -16,7 +17,9 @@ namespace partita::detail {
 [[nodiscard]] std::optional<std::pair<std::string, std::string>> amend_loop_sites(const trace&,
                                                                                   const settings&);
 
-/// For application::excuse: a pause in a loop that may be finite precedes the failure.
-[[nodiscard]] std::optional<violation> after_loop_pause(const trace&, const violation& failure);
+/// For application::excuse: a pause in a loop that may be finite precedes the failure. Pauses
+/// before `first_event` do not count, nor do later ones that repeat a final one of those.
+[[nodiscard]] std::optional<violation> after_loop_pause(const trace&, const violation& failure,
+                                                        std::uint64_t first_event = 0);
 
 }  // namespace partita::detail

@@ -18,6 +18,7 @@
 #include "../sites/debugger.hpp"
 #include "../sites/position.hpp"
 #include "../sites/visits.hpp"
+#include "../tasks/crash_points.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
 #include "../tree/file_uses.hpp"
@@ -49,6 +50,7 @@ class job_stream final : public description {
         if (!bytes.empty()) {
             copy_output(header_.stream, bytes);
             send(header_, bytes);
+            if (is_watched_output(identity)) mark_change(protocol::point_reason::output);
         }
         if (header_.stream == 1) count_own_progress();
         // The pipe is never full, so even a write that may not block is complete.
@@ -131,6 +133,7 @@ void start_job(const protocol::start_job& header, std::string_view words) {
     first.files = new_file_context();
     join_job(first, header.job);
     open_standard_streams(first);
+    mark_job_start(header.job, first.descriptors->find(1)->target->identity);
     thread& main_thread = add_thread(first);
     number_thread(main_thread, header.is_program != 0);
     main_thread.next_image = unprepared_program(request_in(header, words));
@@ -165,6 +168,8 @@ void receive_machine_record(const protocol::record& next) {
         add_input(next.as<protocol::job_input>().job, next.data);
     } else if (next.is<protocol::start_job>()) {
         start_job(next.as<protocol::start_job>(), next.data);
+    } else if (next.is<protocol::watch_changes>()) {
+        watch_changes(next.as<protocol::watch_changes>().job);
     } else if (next.is<protocol::signal_job>()) {
         const auto request = next.as<protocol::signal_job>();
         signal_job(request.job, request.signal, request.to_all != 0);

@@ -20,12 +20,14 @@
 #include "../sites/debugger.hpp"
 #include "../sites/loops.hpp"
 #include "../sites/visits.hpp"
+#include "../tasks/crash_points.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/interval_timer.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
 #include "../tasks/signals.hpp"
 #include "../tree/file_uses.hpp"
+#include "change_calls.hpp"
 #include "dispatch.hpp"
 #include "program_context.hpp"
 
@@ -94,6 +96,7 @@ void attempt_call(thread& self) {
     // The result of rt_sigreturn is any value of the interrupted code.
     if (outcome != blocked || number == SYS_rt_sigreturn) {
         self.waiters.clear();
+        if (outcome >= 0) mark_system_v_call(number);
         return finish_call(self, number, outcome);
     }
     const int signal = next_signal(self);
@@ -131,6 +134,8 @@ bool advance(thread& self) {
         return false;
     } else if (self.stop.bytes != 0) {
         return true;  // no signal interrupts an instruction
+    } else if (self.call.is_active && has_unvisited_states() && changes_without_site(self)) {
+        mark_change(protocol::point_reason::before_change);
     } else if (self.call.is_active) {
         attempt_call(self);
         complete_fork();  // may return in the child, so nothing follows
@@ -157,7 +162,7 @@ bool advance(thread& self) {
 void run_threads() {
     for (;;) {
         thread* const self = current_thread();
-        if (self == nullptr || self->state != thread::phase::runnable) {
+        if (self == nullptr || self->state != thread::phase::runnable || is_crash_point_due()) {
             switch_thread();
         } else if (!is_carried_here(*self->owner)) {
             pass_turn();

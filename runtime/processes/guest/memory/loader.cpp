@@ -73,7 +73,7 @@ result<elf_file> read_elf(description& file) {
 
 std::string trimmed(std::string_view text) {
     text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t")));
-    return std::string(text.substr(0, text.find_last_not_of(" \t\r") + 1));
+    return std::string(text.substr(0, text.find_last_not_of(" \t") + 1));
 }
 
 /// Opens the executable, following `#!` lines and adding their words to the arguments.

@@ -5,6 +5,7 @@
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
+#include "crash_points.hpp"
 #include "gaps.hpp"
 
 namespace partita::guest {
@@ -74,6 +75,13 @@ void count_empty_poll(thread& self) {
 
 void let_simulator_run(long deadline) {
     ask(protocol::idle{deadline, std::exchange(scheduler->unreported_calls, 0)});
+}
+
+void stop_at_crash_point() {
+    while (is_crash_point_due()) {
+        send_crash_point();
+        let_simulator_run(never);
+    }
 }
 
 /// Without this, threads that keep each other busy would stop virtual time.
@@ -196,9 +204,13 @@ void count_trap(bool uses_slice) {
 void switch_thread() {
     scheduler_state& state = *scheduler;
     thread* const previous = std::exchange(state.current, nullptr);
-    if (previous != nullptr && previous->state == thread::phase::runnable)
-        state.runnable.push_back(previous);
+    const bool can_continue = previous != nullptr && previous->state == thread::phase::runnable;
+    // A crash point does not end the thread's turn.
+    const bool keeps_turn = can_continue && is_crash_point_due() && state.slice < traps_per_slice;
+    if (can_continue)
+        state.runnable.insert(keeps_turn ? state.runnable.begin() : state.runnable.end(), previous);
     free_removed();
+    stop_at_crash_point();
     take_break_if_busy();
     for (long deadline = fire_timers(); state.runnable.empty(); deadline = fire_timers()) {
         if (skip_to(deadline)) continue;
@@ -207,7 +219,7 @@ void switch_thread() {
     }
     state.current = state.runnable.front();
     state.runnable.pop_front();
-    state.slice = 0;
+    if (!keeps_turn) state.slice = 0;
 }
 
 // ---- loops that poll ----
@@ -223,7 +235,10 @@ void count_own_progress() {
     polling.weight = polling.clock_reads = polling.work_pauses = 0;
 }
 
-void count_disk_change() { ++scheduler->disk_changes; }
+void count_disk_change() {
+    ++scheduler->disk_changes;
+    mark_disk_operation();
+}
 
 void count_polling(long weight) { polling_of(this_thread()).weight += weight; }
 

@@ -3,6 +3,7 @@
 #include <protocol/file_use_records.hpp>
 
 #include "../base/heap.hpp"
+#include "../tasks/crash_points.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/scheduler.hpp"
 #include "content.hpp"
@@ -171,6 +172,7 @@ void store_extended(const inode& node) {
     }
     end_start();
     send(protocol::set_extended{node.number}, data);
+    mark_change(protocol::point_reason::attributes);
 }
 
 long sync_inode(inode& node, bool data_only) {

@@ -2,6 +2,8 @@
 
 #include <dirent.h>
 
+#include <type_traits>
+
 #include "../host/link.hpp"
 #include "../tasks/waiting.hpp"
 #include "file_uses.hpp"
@@ -47,7 +49,10 @@ class file_system {
     /// fails.
     template <protocol::record_body Body>
     [[nodiscard]] long store(const Body& change, std::string_view data = {}) const {
-        if (!is_durable()) return 0;
+        if (!is_durable()) {
+            if constexpr (!std::is_same_v<Body, protocol::sync_inode>) mark_memory_change();
+            return 0;
+        }
         count_disk_change();
         report_request();
         return ask(change, data);
@@ -55,11 +60,17 @@ class file_system {
     /// The same for a change that results in a new inode. Returns its number.
     template <protocol::record_body Body>
     long store_new(const Body& change, std::string_view data) {
-        if (!is_durable()) return ++last_number_;
+        if (!is_durable()) {
+            mark_memory_change();
+            return ++last_number_;
+        }
         count_disk_change();
         report_request();
         return ask(change, data);
     }
+
+    /// For a crash test. Call for each change, unless this is the disk.
+    void mark_memory_change() const;
 
     /// Returns an image without a name.
     inode_pointer make_image(const std::string& path, const protocol::inode_attributes&);

@@ -3,6 +3,7 @@
 #include <protocol/machine_records.hpp>
 
 #include "../host/machine.hpp"
+#include "../tasks/crash_points.hpp"
 #include "content.hpp"
 #include "disk.hpp"
 #include "inotify.hpp"
@@ -106,6 +107,13 @@ long change_attributes(const entry_pointer& entry, protocol::inode_attributes at
     inode& node = *entry->node;
     if (!node.system.accepts_changes()) return -EPERM;
     TRY(adopt(node));
+    const protocol::inode_attributes& old = node.attributes;
+    if (!node.system.is_durable()) {
+        node.system.mark_memory_change();
+    } else if (attributes.mode != old.mode || attributes.user != old.user ||
+               attributes.group != old.group) {
+        mark_change(protocol::point_reason::attributes);
+    }
     attributes.change_time = wall_time();
     node.attributes = attributes;
     store_attributes(node);

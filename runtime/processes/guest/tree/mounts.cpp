@@ -8,6 +8,7 @@
 
 #include "../base/heap.hpp"
 #include "../host/machine.hpp"
+#include "../tasks/crash_points.hpp"
 #include "disk.hpp"
 
 namespace partita::guest::tree {
@@ -70,6 +71,11 @@ file_system::file_system(storage own_storage, long type_number)
     : kind(own_storage),
       type(type_number),
       device(own_storage == storage::disk ? disk_device : mounts->next_device++) {}
+
+void file_system::mark_memory_change() const {
+    // A file that never has a name ends with its processes.
+    if (this != &unnamed_files()) mark_change(protocol::point_reason::memory);
+}
 
 inode_pointer file_system::make_image(const std::string& path,
                                       const protocol::inode_attributes& attributes) {

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "../base/heap.hpp"
+#include "../tasks/crash_points.hpp"
 #include "content.hpp"
 #include "file_system.hpp"
 
@@ -162,6 +163,7 @@ class store_tracker final : public timer {
 };
 
 void begin_stores(inode& node) {
+    if (node.links != 0 || node.is_linkable) mark_shared_stores();
     if (!node.is_on_disk()) {
         node.has_unseen_stores = true;
         return;

@@ -102,8 +102,11 @@ result<void> check_format(const machine_files& files, const std::string& executa
         return fail(error_code::bad_input,
                     shown(name) + " is neither a script with #! nor an x86-64 executable");
     }
-    std::string interpreter;
-    std::istringstream(start.substr(2, start.find_first_of("\n\0", 0, 2) - 2)) >> interpreter;
+    // As on Linux, a carriage return is a part of the name.
+    std::string interpreter = start.substr(2);
+    interpreter.erase(0, interpreter.find_first_not_of(" \t"));
+    constexpr std::string_view name_ends(" \t\n\0", 4);
+    interpreter.resize(std::min(interpreter.find_first_of(name_ends), interpreter.size()));
     if (!interpreter.empty() && files.allows(interpreter, X_OK)) return {};
     return fail(error_code::not_found, shown(name) + ": no interpreter " + shown(interpreter));
 }

@@ -13,6 +13,15 @@ struct machine_request {};
 struct grace_timeout {
     job_id job = 0;
 };
+// These end a crash point; see protocol::point_reason.
+struct before_change {};
+struct output_written {};
+struct attributes_changed {};
+struct memory_changed {};
+PARTITA_MESSAGE(before_change)
+PARTITA_MESSAGE(output_written)
+PARTITA_MESSAGE(attributes_changed)
+PARTITA_MESSAGE(memory_changed)
 PARTITA_MESSAGE(program_timeout)
 PARTITA_MESSAGE(machine_request)
 PARTITA_MESSAGE(grace_timeout, job)

@@ -16,6 +16,7 @@
 #include <partita/runtime/ports.hpp>
 #include <partita/text/assert.hpp>
 
+#include "../../protocol/crash_point_records.hpp"
 #include "../../protocol/file_use_records.hpp"
 #include "../../protocol/watch_records.hpp"
 #include "boot_seeds.hpp"
@@ -23,6 +24,7 @@
 #include "disk/machine_log.hpp"
 #include "disk/program_disk.hpp"
 #include "inspection.hpp"
+#include "kernel_timers.hpp"
 #include "launch.hpp"
 #include "machine_notes.hpp"
 #include "machine_timers.hpp"
@@ -109,6 +111,7 @@ class process_actor::session final : public machine_port, public inspected_machi
 
     [[nodiscard]] job_id next_job() const { return last_job_ + 1; }
     [[nodiscard]] job_id program_job() const { return program_job_; }
+    [[nodiscard]] bool is_at_crash_point() const { return timers_.is_at_crash_point(); }
 
     void kill_job(context& self, job_id job) {
         request_signal(job, SIGKILL);
@@ -143,8 +146,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         const auto is_timer = [&](const message_type& type) {
             return message.is_timer && *message.type == type;
         };
-        if (is_timer(message_type_of<detail::program_timeout>)) {
-            deadline_ = protocol::never;
+        if (timers_.expire(message)) {
             must_run_ = true;
         } else if (is_timer(message_type_of<detail::grace_timeout>)) {
             detail::grace_timeout timeout;
@@ -208,7 +210,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     }
     void clock_changed(std::int64_t rate) override {
         clock_->set_rate(rate);
-        set_timer(*context_, protocol::never);  // it has the old rate
+        timers_.cancel_deadline(*context_);  // it has the old rate
         must_run_ = true;
         wake();
     }
@@ -241,13 +243,17 @@ class process_actor::session final : public machine_port, public inspected_machi
     void request_job(job_id job, const std::vector<std::string>& command,
                      const job_options& options) {
         jobs_[job];
-        if (log_) log_->start_job(job, program_, command, job == program_job_);
+        const bool is_program = job == program_job_;
+        if (log_) log_->start_job(job, program_, command, is_program);
         if (options.is_workload) workload_jobs_.insert(job);
         if (options.seed)
             protocol::append_record(
                 requests_, protocol::set_seed{mix_bits(seeds_.later.random + *options.seed),
                                               seeds_.later.listing});
-        requests_ += detail::job_record(program_, files_, command, job, job == program_job_);
+        if (program_.has_crash_points)
+            protocol::append_record(requests_, protocol::watch_changes{is_program ? job : 0});
+        requests_ += detail::job_record(program_, files_, command, job,
+                                        is_program || options.has_loop_sites);
         if (!options.input) return;
         request_input(job, *options.input);
         protocol::append_record(requests_, protocol::job_input{job});
@@ -325,6 +331,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     }
 
     [[nodiscard]] bool has_work() const {
+        if (is_at_crash_point()) return false;
         return !requests_.empty() || (process_ && (must_run_ || network_->needs_guest()));
     }
 
@@ -364,7 +371,8 @@ class process_actor::session final : public machine_port, public inspected_machi
             const protocol::record next = receive_record();
             if (next.is<protocol::idle>()) {
                 for (auto& [job, output] : jobs_) detail::note_child_finding(self, output, files_);
-                return set_timer(self, next.as<protocol::idle>().deadline);
+                return timers_.set_deadline(self, next.as<protocol::idle>().deadline,
+                                            clock_->read());
             }
             apply(self, next);
         }
@@ -422,6 +430,8 @@ class process_actor::session final : public machine_port, public inspected_machi
                            line_sink_of(self, job));
         } else if (next.is<protocol::job_ended>()) {
             finish_job(self, next.as<protocol::job_ended>());
+        } else if (detail::kernel_timers::accepts(next)) {
+            if (const auto change = timers_.apply(self, next)) owner_.on_siteless_change(*change);
         } else if (next.is<protocol::program_message>()) {
             if (!is_kill_pending_ || next.as<protocol::program_message>().job != program_job_)
                 reports_.add(self, next, node_->resources());
@@ -482,15 +492,6 @@ class process_actor::session final : public machine_port, public inspected_machi
         owner_.on_end(self, end);
     }
 
-    void set_timer(context& self, std::int64_t deadline) {
-        if (deadline == deadline_) return;
-        if (std::exchange(deadline_, deadline) != protocol::never) self.cancel(timer_);
-        if (deadline == protocol::never) return;
-        constexpr std::int64_t delay_min = 1000;
-        timer_ = self.send_after(duration(std::max(deadline - clock_->read(), delay_min)),
-                                 detail::program_timeout{});
-    }
-
     process_actor& owner_;
     program program_;
     detail::machine_files files_;
@@ -511,8 +512,7 @@ class process_actor::session final : public machine_port, public inspected_machi
     std::string requests_;                         // records that the guest kernel has not got
     bool must_run_ = false;                        // even without a record
     bool is_in_run_ = false;
-    std::int64_t deadline_ = protocol::never;
-    timer_id timer_;
+    detail::kernel_timers timers_;
 
     std::map<job_id, detail::job_output> jobs_;  // that have not ended
     detail::job_output* printing_ = nullptr;     // the last one that has printed; may be null
@@ -573,6 +573,8 @@ void process_actor::print_line(context& self, std::string_view line) {
 bool process_actor::is_program_running() const {
     return static_cast<const machine_port&>(*session_).is_running();
 }
+
+bool process_actor::is_at_crash_point() const { return session_->is_at_crash_point(); }
 
 program_status process_actor::inspect_program(context& self) {
     return session_->inspect_job(self, session_->program_job());

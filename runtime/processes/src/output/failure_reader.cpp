@@ -6,7 +6,7 @@
 #include <map>
 #include <utility>
 
-#include <partita/text/encoding.hpp>
+#include <partita/text/failure_words.hpp>
 
 #include "report_text.hpp"
 
@@ -73,11 +73,6 @@ void drop_summaries(error_list& errors) {
 }
 
 }  // namespace
-
-bool speaks_of_failure(std::string_view text) {
-    return report_text::contains_any(
-        lower_case(text), {"error", "fail", "fatal", "panic", "assert", "exception", "expected"});
-}
 
 reported_error backtrace_error(const std::vector<stack_frame>& stack) {
     std::vector<source_place> places;

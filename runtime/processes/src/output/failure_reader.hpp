@@ -80,9 +80,6 @@ class failure_reader {
     std::optional<watched_line> watch_;
 };
 
-/// Whether a line in no known format has a word such as `error`.
-[[nodiscard]] bool speaks_of_failure(std::string_view);
-
 /// The first frames outside the C and C++ libraries.
 [[nodiscard]] reported_error backtrace_error(const std::vector<stack_frame>&);
 

@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include <partita/text/failure_words.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 

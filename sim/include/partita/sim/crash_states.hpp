@@ -28,6 +28,8 @@ class disk_recording {
     explicit disk_recording(volume_port&);
 
     void add_output(std::string_view bytes);
+    /// The machine has changed something that survives a kill, but is not on the disk.
+    void add_memory_change();
     /// Adds a point, unless nothing has happened since the last one. `site` is its label without
     /// the node, such as `after n1 at timer retry #1`. Requires: the machine is still up.
     void add_moment(std::string site);
@@ -80,8 +82,8 @@ struct disk_state {
     state_rank rank = state_rank::other;
     std::optional<crash_recipe> kill{};
     std::optional<crash_recipe> power_loss{};
-    /// The kill also leaves stores through mappings that the disk had not received. So only its
-    /// trial has the state, and `files` is unique.
+    /// The kill also leaves what the disk does not have: stores through mappings, or files in
+    /// memory. So only its trial has the state, and `files` is unique in its listing.
     bool needs_trial = false;
 
     /// The milder one.

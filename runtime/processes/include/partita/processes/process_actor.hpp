@@ -54,6 +54,9 @@ struct program {
     std::optional<std::string> search_path{};
     std::uint64_t memory_bytes_max = 0;  ///< see memory_excess; 0: no limit
     bool has_input = true;  ///< for write_input(); otherwise its standard input is empty
+    /// Whether the machine stops until a timer, and so at a site, when the program starts, prints,
+    /// or changes attributes or what survives only a kill.
+    bool has_crash_points = false;
 };
 
 /// Programs get a fixed PATH. Returns the directories of the user's PATH that must precede it, so
@@ -136,6 +139,16 @@ struct job_options {
     std::optional<std::string> input{};  ///< all of its standard input; nothing: that stays open
     /// Changes the machine's random bytes from now on.
     std::optional<std::uint64_t> seed{};
+    /// Whether program::loops apply to its threads. Requires: the program is not running.
+    bool has_loop_sites = false;
+};
+
+/// A change that is no operation of the disk; see program::has_crash_points.
+enum class siteless_change : std::uint8_t {
+    attributes,     ///< a mode, an owner or extended attributes
+    memory,         ///< by any job: /dev/shm, /run or a System V object
+    shared_stores,  ///< may follow, without crash points
+    beyond_limit,   ///< the program gets no further crash points
 };
 
 /// How a program or a job has ended.
@@ -207,6 +220,8 @@ class process_actor : public behaviour {
 
     /// False as soon as a fault begins to end the program.
     [[nodiscard]] bool is_program_running() const;
+    /// Whether the machine has stopped at a crash point, whose timer has not been handled.
+    [[nodiscard]] bool is_at_crash_point() const;
     /// Has no threads unless the program is running. Call from on_envelope().
     [[nodiscard]] program_status inspect_program(context&);
     [[nodiscard]] program_status inspect_job(context&, job_id);
@@ -234,6 +249,8 @@ class process_actor : public behaviour {
     /// While the program runs, a TCP port that other nodes can reach accepts connections. May be
     /// called more than once for a port.
     virtual void on_listen(context&) {}
+    /// Requires program::has_crash_points.
+    virtual void on_siteless_change(siteless_change) {}
 
    private:
     class session;

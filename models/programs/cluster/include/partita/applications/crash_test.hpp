@@ -31,9 +31,17 @@ enum class crash_window : std::uint8_t {
     check,    ///< its first run
 };
 
+/// The kinds of states that a recorded window has, but that no listing of it contains.
+struct unlisted_states {
+    bool between_stores = false;   ///< through a shared mapping
+    bool lost_attributes = false;  ///< a power loss undoes their change, and no earlier one
+    bool late_points = false;      ///< the program has had more crash points than their limit
+};
+
 struct recorded_trial {
     std::optional<disk_recording> disk;  ///< nothing if the window has not ended
     std::uint64_t trace_hash = 0;        ///< for crash_window::end, of a trial without the check
+    unlisted_states unlisted{};
 };
 
 /// Runs a schedule of crash_test() in this process. It must have no fault within the window.
