@@ -5,6 +5,7 @@
 #include <fstream>
 #include <map>
 #include <set>
+#include <vector>
 
 #include <cli/debug/disk_export.hpp>
 #include <cli/debug/folder_texts.hpp>
@@ -162,6 +163,32 @@ void export_trees(const application& app, const schedule& input, node_id id,
     for (const auto& [job, tree] : trees) add_unchanged_files(recording, origins[job], tree);
 }
 
+/// Programs leave scratch files behind. They matter only if a command uses them after the fault.
+void remove_scratch_files(const file_log& log, const aftermath& next, const folder_path& tree) {
+    std::set<folder_path> used;  // with all their directories
+    for (const disk_call& each : log.calls) {
+        if (each.node != next.incident.node || !each.origin || each.origin->job < next.first_job)
+            continue;
+        for (folder_path path = each.path; path.has_relative_path(); path = path.parent_path())
+            used.insert(path);
+    }
+    const folder_path root = tree / "_root";
+    for (const folder_path& scratch : {folder_path("tmp"), folder_path("var/tmp")}) {
+        // Nothing may be removed through a link.
+        if (!is_directory(root / scratch) ||
+            canonical(root / scratch) != canonical(tree) / "_root" / scratch)
+            continue;
+        const std::vector<folder_path> entries(std::filesystem::directory_iterator(root / scratch),
+                                               {});
+        for (const folder_path& each : entries) {
+            if (!used.contains("/" / scratch / each.filename())) remove_all(each);
+        }
+        for (folder_path parent = root / scratch; parent != tree && is_empty(parent);
+             parent = parent.parent_path())
+            remove(parent);
+    }
+}
+
 std::string bytes_of_file(const folder_path& file, std::uint64_t offset, std::uint64_t count) {
     std::string bytes(count, '\0');
     std::ifstream in(file, std::ios::binary);
@@ -217,6 +244,7 @@ std::string export_bug_folder(const exported_trial& trial, const folder_path& di
     const node_id id = next->incident.node;
     const draft_folder folder;
     export_trees(trial.app, input, id, {{next->first_job, folder.path() / "files"}});
+    remove_scratch_files(*story.log, *next, folder.path() / "files");
     const settings config = value_or_throw(settings_of(trial.app, input.application));
     folder_facts facts{.story = story,
                        .hosts = trial.app.host_names,

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <span>
 #include <sstream>
 
 #include <cli/disks/call_text.hpp>
 #include <cli/disks/range_set.hpp>
+#include <partita/processes/command_shell.hpp>
 #include <partita/processes/inspection.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
@@ -42,8 +44,31 @@ std::string script_path(const std::string& path) {
 }
 
 /// Programs of a trial have these variables too. The words may begin with more.
-std::string script_command(const logged_job& job) {
-    return "env HOME=\"$work\" LANG=C.UTF-8 TZ=UTC " + joined_names(job.words, script_word, " ");
+std::string script_command(const std::vector<std::string>& words) {
+    return "env HOME=\"$work\" LANG=C.UTF-8 TZ=UTC " + joined_names(words, script_word, " ");
+}
+
+/// The commands of the operations take the place of the shell through which the trial has run
+/// them. `file` has their commands_script().
+std::string script_command(const logged_job& job, const std::string& file) {
+    const auto session = command_shell::session_of(job);
+    if (!session) return script_command(job.words);
+    return script_command(session->variables) + (session->variables.empty() ? "" : " ") +
+           "sh \"$here/" + file + "\"";
+}
+
+std::string commands_script(const command_shell::session& session) {
+    std::string text = "#!/bin/sh\n# The operations, in order. $HOME is the working directory.\n";
+    for (const std::string& each : session.commands) {
+        const bool names_directory = each.find(simulated_directory()) != std::string::npos;
+        text += (names_directory ? "work=$HOME; eval " + script_word(each) : each) + "\n";
+    }
+    return text;
+}
+
+/// What the job reads on standard input. A shell of commands needs none in the scripts.
+std::string input_of(const logged_job& job) {
+    return command_shell::session_of(job) ? "" : job.input;
 }
 
 std::string check_script(const folder_facts& facts) {
@@ -54,12 +79,12 @@ std::string check_script(const folder_facts& facts) {
         "# check.sh [DIRECTORY [INPUT]]: runs the command on a copy of files/, or of DIRECTORY.\n"
         "# Exits with the code of the command, or with 125 if it cannot make the copy.\n" +
         std::string(script_start) + "input=${2:-" +
-        (check.input.empty() ? "/dev/null" : "$here/input.txt") + "}\n" +
+        (input_of(check).empty() ? "/dev/null" : "$here/input.txt") + "}\n" +
         "exec <\"$input\"\n"
         "cp -a -- \"${1:-$here/files}/.\" \"$work\" && cd \"$work\" || exit 125\n";
     for (const std::size_t each : facts.aftermath.recoveries)
-        text += script_command(log.jobs[each]) + " </dev/null >&2\n";
-    return text + script_command(check) + "\n";
+        text += script_command(log.jobs[each].words) + " </dev/null >&2\n";
+    return text + script_command(check, "commands.sh") + "\n";
 }
 
 std::string strace_command(const injection& fault) {
@@ -85,8 +110,8 @@ std::string reproduction_script(const reproduction& plan) {
         "happen.\n" +
         std::string(script_start) +
         "cp -a \"$here/before/.\" \"$work\" && cd \"$work\" || exit 125\n" + strace_command(fault) +
-        " \\\n    " + script_command(plan.job) + " \\\n    <" +
-        (plan.job.input.empty() ? "/dev/null" : "\"$here/before-input.txt\"") +
+        " \\\n    " + script_command(plan.job, "before-commands.sh") + " \\\n    <" +
+        (input_of(plan.job).empty() ? "/dev/null" : "\"$here/before-input.txt\"") +
         " >\"$scratch/output.txt\"\n"
         "if ! grep -q -e 'killed by SIGKILL' -e '(INJECTED)' \"$scratch/strace.txt\"; then\n"
         "    echo 'strace has not injected the fault' >&2\n"
@@ -156,20 +181,45 @@ std::string code_block(const std::string& text) {
 
 std::string prose(const std::string& text) { return wrapped(text, 0) + "\n"; }
 
+std::string operations_text(const command_shell::session& session) {
+    constexpr std::size_t shown_max = 8;
+    const std::span<const std::string> all(session.commands);
+    std::string text = all.size() > shown_max ? "...\n" : "";
+    for (const std::string& each : all.last(std::min(all.size(), shown_max))) text += each + "\n";
+    return code_block(text);
+}
+
+/// How the command ends in the simulation.
+std::string ending_text(const logged_job& check, bool fails) {
+    const auto session = command_shell::session_of(check);
+    if (session && session->last_exit_code != "0") {
+        return "In the simulation the last command ends with the status " +
+               session->last_exit_code + ". `expected.txt` has what the commands print.";
+    }
+    if (session) {
+        return "The last command does not fail in the simulation: the failure is in the results. "
+               "`expected.txt` has what the commands print.";
+    }
+    if (fails) {
+        return "In the simulation it ends with the status " + std::to_string(*check.status) +
+               " and prints `expected.txt`.";
+    }
+    return std::string(
+               "The command itself does not fail in the simulation: the failure is in what it "
+               "returns to its clients. `expected.txt` has what it prints. ") +
+           (check.input.empty()
+                ? "A server keeps running, so query it from another terminal, and then stop it."
+                : "It reads their requests from `input.txt`.");
+}
+
 std::string check_section(const folder_facts& facts) {
     const logged_job& check = facts.story.log->jobs[facts.aftermath.check];
-    std::string text = "## See the failure\n\n    sh check.sh\n\n" +
-                       prose("This copies `files/` to a temporary directory, and runs there:") +
-                       code_block(legible_command(check.words));
-    if (facts.aftermath.fails) {
-        text += prose("In the simulation it ends with the status " + std::to_string(*check.status) +
-                      " and prints `expected.txt`.");
-    } else {
-        text += prose(
-            "The command itself does not fail in the simulation: the failure is in what it returns "
-            "to its clients. `expected.txt` has what it prints. A server keeps running, so query "
-            "it from another terminal, and then stop it.");
-    }
+    const auto session = command_shell::session_of(check);
+    std::string text =
+        "## See the failure\n\n    sh check.sh\n\n" +
+        prose("This copies `files/` to a temporary directory, and runs there:") +
+        (session ? operations_text(*session) : code_block(legible_command(check.words))) +
+        prose(ending_text(check, facts.aftermath.fails));
     if (!facts.has_outside_files) return text;
     return text +
            prose(
@@ -183,6 +233,7 @@ std::string reproduction_section(const folder_facts& facts) {
     const std::string title = "## Cause it on Linux\n\n";
     if (!facts.reproduction) return title + prose(facts.no_reproduction + ".");
     const auto& [fault, job, checks_output] = *facts.reproduction;
+    const auto session = command_shell::session_of(job);
     std::string text = title;
     if (facts.aftermath.incident.kind == incident_kind::power_loss)
         text += prose("`files/` comes from a power loss, but a kill causes the same failure.");
@@ -190,7 +241,11 @@ std::string reproduction_section(const folder_facts& facts) {
             prose(
                 "This runs the program on a copy of `before/` under strace, and then `check.sh` "
                 "on the result:") +
-            code_block(strace_command(fault) + " \\\n    " + legible_command(job.words)) +
+            code_block(strace_command(fault) + " \\\n    " +
+                       (session ? "sh before-commands.sh" : legible_command(job.words))) +
+            (session ? prose("That script has the operations before the fault:") +
+                           operations_text(*session)
+                     : "") +
             prose(fault.action.starts_with("error") ? "The error replaces the call that"
                                                     : "The kill comes just before the call that") +
             code_block(action_text(fault.call));
@@ -259,11 +314,20 @@ std::map<std::string, std::string> folder_texts(const folder_facts& facts) {
                                              {"check.sh", check_script(facts)},
                                              {"calls.txt", calls_text(facts)},
                                              {"expected.txt", check.printed}};
-    if (!check.input.empty()) texts["input.txt"] = check.input;
+    if (const auto session = command_shell::session_of(check)) {
+        texts["commands.sh"] = commands_script(*session);
+        texts["expected.txt"] = session->printed;
+    } else if (!check.input.empty()) {
+        texts["input.txt"] = check.input;
+    }
     if (!facts.reproduction) return texts;
     texts["reproduce.sh"] = reproduction_script(*facts.reproduction);
-    if (const std::string& input = facts.reproduction->job.input; !input.empty())
-        texts["before-input.txt"] = input;
+    const logged_job& job = facts.reproduction->job;
+    if (const auto session = command_shell::session_of(job)) {
+        texts["before-commands.sh"] = commands_script(*session);
+    } else if (!job.input.empty()) {
+        texts["before-input.txt"] = job.input;
+    }
     return texts;
 }
 

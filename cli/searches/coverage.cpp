@@ -261,6 +261,9 @@ std::string format_coverage(const coverage_report& report) {
         if (!counts.empty()) commands.push_back(name + " " + joined(counts));
     }
     if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
+    // The commands that start the operations of programs always succeed, and take no time.
+    const bool shows_commands = !report.commands.empty() && !report.operations;
+    if (!shows_commands) commands.clear();
     std::vector<std::string> totals;  // a partition appears as the messages that it drops
     for (const auto& [key, count] : report.faults) {
         const fault_effect& effect = effect_named(key);
@@ -270,8 +273,7 @@ std::string format_coverage(const coverage_report& report) {
     if (totals.empty()) totals = {"no message, node or disk faults"};
     const std::string trials =
         "up to " + rounded_time(report.virtual_ms_max * 1ms) + " of virtual time" +
-        (report.commands.empty() ? ""
-                                 : ", " + counted(report.clients_max, "command") + " at a time");
+        (shows_commands ? ", " + counted(report.clients_max, "command") + " at a time" : "");
     const std::string coverage =
         counted(report.behaviours, "behaviour") + ", the last new one in trial " +
         grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");

@@ -103,7 +103,7 @@ class PlantedBugs(DrawnCase):
         self.assertEqual(self.check("lock", "acquire", "no linearization", 1), ["op acquire"])
 
     def test_a_bank_that_saves_half_of_a_transfer(self) -> None:
-        self.check("bank", "halfway", "wrong total", 2)
+        self.check("bank", "halfway", "wrong total", 1)
 
     def test_lists_that_lose_the_last_transaction(self) -> None:
         first = self.check("list-append", "forgetful", "^G", 2)[0]
@@ -123,7 +123,7 @@ class Placing(DrawnCase):
 
     def test_a_report_counts_the_operations_and_the_shapes(self) -> None:
         tested = self.report("explore", self.store("kv", "none"), "--trials=60")["tested"]
-        self.assertEqual(set(tested["operations"]), {"get", "put"})
+        self.assertEqual(set(tested["operations"]), {"delete", "get", "put"})
         self.assertLessEqual({"another world", "each sync", "work in a fault"},
                              set(tested["shapes"]))
 
@@ -131,10 +131,10 @@ class Placing(DrawnCase):
 class Commands(DrawnCase):
     def test_a_shrink_keeps_a_fault_at_its_write(self) -> None:
         steps = [f"op transfer {it % 3} 3 {it}\nwait 1s" for it in range(1, 9)]
-        write("a.schedule", f"app processes cluster={self.store('bank', 'halfway')}", "op read",
-              "wait 1s", *steps, "crash db at write log #12 for 1s")
+        write("a.schedule", f"app processes cluster={self.store('bank', 'halfway')}", *steps,
+              "crash db at write log #12 for 1s")
         lines = self.lines_of(self.partita("shrink", "a.schedule", code=1))
-        self.assertEqual([it.split()[1] for it in self.operations(lines)], ["read", "transfer"])
+        self.assertEqual([it.split()[1] for it in self.operations(lines)], ["transfer"])
         self.assertRegex(lines[-1], "^kill db ")
 
     def test_a_counterexample_replays_until_it_is_fixed(self) -> None:

@@ -158,7 +158,7 @@ class register_model : public keyed_model<std::uint32_t> {
     value_numbers numbers_;
 };
 
-/// A map: `get`, `put v`, `append text` by key; `read` and `write` mean get and put.
+/// A map: `get`, `put v`, `append text`, `delete` by key; `read` and `write` mean get and put.
 /// The state is empty for null, `s` and the text for a string, or else `v` and the value's number.
 class kv_model : public keyed_model<std::string> {
    public:
@@ -175,7 +175,11 @@ class kv_model : public keyed_model<std::string> {
     static std::string error_of(const client_operation& each) {
         if (each.function == "get" || each.function == "read") return read_error(each);
         if (each.function == "put" || each.function == "write") return {};
-        if (each.function == "delete") return unknown_function(each, "a put of null in its place");
+        if (each.function == "delete") {
+            // An argument may be meant as the key.
+            if (each.argument.nothing() && !each.key.nothing()) return {};
+            return unknown_function(each, "a put of null in its place");
+        }
         if (each.function != "append") {
             return unknown_function(each, "get, put, append, read or write");
         }
@@ -188,7 +192,8 @@ class kv_model : public keyed_model<std::string> {
         if (each.function == "append") {
             result.function = functions::append;
             result.value = *each.argument.text();
-        } else if (each.function == "put" || each.function == "write") {
+        } else if (each.function == "put" || each.function == "write" ||
+                   each.function == "delete") {
             result.function = functions::put;
             result.value = encoded(each.argument);
         } else if (result.has_result) {

@@ -12,6 +12,7 @@
 #include "cluster_control.hpp"
 #include "noted_failures.hpp"
 #include "workload/cluster_workload.hpp"
+#include "workload/workload_phases.hpp"
 
 namespace partita::detail {
 namespace {
@@ -65,6 +66,19 @@ void await_connections(live_trial& trial, const cluster_layout& cluster) {
     (void)await_notes<server_listens>(trial, {node_id{}}, duration{0});  // throws after an exit
 }
 
+/// As a step, a fault could precede that read, and a schedule could lack it.
+void make_first_read(live_trial& trial, const cluster_layout& cluster) {
+    const node_id host = cluster.workload->host.node;
+    request<start_first_read>(trial, {host});
+    try {
+        await_setup<setup_done>(trial, cluster, {host});
+    } catch (const bound_reached&) {
+        refuse_bad_answers(trial.trace(), false);  // they are the better reason
+        throw;
+    }
+    refuse_bad_answers(trial.trace(), false);
+}
+
 }  // namespace
 
 void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
@@ -86,6 +100,8 @@ void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const sett
         request(trial, {tests}, start_command{parameters.value(first_command_parameter)});
         await_setup<command_end>(trial, cluster, {tests}, "the first_ command did not end");
     }
+    if (cluster.workload && !cluster.workload->row().first_read.empty())
+        make_first_read(trial, cluster);
     const auto nodes = nodes_where(cluster, [](const cluster_host& it) { return it.is_node(); });
     const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
     request<sync_files>(trial, servers);

@@ -204,12 +204,15 @@ class recovery {
         std::size_t deviations_ended = control_.deviations_met();
         int fault_seconds = 0;
         node_id deadlocked;
+        time_point last_progress = start;  // of a generated workload
         for (;;) {
             trial_.take("wait 1s");
             exits_.advance([&](const trace& log, const traced_event& event) {
                 if (note_in<program_deadlock>(log, event) &&
                     std::ranges::count(running, event.node) != 0)
                     deadlocked = event.node;
+                if (is_workload(event.node) && note_in<history_line>(log, event))
+                    last_progress = std::max(last_progress, event.at);
                 const auto assertion = note_in<program_assertion>(log, event);
                 if (assertion && assertion->is_violated() && is_checked(*assertion))
                     is_decided_ = true;
@@ -237,11 +240,19 @@ class recovery {
             const bool is_due =
                 control_.now() >= later(std::max(start, control_.last_fault()), bound_);
             if (!is_due && control_.now() < limit) continue;
-            // The clients of a generated workload always exit, because each call has a timeout.
             std::vector<node_id> written = running;
-            if (cluster_.workload) std::erase(written, cluster_.workload->host.node);
+            std::erase_if(written, [this](node_id it) { return is_workload(it); });
             if (!written.empty()) return blame_clients(written, is_due);
+            // The clients of a generated workload may have a long backlog. But their calls are
+            // finite in number, each has a timeout, and no pause between two exceeds the bound.
+            if (control_.now() >
+                later(last_progress, cluster_.workload->timeout + bounds_per_wait_max * bound_))
+                throw bound_reached{"the clients of the workload did not end their operations"};
         }
+    }
+
+    [[nodiscard]] bool is_workload(node_id id) const {
+        return cluster_.workload && cluster_.workload->host.node == id;
     }
 
     [[nodiscard]] program_waits waits_of(node_id client) {

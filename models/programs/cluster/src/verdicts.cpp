@@ -132,8 +132,10 @@ property history_property(const std::shared_ptr<const cluster_file>& file, const
                 return failure;
             // incomplete_trial() has the better reason why little was printed.
             const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
-            return check_histories(file->layout(facts.settings)->checks, name, hosts, facts,
-                                   is_cut_short);
+            const auto& cluster = file->layout(facts.settings);
+            auto failure = check_histories(cluster->checks, name, hosts, facts, is_cut_short);
+            if (name != "history" || !cluster->workload) return failure;
+            return with_review(std::move(failure), *cluster->workload, facts.trace);
         }};
 }
 
@@ -192,7 +194,7 @@ std::optional<violation> incomplete_trial(const cluster_layout& cluster, const e
                          failure->explanation};
     }
     if (is_disturbed || facts.trace.notes<history_check>().empty()) return std::nullopt;
-    if (auto reason = cluster.workload ? without_updates(cluster, facts.trace) : std::nullopt)
+    if (auto reason = cluster.workload ? untested_store(cluster, facts.trace) : std::nullopt)
         return reason;
     client_history operations;
     for (printed_operation& each : operations_under(cluster.checks, facts.trace)) {

@@ -36,16 +36,15 @@ rc::Gen<std::uint64_t> weighted(
 /// Turns calls into steps, and gives them their arguments.
 class step_writer {
    public:
-    step_writer(const repertoire& offer, random_source& random) : offer_(offer), random_(random) {
-        if (offer.workload->first_read.empty()) return;
-        // The time for a client to start and to finish that read.
-        constexpr duration first_read_time = 1s;
-        add({&offer.workload->at(offer.workload->first_read)}, 0, first_read_time);
-    }
+    step_writer(const repertoire& offer, random_source& random) : offer_(offer), random_(random) {}
 
-    /// `server` is an index of repertoire::servers.
-    void add(call request, std::size_t server, duration gap) {
+    /// `server` is an index of repertoire::servers. `is_enabled`: the call gets the first argument
+    /// of the last update; see operation::enabled_by.
+    void add(call request, std::size_t server, duration gap, bool is_enabled = false) {
         draw_arguments_of(request);
+        if (is_enabled && !request.arguments.empty())
+            request.arguments.front() = last_update_.arguments.at(0);
+        if (is_update(request)) last_update_ = request;
         for (const std::size_t index : unique_arguments(request))
             request.arguments[index] = std::to_string(++last_unique_);
         if (server != 0) request.server = offer_.servers.at(server);
@@ -74,6 +73,7 @@ class step_writer {
     const repertoire& offer_;
     random_source& random_;
     std::vector<step> steps_;
+    call last_update_;
     std::uint64_t last_unique_ = 0;
     bool has_update_ = false;
 };
@@ -122,10 +122,12 @@ std::vector<step> usual_steps(const repertoire& offer) {
         // With a shift in each round, no function stays with one client or server.
         const std::size_t turn = index + index / mix.size();
         const operation* const next = mix[index % mix.size()];
+        // In the first round each function must succeed, which shows that it works.
+        const bool is_enabled = index < offer.functions.size() && !next->enabled_by.empty();
         steps.add({.operation = next,
                    .client = static_cast<std::uint32_t>(1 + turn % offer.clients),
                    .size = next->is_update ? std::min(index * size_step, offer.size_max) : 0},
-                  index % servers, gap);
+                  index % servers, gap, is_enabled);
     }
     return steps.take();
 }

@@ -71,11 +71,10 @@ std::pair<history_value, history_value> key_and_argument(const call& request) {
 /// Without a result, the event repeats the argument.
 std::string event_line(const call& request, std::int64_t process, std::string_view type,
                        const history_value* value) {
-    const operation& definition = *request.operation;
     const auto [key, argument_value] = key_and_argument(request);
     json_object event;
     event.signed_number("process", process).text("type", type);
-    event.text("f", definition.recorded_as.empty() ? definition.function : definition.recorded_as);
+    event.text("f", request.operation->function);
     if (!key.nothing()) event.raw("key", to_text(key));
     return event.raw("value", to_text(value != nullptr ? *value : argument_value)).done();
 }
@@ -96,9 +95,20 @@ history_value result_of(const call& request, const json_value& reply) {
         case reply_form::number:
             return single.nothing() ? zero : single;
         case reply_form::list:
+        case reply_form::rows:
             return as_list(value);
     }
     return value;
+}
+
+flag_wording wording_of(const json_value& reply) {
+    const history_value single = unwrapped(plain_value(reply));
+    if (single.nothing()) return flag_wording::nothing;
+    const std::int64_t* const number = single.number();
+    const bool is_exact = number != nullptr
+                              ? *number == 0 || *number == 1
+                              : single == history_value{true} || single == history_value{false};
+    return is_exact ? flag_wording::exact : flag_wording::other;
 }
 
 std::string invocation_line(const call& request, std::int64_t process) {

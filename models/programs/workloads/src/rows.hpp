@@ -1,8 +1,10 @@
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include <partita/workloads/call.hpp>
+#include <partita/workloads/review.hpp>
 #include <partita/workloads/table.hpp>
 
 /// The rows of table(), one in each file of `rows/`.
@@ -22,5 +24,7 @@ namespace partita::workloads {
 [[nodiscard]] argument unique_value();
 /// A workload::final_calls: one `read`.
 [[nodiscard]] std::vector<call> one_final_read(const workload&, const std::vector<call>& earlier);
+/// `results`: what all reads have returned, as a clause.
+[[nodiscard]] objection blind_reads(const std::string& results);
 
 }  // namespace partita::workloads

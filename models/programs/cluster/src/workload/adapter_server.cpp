@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <partita/processes/command_shell.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
 
@@ -11,19 +12,10 @@
 namespace partita::detail {
 namespace {
 
-/// ASCII's record separator, which no value has. The shell prints it before each exit code.
-constexpr char exit_mark = '\036';
-
 struct next_request {};
 PARTITA_MESSAGE(next_request)
 
 }  // namespace
-
-word_list command_shell() {
-    return {"/bin/sh", "-c",
-            R"(while IFS= read -r line; do (eval "exec $line") </dev/null; )"
-            R"(printf '\n\036%d\n' $?; done)"};
-}
 
 std::string line_for_shell(word_list command) {
     const bool sets_variable = command.front().find('=') != std::string::npos;
@@ -82,13 +74,14 @@ void adapter_server::on_line(context& self, output_stream stream, std::string_vi
 
 void adapter_server::on_shell_line(context& self, std::string_view line) {
     if (!current_) return;  // a command has left a child behind
-    if (line.front() != exit_mark) {
+    const std::optional<std::string> code = command_shell::exit_code_in(line);
+    if (!code) {
         output_.append(line).push_back('\n');
-    } else if (const std::string code(line.substr(1)); code == "0") {
+    } else if (*code == "0") {
         answer(self, op_reply{*current_, output_});
     } else {
         answer(self, op_error{*current_, true,
-                              "the command exited with code " + code +
+                              "the command exited with code " + *code +
                                   (last_error_.empty() ? "" : " after " + last_error_)});
     }
 }

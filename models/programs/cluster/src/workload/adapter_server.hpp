@@ -10,10 +10,8 @@
 
 namespace partita::detail {
 
-/// The program of a server with operation_place::shell. The faults of a program then reach the
-/// commands, which are its children.
-[[nodiscard]] word_list command_shell();
-/// The op_request::line that makes it run this command.
+/// The op_request::line that makes a server with operation_place::shell run this command. Its
+/// program is a command_shell.
 [[nodiscard]] std::string line_for_shell(word_list command);
 
 /// Passes the requests of all clients to the program of a server, one at a time, and its answers

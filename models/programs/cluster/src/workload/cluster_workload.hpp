@@ -53,6 +53,9 @@ struct start_operation {
     std::uint64_t size = 0;
 };
 PARTITA_MESSAGE(start_operation, function, arguments, client, server, size)
+/// setup_done follows when workload::first_read has succeeded, or else job_failure.
+struct start_first_read {};
+PARTITA_MESSAGE(start_first_read)
 /// program_exit follows when all final calls have succeeded, or after a final_call_failure.
 struct start_final_calls {
     duration time_max{0};  ///< for the attempts of one call
@@ -93,7 +96,7 @@ PARTITA_MESSAGE(operation_error, description, is_silent_adapter)
 /// The first answer of any adapter.
 struct adapter_answer {};
 PARTITA_MESSAGE(adapter_answer)
-/// An adapter has broken the protocol, which is bad input.
+/// A command, an adapter or a step has broken the rules, which is bad input.
 struct adapter_mistake {
     std::string description;
 };
@@ -103,6 +106,18 @@ struct unexpected_result {
     std::string description;
 };
 PARTITA_MESSAGE(unexpected_result, description)
+/// The first reply to a flag that counts as a success only because it is no refusal.
+struct assumed_success {
+    std::string description;
+};
+PARTITA_MESSAGE(assumed_success, description)
+/// A workloads::objection to the calls of the trial.
+struct workload_objection {
+    std::string kind;
+    std::string explanation;
+    bool is_violation = false;
+};
+PARTITA_MESSAGE(workload_objection, kind, explanation, is_violation)
 struct final_call_failure {
     std::string call;
     std::uint64_t attempts = 0;

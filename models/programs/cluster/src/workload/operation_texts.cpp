@@ -34,10 +34,10 @@ bool is_set(const json_value& value) {
            (flag != nullptr ? *flag : !std::holds_alternative<std::monostate>(value.is));
 }
 
-/// A number, or a row that ends in one, such as an account and its balance.
-bool is_numeric_item(const history_value& item) {
+/// A number, or a pair of a name and a number, such as an account and its balance.
+bool is_numeric_row(const history_value& item) {
     const history_values* const row = item.list();
-    return (row != nullptr && !row->empty() ? row->back() : item).number() != nullptr;
+    return (row != nullptr && row->size() == 2 ? row->back() : item).number() != nullptr;
 }
 
 /// Whether the result repeats the micro-operations, with a list or null for each read.
@@ -63,8 +63,8 @@ result<void> check_list_result(const workloads::call& request, const history_val
         return expected_form(to_text(values.front().value) +
                              " with the list that each `r` has read");
     }
-    if (std::ranges::all_of(items, is_numeric_item)) return {};
-    return expected_form("whole numbers");
+    if (std::ranges::all_of(items, &history_value::number)) return {};
+    return expected_form("whole numbers, one per line or as a JSON list");
 }
 
 }  // namespace
@@ -174,6 +174,10 @@ result<void> check_result(const workloads::workload& row, const workloads::call&
     const reply_form form = request.operation->reply;
     if (form == reply_form::none || form == reply_form::flag) return {};
     if (form == reply_form::list) return check_list_result(request, *value.list());
+    if (form == reply_form::rows) {
+        if (std::ranges::all_of(*value.list(), is_numeric_row)) return {};
+        return expected_form("whole numbers, or pairs of a name and a whole number");
+    }
     // All arguments are numbers. Without any, the values are the store's own.
     if (row.operations.front().arguments.empty()) {
         if (!value.nothing()) return {};

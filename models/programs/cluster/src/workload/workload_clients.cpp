@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <partita/text/duration.hpp>
+#include <partita/text/number.hpp>
 
 #include "adapter_server.hpp"
 #include "cluster_actor.hpp"
@@ -55,6 +56,8 @@ bool workload_clients::receive(context& self, const envelope& message) {
             complete(self, *caller, error_answer(error.reason, outcome));
     } else if (type == message_type_of<finish_commands>) {
         notes_exit_ = true;
+    } else if (type == message_type_of<start_first_read>) {
+        begin_first_read(self);
     } else if (type == message_type_of<start_final_calls>) {
         begin_final_calls(self, content_of<start_final_calls>(message).time_max);
     } else {
@@ -72,8 +75,33 @@ void workload_clients::add(context& self, const start_operation& step) {
                         .client = step.client,
                         .server = step.server,
                         .size = step.size});
+    if (!claim_values(earlier_.back())) {
+        self.note(adapter_mistake{"'op " + call_text(earlier_.back()) +
+                                  "': expected a value that no earlier operation has, so that the "
+                                  "check can tell them apart"});
+        is_stopped_ = true;
+    }
     client& caller = clients_[step.client];
     caller.waiting.push_back(earlier_.back());
+    begin_next(self, caller);
+}
+
+bool workload_clients::claim_values(const workloads::call& request) {
+    const auto number_at = [&](std::size_t index) {
+        return history_value{parse_number<std::int64_t>(request.arguments.at(index)).value()};
+    };
+    // A value that has a key follows it.
+    return std::ranges::all_of(workloads::unique_arguments(request), [&](std::size_t it) {
+        return values_.emplace(it == 0 ? history_value{} : number_at(it - 1), number_at(it)).second;
+    });
+}
+
+void workload_clients::begin_first_read(context& self) {
+    const workloads::workload& row = workload_.row();
+    final_ = {.time_max = setup_time_max, .since = self.now(), .is_first_read = true};
+    notes_exit_ = true;
+    client& caller = clients_[1];
+    caller.waiting.push_back({&row.at(row.first_read)});
     begin_next(self, caller);
 }
 
@@ -103,6 +131,9 @@ void workload_clients::begin_next(context& self, client& caller) {
                    .serial = serial,
                    .timer = self.send_after(workload_.timeout, operation_timeout{serial}),
                    .is_command = is_command};
+    for (auto& [number, each] : clients_) {
+        if (each.open && &each != &caller) each.open->is_alone = caller.open->is_alone = false;
+    }
     record_event(self, workloads::invocation_line(caller.open->request, process_of(caller)));
     hand_over(self, caller);
 }
@@ -196,28 +227,46 @@ void workload_clients::on_adapter_answer(context& self) {
 void workload_clients::on_reply(context& self, client& caller, std::string_view text) {
     const open_call& open = *caller.open;
     const workloads::call& request = open.request;
-    const auto describe = [&](const error& problem) {
-        return (open.is_command
-                    ? "the command of `" + call_text(request) + "` exited with 0 and printed "
-                    : "the adapter answered `" + call_text(request) + "` with ") +
-               (text.empty() ? "nothing" : quoted_output(text)) + ": " + problem.message;
-    };
+    const std::string reply_text =
+        (open.is_command ? "the command of `" + call_text(request) + "` exited with 0 and printed "
+                         : "the adapter answered `" + call_text(request) + "` with ") +
+        (text.empty() ? "nothing" : quoted_output(text));
+    const bool is_flag = request.operation->reply == workloads::reply_form::flag;
     const result<operation_answer> answer = open.is_command
                                                 ? operation_answer{.value = value_of_output(text)}
                                                 : parse_answer(request, text);
     if (answer && answer->outcome != response_kind::ok) return complete(self, caller, *answer);
     const result<void> status = answer.and_then([&](const operation_answer& it) {
+        if (is_flag) return check_flag(self, request, it.value, reply_text);
         return check_result(workload_.row(), request, workloads::result_of(request, it.value));
     });
     if (status) return complete(self, caller, *answer);
-    const std::string description = describe(status.error());
-    if (answer) {
+    const std::string description = reply_text + ": " + status.error().message;
+    if (answer && !is_flag) {
         self.note(unexpected_result{description});
     } else {
         self.note(adapter_mistake{description});
     }
     is_stopped_ = true;
     complete(self, caller, error_answer(description));
+}
+
+/// Many tools print nothing when they refuse, and exit with 0 all the same.
+result<void> workload_clients::check_flag(context& self, const workloads::call& request,
+                                          const json_value& reply, const std::string& description) {
+    if (workloads::result_of(request, reply) == history_value{false}) return {};
+    const workloads::flag_wording wording = workloads::wording_of(reply);
+    const bool is_silent = wording == workloads::flag_wording::nothing;
+    const std::string& function = request.operation->function;
+    if (succeeds_silently_.emplace(function, is_silent).first->second != is_silent) {
+        return fail(error_code::bad_input, "an earlier `" + function + "` had " +
+                                               (is_silent ? "a" : "no") +
+                                               " result, and both would count as a success; "
+                                               "expected `false` or 0 for a refusal");
+    }
+    if (wording != workloads::flag_wording::exact && !std::exchange(has_assumed_success_, true))
+        self.note(assumed_success{description});
+    return {};
 }
 
 void workload_clients::complete(context& self, client& caller, const operation_answer& answer,
@@ -233,6 +282,12 @@ void workload_clients::complete(context& self, client& caller, const operation_a
             operation_error{"`" + call_text(request) + "`: " + answer.reason, is_silent_adapter});
     }
     if (outcome == response_kind::unknown) ++caller.unknown_outcomes;
+    ended_.push_back({.request = request,
+                      .outcome = outcome,
+                      .value = value,
+                      .wording = workloads::wording_of(answer.value),
+                      .was_alone = caller.open->is_alone,
+                      .error = answer.reason});
     self.cancel(caller.open->timer);
     const workloads::call ended = std::exchange(caller.open, std::nullopt)->request;
     caller.late_timeouts = 0;
@@ -266,7 +321,13 @@ duration workload_clients::continue_final_calls(context& self, client& caller,
         (may_be_refusal && (round == refused_rounds_max || time_left <= duration{0})))
         return duration{0};
     if (time_left <= duration{0}) {
-        self.note(final_call_failure{call_text(request), phase.attempts, answer.reason});
+        if (phase.is_first_read) {
+            self.note(job_failure{"the first `" + call_text(request) + "` did not succeed in " +
+                                  counted(phase.attempts, "attempt") + "; in the last, " +
+                                  answer.reason});
+        } else {
+            self.note(final_call_failure{call_text(request), phase.attempts, answer.reason});
+        }
         caller.waiting.clear();
         return duration{0};
     }
@@ -291,7 +352,12 @@ void workload_clients::exit_if_idle(context& self) {
     const auto is_busy = [](const auto& it) { return it.second.open || it.second.is_pausing; };
     if (!notes_exit_ || std::ranges::any_of(clients_, is_busy)) return;
     notes_exit_ = false;
-    final_.reset();
+    const std::optional<final_phase> phase = std::exchange(final_, std::nullopt);
+    if (phase && phase->is_first_read) return self.note(setup_done{});
+    const bool has_written_clients = workload_.process_offset != 0;
+    if (const auto objection =
+            phase ? workloads::review(workload_.row(), ended_, has_written_clients) : std::nullopt)
+        self.note(workload_objection{objection->kind, objection->text, objection->is_violation});
     self.note(program_exit{false, workload_.host.name + " has ended all its operations"});
 }
 

@@ -4,9 +4,13 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
+
+#include <partita/workloads/review.hpp>
 
 #include "cluster_workload.hpp"
 #include "operation_texts.hpp"
@@ -48,6 +52,7 @@ class workload_clients {
         bool is_command = false;
         job_id job = 0;  ///< the command or the adapter; 0 if a server has the request
         std::string output{};
+        bool is_alone = true;  ///< no other call has been open since it began
     };
     struct client {
         std::deque<workloads::call> waiting;
@@ -57,16 +62,20 @@ class workload_clients {
         bool is_pausing = false;            ///< a timer will begin its next call
         int late_timeouts = 0;              ///< in a row, since the steps have ended
     };
-    /// The state of the final calls, which the first client makes.
+    /// The state of the final calls or of the first read, which the first client makes.
     struct final_phase {
         duration time_max{0};
         time_point since;  ///< the first attempt of this call
         std::uint64_t attempts = 0;
         std::size_t server = 0;
         std::size_t repeats_left = 0;
+        bool is_first_read = false;
     };
 
     void add(context&, const start_operation&);
+    /// Returns whether the call is the first with its unique values.
+    [[nodiscard]] bool claim_values(const workloads::call&);
+    void begin_first_read(context&);
     void begin_final_calls(context&, duration time_max);
     void begin_next(context&, client&);
     void hand_over(context&, client&);
@@ -74,6 +83,9 @@ class workload_clients {
     [[nodiscard]] client* caller_of(std::uint64_t serial);
     void on_timeout(context&, client&);
     void on_reply(context&, client&, std::string_view text);
+    /// The error says what was expected. `description` is that of the reply.
+    [[nodiscard]] result<void> check_flag(context&, const workloads::call&, const json_value& reply,
+                                          const std::string& description);
     void on_adapter_answer(context&);
     /// Requires: the client has an open call.
     void complete(context&, client&, const operation_answer&, bool is_silent_adapter = false);
@@ -89,9 +101,13 @@ class workload_clients {
     std::map<std::uint32_t, client> clients_;
     std::map<job_id, client*> owners_;      // of all jobs that have not ended; null: abandoned
     std::vector<workloads::call> earlier_;  // all calls of steps
+    std::vector<workloads::ended_call> ended_;
+    std::set<std::pair<history_value, history_value>> values_;  // unique ones, after their keys
+    std::map<std::string, bool> succeeds_silently_;  // by function, of those that return a flag
     std::optional<final_phase> final_;
     std::uint64_t serials_ = 0;
     bool has_adapter_answered_ = false;
+    bool has_assumed_success_ = false;
     bool is_stopped_ = false;  // by a reply that decides the trial
     bool notes_exit_ = false;  // when all clients are idle
 };

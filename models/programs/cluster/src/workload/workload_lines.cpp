@@ -6,13 +6,13 @@
 #include <set>
 #include <utility>
 
+#include <partita/processes/command_shell.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
-#include "adapter_server.hpp"
 #include "cluster_workload.hpp"
 #include "layout_builder.hpp"
 #include "operation_texts.hpp"
@@ -143,7 +143,7 @@ result<void> add_store(layout_builder& builder) {
     draft.workload.place = adapter ? operation_place::adapter : operation_place::shell;
     return builder
         .add_host(host_role::server, builder.unless_taken("store"),
-                  adapter ? adapter->words : command_shell())
+                  adapter ? adapter->words : command_shell::words())
         .map([&](const cluster_host* host) {
             builder.unnamed_store = draft.adapter_servers.emplace_back(host->address.name);
             if (adapter) builder.add_command(*adapter, host->address.name, adapter->words);
@@ -239,7 +239,8 @@ void complete_repertoire(workload_draft& draft) {
         for (const network_host& each : workload.servers) repertoire.servers.push_back(each.name);
     }
     const bool converges =
-        !repertoire.servers.empty() && workload.checker->consistency == "eventual";
+        !repertoire.servers.empty() &&
+        (workload.checker->consistency == "eventual" || workload.row().review_reads != nullptr);
     workload.settle_time = draft.settle_time.value_or(converges ? convergence_time : duration{0});
 }
 

@@ -61,6 +61,22 @@ command_definition op_command(const cluster_workload& workload) {
         .effect = command_effect::launch};
 }
 
+std::optional<violation> without_updates(const cluster_layout& cluster, const trace& log) {
+    client_history own;
+    for (printed_operation& each : operations_under(cluster.checks, log)) {
+        if (each.client == cluster.workload->host.node) own.push_back(std::move(each.operation));
+    }
+    const auto errors = log.notes<operation_error>();
+    const auto has_succeeded = [](const client_operation& it) { return is_ok_update(it); };
+    if (errors.empty() || std::ranges::any_of(own, has_succeeded)) return std::nullopt;
+    const auto text_of = [](const function_count& it) { return "(" + to_text(it) + ")"; };
+    return violation{
+        std::string(workload_property), "no update succeeded",
+        "no update succeeded although there was no fault, so the check proves nothing " +
+            joined_names(count_operations(own), text_of) + "; the first error was " +
+            errors.front().value.description + deaf_servers_text(cluster, log)};
+}
+
 }  // namespace
 
 void add_workload(application& app, const cluster_workload& workload) {
@@ -75,7 +91,8 @@ void add_workload(application& app, const cluster_workload& workload) {
     app.draw_workload = [repertoire = workload.repertoire](schedule& draft, random_source& random) {
         draft.steps = workloads::draw_steps(repertoire, random);
     };
-    app.minor_messages.insert(app.minor_messages.end(), {"start_operation", "start_final_calls"});
+    app.minor_messages.insert(app.minor_messages.end(),
+                              {"start_first_read", "start_operation", "start_final_calls"});
 }
 
 bool has_same_steps(const cluster_workload& one, const cluster_workload& other) {
@@ -111,20 +128,34 @@ std::optional<finding> unexpected_result_in(const trace& log) {
     return std::nullopt;
 }
 
-std::optional<violation> without_updates(const cluster_layout& cluster, const trace& log) {
-    client_history own;
-    for (printed_operation& each : operations_under(cluster.checks, log)) {
-        if (each.client == cluster.workload->host.node) own.push_back(std::move(each.operation));
+std::optional<finding> with_review(std::optional<finding> failure, const cluster_workload& workload,
+                                   const trace& log) {
+    if (failure) {
+        // A workload with its own review has a checker that ignores the flags.
+        const auto notes = log.notes<assumed_success>();
+        if (!notes.empty() && workload.row().review_reads == nullptr) {
+            failure->explanation += "; note that " + notes.front().value.description +
+                                    ", which counts as a success: a refusal must be `false`, 0 or "
+                                    "an error";
+        }
+        return failure;
     }
-    const auto errors = log.notes<operation_error>();
-    const auto has_succeeded = [](const client_operation& it) { return is_ok_update(it); };
-    if (errors.empty() || std::ranges::any_of(own, has_succeeded)) return std::nullopt;
-    const auto text_of = [](const function_count& it) { return "(" + to_text(it) + ")"; };
-    return violation{
-        std::string(workload_property), "no update succeeded",
-        "no update succeeded although there was no fault, so the check proves nothing " +
-            joined_names(count_operations(own), text_of) + "; the first error was " +
-            errors.front().value.description + deaf_servers_text(cluster, log)};
+    for (const traced_event& each : log.events()) {
+        const auto note = note_in<workload_objection>(log, each);
+        if (!note || !note->is_violation) continue;
+        return finding{.kind = note->kind,
+                       .explanation = note->explanation,
+                       .citation = {.event = each.id.value}};
+    }
+    return std::nullopt;
+}
+
+std::optional<violation> untested_store(const cluster_layout& cluster, const trace& log) {
+    if (auto reason = without_updates(cluster, log)) return reason;
+    const auto notes = log.notes<workload_objection>();
+    if (notes.empty() || notes.front().value.is_violation) return std::nullopt;
+    const workload_objection& objection = notes.front().value;
+    return violation{std::string(workload_property), objection.kind, objection.explanation};
 }
 
 std::string deaf_servers_text(const cluster_layout& cluster, const trace& log) {

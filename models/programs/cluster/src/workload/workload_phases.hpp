@@ -21,8 +21,12 @@ void add_workload(application&, const cluster_workload&);
 void refuse_bad_answers(const trace&, bool is_disturbed);
 /// The first result that the workload cannot have. After a fault, the store may have corrupted it.
 [[nodiscard]] std::optional<finding> unexpected_result_in(const trace&);
-/// For a trial without faults: the reason, if the workload has tried updates and none succeeded.
-[[nodiscard]] std::optional<violation> without_updates(const cluster_layout&, const trace&);
+/// Adds a hint to the failure that the checker has found. Without one, returns any that the review
+/// of the calls has found.
+[[nodiscard]] std::optional<finding> with_review(std::optional<finding>, const cluster_workload&,
+                                                 const trace&);
+/// For a trial without faults: the reason why its check proves nothing, if there is one.
+[[nodiscard]] std::optional<violation> untested_store(const cluster_layout&, const trace&);
 /// `; db listens on no port that other machines can reach`, or an empty text.
 [[nodiscard]] std::string deaf_servers_text(const cluster_layout&, const trace&);
 

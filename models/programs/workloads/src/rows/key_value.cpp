@@ -29,11 +29,11 @@ workload key_value_row() {
                             .is_update = false,
                             .reply = reply_form::value,
                             .weight = 2},
-                           // For the checker, a key that has no value holds null.
                            {.function = "delete",
                             .arguments = {key},
                             .is_required = false,
-                            .recorded_as = "put"}},
+                            .enabled_by = "put",
+                            .is_removal = true}},
             .model = "kv",
             .consistency = "linearizable",
             .final_calls = get_each_key};

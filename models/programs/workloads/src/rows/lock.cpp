@@ -14,13 +14,15 @@ std::vector<call> one_final_acquire(const workload& row, const std::vector<call>
 }  // namespace
 
 workload lock_row() {
-    return {.name = "lock",
-            .summary = "acquires and releases a lock",
-            .operations = {{.function = "acquire", .reply = reply_form::flag},
-                           {.function = "release", .reply = reply_form::flag}},
-            .model = "mutex",
-            .consistency = "linearizable",
-            .final_calls = one_final_acquire};
+    // Only a second `acquire` in a row shows that the store refuses one.
+    return {
+        .name = "lock",
+        .summary = "acquires and releases a lock",
+        .operations = {{.function = "acquire", .reply = reply_form::flag, .weight = 2},
+                       {.function = "release", .reply = reply_form::flag, .enabled_by = "acquire"}},
+        .model = "mutex",
+        .consistency = "linearizable",
+        .final_calls = one_final_acquire};
 }
 
 }  // namespace partita::workloads

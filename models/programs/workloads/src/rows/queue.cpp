@@ -15,7 +15,7 @@ workload queue_row() {
     return {.name = "queue",
             .summary = "enqueues numbers, and dequeues them in order",
             .operations = {{.function = "enqueue", .arguments = {unique_value()}, .weight = 2},
-                           {.function = "dequeue", .reply = reply_form::value}},
+                           {.function = "dequeue", .reply = reply_form::value, .is_removal = true}},
             .model = "queue",
             .consistency = "linearizable",
             .final_calls = one_final_dequeue,

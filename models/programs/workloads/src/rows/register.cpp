@@ -14,7 +14,8 @@ workload register_row() {
                            {.function = "cas",
                             .arguments = {named("from"), named("to")},
                             .is_required = false,
-                            .reply = reply_form::flag}},
+                            .reply = reply_form::flag,
+                            .enabled_by = "write"}},
             .model = "cas-register",
             .consistency = "linearizable",
             .final_calls = one_final_read};

@@ -50,6 +50,14 @@ struct named_value {
 /// reverse. A reply that fits no such rule is left for the checker to refuse.
 [[nodiscard]] history_value result_of(const call&, const json_value& reply);
 
+/// How a reply of the form `flag` reports a success or a refusal.
+enum class flag_wording : std::uint8_t {
+    exact,    ///< `true`, `false`, 1 or 0
+    nothing,  ///< counts as a success
+    other,    ///< counts as a success
+};
+[[nodiscard]] flag_wording wording_of(const json_value& reply);
+
 /// The lines of a printed history, without a newline. `value` is used only if the outcome is ok.
 [[nodiscard]] std::string invocation_line(const call&, std::int64_t process);
 [[nodiscard]] std::string response_line(const call&, std::int64_t process, response_kind outcome,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,8 @@
 namespace partita::workloads {
 
 struct call;
+struct ended_call;
+struct objection;
 
 enum class argument_kind : std::uint8_t {
     number,
@@ -37,6 +40,7 @@ enum class reply_form : std::uint8_t {
     value,   ///< one value, or nothing if the key or the queue has none
     number,  ///< nothing is 0
     list,    ///< nothing is the empty list
+    rows,    ///< a list whose items may be pairs of a name and a value
 };
 
 struct operation {
@@ -46,8 +50,11 @@ struct operation {
     bool is_update = true;
     bool is_required = true;  ///< a cluster file must say how to carry it out
     reply_form reply = reply_form::none;
-    std::uint32_t weight = 1;   ///< its usual share of the operations
-    std::string recorded_as{};  ///< the function in the history, if it is another one
+    std::uint32_t weight = 1;  ///< its usual share of the operations
+    /// If not empty, a working store may refuse the operation, but not directly after an update of
+    /// this function with the same first argument.
+    std::string enabled_by{};
+    bool is_removal = false;  ///< of the key that it names, or else of any value
 
     /// `cas FROM TO`
     [[nodiscard]] std::string usage() const;
@@ -59,13 +66,16 @@ struct workload {
     std::vector<operation> operations;  ///< the first is a required update
     std::string model;                  ///< of its history_checker
     std::string consistency;            ///< the default
-    /// The function of a read without arguments that must precede all updates. May be empty.
+    /// The function of a read without arguments that ends the set-up. May be empty.
     std::string first_read{};
     /// Returns what to call after the faults, given all earlier calls. These are required
     /// operations, and not empty.
     std::vector<call> (*final_calls)(const workload&, const std::vector<call>& earlier) = nullptr;
     /// The last final call is repeated until its result is null.
     bool repeats_until_empty = false;
+    /// Replaces the general test of reads in review(), and may find what the checker does not look
+    /// for. May be null. Requires: the first and the last call are reads that have succeeded.
+    std::optional<objection> (*review_reads)(const std::vector<ended_call>&) = nullptr;
 
     /// Returns null if there is none.
     [[nodiscard]] const operation* find(std::string_view function) const;
