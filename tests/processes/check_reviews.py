@@ -13,7 +13,7 @@ PUT = "op put: sh -c 'echo ${value} > key${key}'"
 GET = "op get: sh -c 'test ! -e key${key} || cat key${key}'"
 WRITE = "op write: sh -c 'echo ${value} > x'"
 # Each account is a file. A transfer is two steps, and prints the word after the script.
-TRANSFER = """echo $(($(cat a$1) - $3)) > next; mv next a$1; sleep ${5:-0}
+TRANSFER = """echo $(($(cat a$1) - $3)) > next; mv next a$1; sleep 0.1
 echo $(($(cat a$2) + $3)) > next; mv next a$2; echo $4"""
 
 
@@ -30,11 +30,11 @@ class Bank(ReviewCase):
         write("transfer.sh", TRANSFER)
         return self.cluster(
             "workload: bank", "setup: sh -c 'for n in 0 1 2 3; do echo 1$n > a$n; done'",
-            "op transfer: sh transfer.sh ${from} ${to} ${amount} " + f"'{answer}' ${{size}}",
+            "op transfer: sh transfer.sh ${from} ${to} ${amount} " + answer,
             "op read: " + read)
 
     def test_the_total_is_that_of_the_set_up(self) -> None:
-        text = self.steps(self.bank(""), "op transfer 0 1 5 size=2", "wait 1s", "fault kill store",
+        text = self.steps(self.bank(""), "op transfer 0 1 5", "wait 50ms", "fault kill store",
                           code=1)
         self.assertIn("kind: wrong total", text)
 
@@ -48,7 +48,7 @@ class Bank(ReviewCase):
         for read in "echo []", "echo [25,25,25,25]":
             file = self.cluster("workload: bank", "op transfer: true ${from} ${to} ${amount}",
                                 "op read: " + read)
-            self.assertIn("kind: no read showed an update", self.text("run", file, code=4))
+            self.assertIn("but each `read` returned", self.text("run", file, code=4))
 
     def test_a_confirmed_transfer_must_survive(self) -> None:
         write("memory.py", "import json, sys", "money = [25] * 4",
@@ -68,6 +68,14 @@ class Bank(ReviewCase):
         file = self.bank("")
         write("transfer.sh", "test $3 = 99 && exit", TRANSFER)
         self.steps(file, "op transfer 0 1 99", "op transfer 1 2 1")
+
+    def test_a_search_may_draw_only_transfers_that_are_refused(self) -> None:
+        file = self.bank("1")
+        write("transfer.sh", "test $1 != 0 && echo 0 && exit", TRANSFER)
+        report = self.report("explore", file, "--seed=1", "--trials=40", "--kinds=pause")
+        self.assertEqual(report["inconclusive"], 0)
+        write("transfer.sh", "echo 0")
+        self.assertIn("no update succeeded", self.text("explore", file, code=4))
 
 
 class Untested(ReviewCase):
@@ -92,12 +100,11 @@ class Untested(ReviewCase):
 
     def test_reads_that_find_nothing_prove_nothing(self) -> None:
         file = self.cluster("workload: kv monotonic-reads", PUT, "op get: true ${key}")
-        self.assertIn("kind: no read showed an update", self.text("run", file, code=4))
+        self.assertIn("each read found nothing", self.text("run", file, code=4))
         write("empty.py", "import sys", "print(sys.argv[1])")
         file = self.cluster("workload: list-append read-committed",
                             "op txn: python3 -S empty.py ${value}")
-        self.assertIn("kind: no read showed an update",
-                      self.steps(file, "op txn append 1 1", code=4))
+        self.assertIn("each read found nothing", self.steps(file, "op txn append 1 1", code=4))
 
     def test_a_report_counts_operations_and_no_commands(self) -> None:
         file = self.cluster("workload: set", "node db: sleep 1000", ADD, "op read: cat numbers")

@@ -218,6 +218,10 @@ class random_search {
             return;
         }
         update_maxima(report.tally);
+        // The first trial has shown that the operations work. A correct store may refuse a few.
+        if (outcome_.trials > 1 && is_inconclusive_by(workload_property, report) &&
+            report.violation->kind == untested_store_kind)
+            return;
         if (is_inconclusive && ++outcome_.inconclusive == 1)
             outcome_.first_inconclusive.emplace(input, report);
         // If the set-up or the clients of the undisturbed trial fail, so will all others.

@@ -32,10 +32,7 @@ std::optional<objection> broken_function(const std::vector<ended_call>& calls) {
     for (const ended_call& each : calls) {
         const std::string& function = each.request.operation->function;
         if (!working.contains(function) && must_succeed(each, last_update)) {
-            return objection{.kind = "a function never succeeded",
-                             .text = "no `" + function +
-                                     "` succeeded although there was no fault, so the check proves "
-                                     "nothing about it; for one that had to, " +
+            return objection{.text = "no `" + function + "` succeeded; for one that had to, " +
                                      (each.error.empty() ? "the store refused" : each.error)};
         }
         if (is_update(each.request)) last_update = &each;
@@ -93,9 +90,7 @@ bool ended_call::has_succeeded() const {
 }
 
 objection blind_reads(const std::string& results) {
-    return {.kind = "no read showed an update",
-            .text = "updates succeeded, but " + results +
-                    " although there was no fault, so the check proves nothing"};
+    return {.text = "updates succeeded, but " + results};
 }
 
 std::optional<objection> review(const workload& row, const std::vector<ended_call>& calls,

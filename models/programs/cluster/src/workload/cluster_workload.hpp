@@ -113,11 +113,10 @@ struct assumed_success {
 PARTITA_MESSAGE(assumed_success, description)
 /// A workloads::objection to the calls of the trial.
 struct workload_objection {
-    std::string kind;
     std::string explanation;
-    bool is_violation = false;
+    std::string violation_kind;
 };
-PARTITA_MESSAGE(workload_objection, kind, explanation, is_violation)
+PARTITA_MESSAGE(workload_objection, explanation, violation_kind)
 struct final_call_failure {
     std::string call;
     std::uint64_t attempts = 0;

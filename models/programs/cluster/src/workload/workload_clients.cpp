@@ -357,7 +357,7 @@ void workload_clients::exit_if_idle(context& self) {
     const bool has_written_clients = workload_.process_offset != 0;
     if (const auto objection =
             phase ? workloads::review(workload_.row(), ended_, has_written_clients) : std::nullopt)
-        self.note(workload_objection{objection->kind, objection->text, objection->is_violation});
+        self.note(workload_objection{objection->text, objection->violation_kind});
     self.note(program_exit{false, workload_.host.name + " has ended all its operations"});
 }
 

@@ -10,6 +10,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/printed_history.hpp>
 #include <partita/workloads/call.hpp>
 
 #include "cluster_actor.hpp"
@@ -61,20 +62,22 @@ command_definition op_command(const cluster_workload& workload) {
         .effect = command_effect::launch};
 }
 
-std::optional<violation> without_updates(const cluster_layout& cluster, const trace& log) {
+std::optional<std::string> without_updates(const cluster_layout& cluster, const trace& log) {
     client_history own;
     for (printed_operation& each : operations_under(cluster.checks, log)) {
         if (each.client == cluster.workload->host.node) own.push_back(std::move(each.operation));
     }
     const auto errors = log.notes<operation_error>();
     const auto has_succeeded = [](const client_operation& it) { return is_ok_update(it); };
-    if (errors.empty() || std::ranges::any_of(own, has_succeeded)) return std::nullopt;
+    if (own.empty() || std::ranges::any_of(own, has_succeeded)) return std::nullopt;
+    // The updates of written clients may be all that a schedule needs.
+    if (errors.empty() && cluster.workload->process_offset != 0) return std::nullopt;
     const auto text_of = [](const function_count& it) { return "(" + to_text(it) + ")"; };
-    return violation{
-        std::string(workload_property), "no update succeeded",
-        "no update succeeded although there was no fault, so the check proves nothing " +
-            joined_names(count_operations(own), text_of) + "; the first error was " +
-            errors.front().value.description + deaf_servers_text(cluster, log)};
+    return "no update succeeded although there was no fault, so the check proves nothing " +
+           joined_names(count_operations(own), text_of) +
+           (errors.empty() ? "; a refusal counts as ok"
+                           : "; the first error was " + errors.front().value.description) +
+           deaf_servers_text(cluster, log);
 }
 
 }  // namespace
@@ -142,8 +145,8 @@ std::optional<finding> with_review(std::optional<finding> failure, const cluster
     }
     for (const traced_event& each : log.events()) {
         const auto note = note_in<workload_objection>(log, each);
-        if (!note || !note->is_violation) continue;
-        return finding{.kind = note->kind,
+        if (!note || note->violation_kind.empty()) continue;
+        return finding{.kind = note->violation_kind,
                        .explanation = note->explanation,
                        .citation = {.event = each.id.value}};
     }
@@ -151,11 +154,14 @@ std::optional<finding> with_review(std::optional<finding> failure, const cluster
 }
 
 std::optional<violation> untested_store(const cluster_layout& cluster, const trace& log) {
-    if (auto reason = without_updates(cluster, log)) return reason;
-    const auto notes = log.notes<workload_objection>();
-    if (notes.empty() || notes.front().value.is_violation) return std::nullopt;
-    const workload_objection& objection = notes.front().value;
-    return violation{std::string(workload_property), objection.kind, objection.explanation};
+    std::optional<std::string> reason = without_updates(cluster, log);
+    for (const auto& each : log.notes<workload_objection>()) {
+        if (!reason && each.value.violation_kind.empty())
+            reason =
+                "the check proves nothing, although there was no fault: " + each.value.explanation;
+    }
+    if (!reason) return std::nullopt;
+    return violation{std::string(workload_property), std::string(untested_store_kind), *reason};
 }
 
 std::string deaf_servers_text(const cluster_layout& cluster, const trace& log) {

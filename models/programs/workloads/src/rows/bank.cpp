@@ -103,12 +103,11 @@ std::optional<objection> review_balances(const std::vector<ended_call>& calls) {
         std::vector<std::string> ranges(account_count);
         for (std::size_t account = 0; account < account_count; ++account)
             ranges[account] = range_text(account);
-        return objection{.kind = "wrong balances",
-                         .text = "the final `read` returned " + to_text(calls.back().value) +
+        return objection{.text = "the final `read` returned " + to_text(calls.back().value) +
                                  ", but the first returned " + first_text +
                                  ", and the transfers have changed the accounts by [" +
                                  joined(ranges, ",") + "]",
-                         .is_violation = true};
+                         .violation_kind = "wrong balances"};
     }
     const auto shows_change = [&](const ended_call& it) {
         return !is_update(it.request) && it.has_succeeded() && it.value != calls.front().value;

@@ -36,9 +36,10 @@ struct session {
 
 /// Nothing if the job is another program.
 [[nodiscard]] inline std::optional<session> session_of(const logged_job& job) {
-    const auto own = std::ranges::search(job.words, words());
-    if (own.empty()) return std::nullopt;
-    session result{.variables = {job.words.begin(), own.begin()}};
+    const std::vector<std::string> shell = words();
+    const auto own = std::search(job.words.begin(), job.words.end(), shell.begin(), shell.end());
+    if (own == job.words.end()) return std::nullopt;
+    session result{.variables = {job.words.begin(), own}};
     std::istringstream input(job.input);
     for (std::string line; std::getline(input, line);) result.commands.push_back(line);
     std::istringstream output(job.printed);

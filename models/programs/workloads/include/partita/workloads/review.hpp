@@ -24,10 +24,9 @@ struct ended_call {
 };
 
 struct objection {
-    std::string kind;
     std::string text;
-    /// Otherwise the check proves nothing, unless a fault is the cause.
-    bool is_violation = false;
+    /// Empty if it is no violation: then the check proves nothing, unless a fault is the cause.
+    std::string violation_kind{};
 };
 
 /// `calls` are in the order of their ends, and include the first read and the final calls.
