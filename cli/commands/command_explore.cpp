@@ -235,8 +235,8 @@ struct explore_report {
     std::optional<std::string> not_controlled = uncontrolled_in(target.app);
     std::optional<std::vector<sensitive_report>> sensitive_to_time =
         only_if(is_judged_by_delay(target.app), sensitive_reports(result, invocation, target));
-    std::optional<std::uint64_t> delay_max_us = only_if(
-        sensitive_to_time.has_value(), microseconds_in(args.delay_max.value_or(delay_max_usual)));
+    std::optional<std::uint64_t> delay_max_us =
+        only_if(sensitive_to_time.has_value(), microseconds_in(result.delay_max));
 };
 PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
                         first_inconclusive, interrupted, failing, verdict, finding, power_loss,
@@ -327,7 +327,7 @@ std::string format_bugs(const explore_report& report) {
 /// These failures are no findings, so the corpus does not have them.
 std::string format_sensitive(const explore_report& report) {
     if (!report.sensitive_to_time) return "";
-    const std::string threshold = delay_text(report.args.delay_max.value_or(delay_max_usual));
+    const std::string threshold = delay_text(report.result.delay_max);
     std::string text;
     for (const sensitive_report& each : *report.sensitive_to_time) {
         text +=

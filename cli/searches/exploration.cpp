@@ -39,7 +39,8 @@ class isolated_search {
           isolation_(isolation),
           trials_(request.app, {}, isolation),
           counted_(trials_, request.assertions),
-          screen_(request.app, request.delay_max, request.options.base) {}
+          screen_(request.app, request.delay_max, request.options.base,
+                  traced_in_worker(request.app, isolation)) {}
 
     exploration run() {
         explore_options options = request_.options;
@@ -73,6 +74,7 @@ class isolated_search {
         }
         outcome.interrupted = outcome.interrupted || has_unmeasured_failure_;
         result_.sensitive_to_time = screen_.listed();
+        result_.delay_max = screen_.delay_max();
         result_.seconds = bar.seconds() - result_.shrink_seconds;
         if (!result_.outcome.interrupted && !result_.outcome.found &&
             result_.outcome.inconclusive < result_.outcome.trials)

@@ -41,6 +41,7 @@ struct exploration {
     bool is_out_of_time = false;
     std::optional<duration> delay_min{};  ///< of `smallest`
     std::vector<sensitive_failure> sensitive_to_time{};
+    duration delay_max{};  ///< the threshold at the end of the search
 };
 
 struct exploration_request {
@@ -63,7 +64,7 @@ struct exploration_request {
     std::function<void(const shrink_outcome*)> on_shrunk{};
     /// If set, counts the assertions of each trial as it ends, also while shrinking.
     assertion_counts* assertions = nullptr;
-    /// A failure of a single program that needs more is only listed. Nothing: delay_max_usual.
+    /// A failure of a single program that needs more is only listed. Nothing: the default.
     std::optional<duration> delay_max{};
 };
 

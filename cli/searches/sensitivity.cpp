@@ -15,7 +15,7 @@ void declare_delay_max(declaration& command, std::optional<duration>& delay_max)
     command.duration({"--delay-max", "DURATION",
                       "For a single program: a failure that needs a longer delay is only listed, "
                       "as sensitive to time (default: " +
-                          to_text(delay_max_usual) + ")"},
+                          to_text(delay_max_usual) + ", plus two time slices of an interpreter)"},
                      {duration{0}, std::chrono::hours(24)}, delay_max);
 }
 
@@ -43,8 +43,11 @@ std::string format_least_delay(duration delay) {
 }
 
 delay_screen::delay_screen(const application& app, std::optional<duration> delay_max,
-                           const std::optional<schedule>& base)
-    : applies_(is_judged_by_delay(app)),
+                           const std::optional<schedule>& base, traced_trial traced)
+    : app_(app),
+      traced_(std::move(traced)),
+      applies_(is_judged_by_delay(app)),
+      may_grow_(!delay_max),
       delay_max_(delay_max.value_or(delay_max_usual)),
       base_delay_(applies_ && base ? delay_of(*base) : duration{0}) {}
 
@@ -107,16 +110,26 @@ shrink_outcome with_least_delay_of_any(const schedule& failing, const trial_repo
 
 }  // namespace
 
+bool delay_screen::is_finding(const shrink_outcome& least) const {
+    return allows(delay_of(least.smallest)) || fails_at_any_delay(least.report.violation.value());
+}
+
+void delay_screen::allow_for_slices(const schedule& least) {
+    if (!may_grow_) return;
+    const duration slice = time_slice_in(app_, least, traced_);
+    delay_max_ += slices_per_race * slice;
+    may_grow_ = slice == duration{0};
+}
+
 std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
                                                    const trial_report& report, runner& trials) {
     shrink_outcome least = with_least_delay_of_any(failing, report, delay_max_, trials);
     if (!least.minimal && !allows(delay_of(least.smallest))) throw interrupted{};
     // The search examines a failure that does not repeat.
     if (!least.report.violation) return shrink_outcome{failing, report, least.trials, false};
+    if (!is_finding(least)) allow_for_slices(least.smallest);
+    if (is_finding(least) || is_chance_failure(least, trials)) return least;
     const duration delay = delay_of(least.smallest);
-    if (allows(delay) || fails_at_any_delay(*least.report.violation) ||
-        is_chance_failure(least, trials))
-        return least;
     sensitive_failure* const entry = entry_for(least.report);
     if (entry == nullptr) {
         listed_.push_back({std::move(least)});

@@ -8,6 +8,7 @@
 #include <cli/options/declaration.hpp>
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/shrinking.hpp>
 
 /// Tells the races of a single program from failures that only a long delay causes; see
 /// partita/trials/delays.hpp.
@@ -34,9 +35,10 @@ struct sensitive_failure {
 /// Collects the failures of one search that are sensitive to time.
 class delay_screen {
    public:
-    /// `base` has the stalls that every trial has, which are not the search's.
+    /// `base` has the stalls that every trial has, which are not the search's. The application
+    /// must outlive the screen.
     delay_screen(const application&, std::optional<duration> delay_max,
-                 const std::optional<schedule>& base);
+                 const std::optional<schedule>& base, traced_trial);
 
     /// Whether the failure's delay must be measured before it counts as a finding.
     [[nodiscard]] bool is_doubtful(const schedule& failing, const trial_report&) const;
@@ -48,13 +50,20 @@ class delay_screen {
                                                        runner&);
 
     [[nodiscard]] bool allows(duration delay) const { return delay <= delay_max_; }
+    /// The default grows once, when a measure finds that the program has time slices.
+    [[nodiscard]] duration delay_max() const { return delay_max_; }
     /// The least delay first.
     [[nodiscard]] std::vector<sensitive_failure> listed() const;
 
    private:
     [[nodiscard]] sensitive_failure* entry_for(const trial_report&);
+    [[nodiscard]] bool is_finding(const shrink_outcome& least) const;
+    void allow_for_slices(const schedule& least);
 
+    const application& app_;
+    traced_trial traced_;
     bool applies_;
+    bool may_grow_;  // delay_max_
     duration delay_max_;
     duration base_delay_;
     std::vector<sensitive_failure> listed_;

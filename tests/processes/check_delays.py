@@ -34,6 +34,13 @@ int is_overbooked(void) {
     return seats != 0;
 }
 """
+SLICES = """#include <linux/futex.h>
+#include <sys/syscall.h>
+void* wait_in_slices(void* unused) {
+    int word = 0;
+    for (;;) syscall(SYS_futex, &word, FUTEX_WAIT, 0, &(struct timespec){0, 4000000});
+}
+"""
 HANDLERS = """#include <setjmp.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -130,9 +137,20 @@ class Delays(DelayCase):
 
     def test_a_timeout_does_not_hide_another_failure_with_less_delay(self):
         self.build("is_late(0); is_ready = 0; pthread_t thread;"
-                   "pthread_create(&thread, 0, prepare, 0); usleep(10000);"
+                   "pthread_create(&thread, 0, prepare, 0); usleep(3000);"
                    "const int raced = !is_ready; usleep(30000); return is_ready ? raced : 3;")
-        self.assertLess(self.search("--kinds=stall:1s", code=1)["delay_min_us"], 15000)
+        self.assertLess(self.search("--kinds=stall:1s", code=1)["delay_min_us"], 5000)
+
+    def test_a_timeout_of_ten_milliseconds_is_only_listed(self):
+        self.build("return is_late(10000);")
+        report = self.search(code=0)
+        self.assertEqual((len(report["sensitive_to_time"]), report["delay_max_us"]), (1, 5000))
+
+    def test_the_default_allows_for_two_time_slices(self):
+        self.build("pthread_t thread; pthread_create(&thread, 0, wait_in_slices, 0);"
+                   "return is_late(10000);", SLICES)
+        self.assertEqual(self.search(code=1)["delay_max_us"], 13000)
+        self.assertEqual(self.search("--delay-max=5ms", code=0)["delay_max_us"], 5000)
 
     def test_the_threshold_itself_is_tried(self):
         self.build("return is_late(100500);")

@@ -7,14 +7,19 @@
 
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/shrinking.hpp>
 
 /// The *delay* of a trial is the sum of its stalls. Any test with a timeout fails under a long
 /// enough delay, so the least delay that a failure needs tells a race from a missed deadline.
 namespace partita {
 
-/// The default of `--delay-max`. A race must outlast the time slices of its runtime: two of 5 ms in
-/// CPython, or one of 10 ms in Go. Many tests have a timeout of 20 ms.
-inline constexpr duration delay_max_usual = std::chrono::milliseconds(15);
+/// The default of `--delay-max`, for a program without time slices. Many tests have a timeout of
+/// 10 ms, and almost all races need much less.
+inline constexpr duration delay_max_usual = std::chrono::milliseconds(5);
+
+/// A race of two threads that take turns needs one slice to go from one to the other, and one to
+/// come back. The default of `--delay-max` grows by this many.
+inline constexpr int slices_per_race = 2;
 
 /// Delays are measured in this unit. Computing takes no time, so it suffices for most races.
 inline constexpr duration delay_unit = std::chrono::microseconds(1);
@@ -53,6 +58,10 @@ inline constexpr duration drawn_delay_max = std::chrono::seconds(20);
 /// program with many timers, every stall changes all that follows, so none can be removed. If the
 /// trial also holds with stalls that are many times as long, it misses no timeout.
 [[nodiscard]] bool is_chance_failure(const shrink_outcome&, runner&);
+
+/// The interval at which other threads wake in vain while one of the stalls lasts, as the threads
+/// of CPython do before they demand its lock. 0 if there is none. Runs a few trials.
+[[nodiscard]] duration time_slice_in(const application&, const schedule&, const traced_trial&);
 
 /// Two operations whose order a stall changes, each as a stall just before it.
 struct changed_order {
