@@ -9,7 +9,8 @@ setup)
         mkdir "$info"
         echo "version = $version" >example.py
         printf '%s\n' 'Metadata-Version: 2.1' 'Name: example' "Version: $version" >"$info/METADATA"
-        printf '%s\n' 'Wheel-Version: 1.0' 'Root-Is-Purelib: true' 'Tag: py3-none-any' >"$info/WHEEL"
+        printf '%s\n' 'Wheel-Version: 1.0' 'Root-Is-Purelib: true' 'Tag: py3-none-any' \
+            >"$info/WHEEL"
         printf '%s,,\n' example.py "$info/METADATA" "$info/WHEEL" "$info/RECORD" >"$info/RECORD"
         /usr/bin/python3 -m zipfile -c "example-$version-py3-none-any.whl" example.py "$info"
         rm -r example.py "$info"

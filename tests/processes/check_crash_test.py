@@ -1,13 +1,15 @@
 """check_crash_test.py PARTITA [TEST...]: `partita crash-test` as its users see it."""
 import json
+import os
 import pathlib
+import shutil
 import re
 import signal
 import subprocess
 import unittest
 from typing import Any
 
-from case import PARTITA, Case
+from case import EXAMPLES, PARTITA, Case
 
 OLD_OR_NEW = "grep -qx -e old -e new a"
 # If the command has printed anything, the file must be new.
@@ -258,6 +260,15 @@ class Stores(CrashCase):
         report = self.report(command.split(), "git fsck", "--stop-at-first", setup="git init -q",
                              code=1)
         self.assertEqual([it["verdict"] for it in report["failures"]], ["violated"])
+
+    def test_the_examples_of_stores_run(self) -> None:
+        shutil.copytree(EXAMPLES.parent / "stores", "stores")
+        for file, code, text in ("git-gc.sh", 1, "'other'"), ("lmdb_store.py", 0, "holds in all"):
+            result = subprocess.run(["./try", file, "--jobs=1", "--stop-at-first", "--budget=9m"],
+                                    cwd="stores", env={**os.environ, "PARTITA": PARTITA},
+                                    capture_output=True, text=True)
+            self.assertEqual(result.returncode, code, result.stdout + result.stderr)
+            self.assertIn(text, result.stdout)
 
 
 if __name__ == "__main__":
