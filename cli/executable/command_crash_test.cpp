@@ -269,6 +269,7 @@ std::string format_failure(const crash_report& report, std::size_t index) {
 std::string format_states(const crash_report& report) {
     const auto line = [](const std::optional<counts_report>& counts, const std::string& subject) {
         if (!counts) return std::string();
+        if (counts->complete && counts->listed == 0) return subject + ": no new state";
         return subject + ": " + states_text(*counts) + "; " + grouped(counts->failing) + " failing";
     };
     std::vector<std::string> bounds;

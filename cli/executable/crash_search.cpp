@@ -158,7 +158,7 @@ class crash_search {
             counts.unlisted_max = 0;
             std::vector<crash_case> cases;
             for (const auto& each : runs) list_cases(each, cases, counts);
-            std::ranges::move(try_cases(std::move(cases), counts), std::back_inserter(passed));
+            std::ranges::move(try_cases(cases, counts), std::back_inserter(passed));
             if (compares_output == result_.reads_input) break;
         }
         total.add(counts);
@@ -198,8 +198,7 @@ class crash_search {
         std::vector<crash_case> cases;
         for (deviation& each : disk_error_lines(command->replay))
             cases.push_back({command, {}, std::move(each)});
-        try_after(try_cases(std::move(cases), result_.disk_errors), crash_window::end,
-                  result_.disk_errors);
+        try_after(try_cases(cases, result_.disk_errors), crash_window::end, result_.disk_errors);
     }
 
     /// Records the trial of each case, and tries the states of its window.
@@ -225,7 +224,7 @@ class crash_search {
     // ---- trying ----
 
     /// Returns those that hold.
-    std::vector<crash_case> try_cases(std::vector<crash_case> cases, state_counts& counts) {
+    std::vector<crash_case> try_cases(const std::vector<crash_case>& cases, state_counts& counts) {
         counts.listed += cases.size();
         for (const crash_case& each : cases) counts.kills += each.has_power_loss() ? 0U : 1U;
         const real_clock::time_point start = real_clock::now();
