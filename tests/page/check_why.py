@@ -127,7 +127,7 @@ def check_applications(pages: Pages) -> None:
     for bug in json.loads(pages.call("zoo", "--list", "--json")):
         examples.setdefault(bug["application"].split()[0], bug["schedule"])
     for line in pages.call("list").split("\n\n")[0].splitlines():
-        needs_program = line.startswith(("maelstrom-", "processes", "program ", "crash-test"))
+        needs_program = line.startswith(("maelstrom-", "processes", "program ", "crash-test "))
         if not line.startswith(" ") and not needs_program:
             check_against_trace(pages, examples[line.split()[0]])
         if line.startswith("maelstrom-txn-list-append"):
