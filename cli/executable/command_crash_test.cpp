@@ -190,6 +190,7 @@ std::vector<std::string> untried_kinds(const crash_arguments& args, const unlist
         unlisted.lost_attributes ? "a power loss that undoes a change of mode, owner or extended "
                                    "attributes, but no earlier change"
                                  : "",
+        unlisted.cut_in_memory ? "writes to /dev/shm or /run that a kill has cut short" : "",
         unlisted.late_points
             ? "crashes at the later prints and changes of attributes or memory, which are too many"
             : "",

@@ -133,6 +133,7 @@ class crash_search {
         unlisted_states& unlisted = result_.unlisted;
         unlisted.between_stores = unlisted.between_stores || trial.unlisted.between_stores;
         unlisted.lost_attributes = unlisted.lost_attributes || trial.unlisted.lost_attributes;
+        unlisted.cut_in_memory = unlisted.cut_in_memory || trial.unlisted.cut_in_memory;
         unlisted.late_points = unlisted.late_points || trial.unlisted.late_points;
         return std::make_shared<crash_run>(++runs_, std::move(origin), std::move(trial));
     }

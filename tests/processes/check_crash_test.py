@@ -46,6 +46,15 @@ class Results(CrashCase):
             text = self.partita(*self.words(REPLACE, SAVED, f"--set=disk={disk}"))
             self.assertIn("verdict: holds in all 5 states\n", text)
 
+    def test_a_kill_is_enough_to_cut_a_copy(self) -> None:
+        report = self.report(["cp", "a", "b"], "[ ! -s b ] || cmp -s a b", code=1,
+                             setup="head -c 16384 /dev/urandom > a")
+        self.assertEqual([it["needs_power_loss"] for it in report["failures"]], [False])
+
+    def test_cut_writes_to_memory_are_named_as_not_tried(self) -> None:
+        report = self.report("echo > b; cp a /dev/shm", "true")
+        self.assertIn("cut short", " ".join(report["not_tried"]))
+
     def test_a_missing_sync_of_the_directory_needs_a_power_loss(self) -> None:
         report = self.report(REPLACE.replace("sync .;", ""), SAVED, code=1)
         [failure] = report["failures"]

@@ -35,6 +35,12 @@ class Schedules(CutWriteCase):
         self.assertEqual(self.written(write, "kill n1 at write f #2 pages 1 for 1ms"),
                          MEBIBYTE + PAGE)
 
+    def test_a_copy_that_is_cut_does_not_go_on(self) -> None:
+        source = f"source = os.memfd_create('a'); os.pwrite(source, b'a' * {4 * PAGE}, 0); "
+        line = "kill n1 at write f #1 pages 1 for 1ms"
+        self.assertEqual(self.written(source + f"os.sendfile(file, source, 0, {4 * PAGE})", line),
+                         PAGE)
+
     def test_stores_through_a_mapping_and_direct_writes_stay_whole(self) -> None:
         size = 4 * PAGE
         for write in (f"os.ftruncate(file, {size}); view = mmap.mmap(file, {size}); "

@@ -135,7 +135,8 @@ class Defaults(SearchCase):
         self.search(file, "--kinds=kill:permanent", "--trials=4", "--no-shrink", code=1)
 
     def test_a_kind_that_cannot_act_is_named(self) -> None:
-        report = self.search(self.stores(db="safe"), "--kinds=partition", "--trials=2", code=0)
+        report = self.search(self.stores(db="safe"), "--kinds=partition", "--trials=2", code=4)
+        self.assertEqual(report["reason"]["kind"], "no fault acted")
         self.assertIn("partitions, which need a second server or a client in `faulty:`",
                       report["tested"]["not_tried"])
 

@@ -123,6 +123,7 @@ class crash_actor final : public process_actor {
         if (recording() == nullptr) return;
         switch (change) {
             case siteless_change::memory:
+                recorder()->unlisted.cut_in_memory = true;
                 return recording()->add_memory_change();
             case siteless_change::attributes:
                 recorder()->unlisted.lost_attributes = true;

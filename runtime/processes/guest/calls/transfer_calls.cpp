@@ -140,6 +140,8 @@ long copy_between(copy_side source, copy_side sink, std::size_t size, bool nonbl
         if (count <= 0) return total != 0 ? total : or_wait(sink.target(), count, POLLOUT);
         TRY(source.consume(count));
         total += count;
+        // A write to a file is short only at a limit or after SIGKILL, and both end the call.
+        if (is_file(sink.target()) && count < std::ssize(*bytes)) break;
         // Another read could take the socket's error, which only the next call can return.
         if (source.target().kind == description::category::socket) break;
     }

@@ -35,6 +35,7 @@ enum class crash_window : std::uint8_t {
 struct unlisted_states {
     bool between_stores = false;   ///< through a shared mapping
     bool lost_attributes = false;  ///< a power loss undoes their change, and no earlier one
+    bool cut_in_memory = false;    ///< a kill ends a write to a file that has no disk
     bool late_points = false;      ///< the program has had more crash points than their limit
 };
 
