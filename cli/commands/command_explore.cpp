@@ -327,13 +327,12 @@ std::string format_bugs(const explore_report& report) {
 /// These failures are no findings, so the corpus does not have them.
 std::string format_sensitive(const explore_report& report) {
     if (!report.sensitive_to_time) return "";
-    const std::string threshold = delay_text(report.result.delay_max);
     std::string text;
     for (const sensitive_report& each : *report.sensitive_to_time) {
         text +=
             "\n" +
             wrapped("sensitive to time: " + format_least_delay(delay_of(each.schedule)) +
-                    ", which is above " + threshold + " (--delay-max)") +
+                    ", which is above " + delay_text(each.failure.delay_max) + " (--delay-max)") +
             wrapped("because: " + legible_lines(each.violation.value_or_null.value().explanation)) +
             "replay: " + each.replay;
     }

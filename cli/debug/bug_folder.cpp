@@ -240,7 +240,7 @@ std::string export_bug_folder(const exported_trial& trial, const folder_path& di
     if (!next)
         throw failure(
             "--export: expected a command that starts after a crash, a kill or a disk error of its "
-            "node; --files exports only the files");
+            "node, and a disk operation before that fault; --files exports only the files");
     const node_id id = next->incident.node;
     const draft_folder folder;
     export_trees(trial.app, input, id, {{next->first_job, folder.path() / "files"}});

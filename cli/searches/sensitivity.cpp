@@ -110,33 +110,30 @@ shrink_outcome with_least_delay_of_any(const schedule& failing, const trial_repo
 
 }  // namespace
 
-bool delay_screen::is_finding(const shrink_outcome& least) const {
-    return allows(delay_of(least.smallest)) || fails_at_any_delay(least.report.violation.value());
-}
-
-void delay_screen::allow_for_slices(const schedule& least) {
-    if (!may_grow_) return;
-    const duration slice = time_slice_in(app_, least, traced_);
-    delay_max_ += slices_per_race * slice;
-    may_grow_ = slice == duration{0};
-}
-
 std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
                                                    const trial_report& report, runner& trials) {
     shrink_outcome least = with_least_delay_of_any(failing, report, delay_max_, trials);
     if (!least.minimal && !allows(delay_of(least.smallest))) throw interrupted{};
     // The search examines a failure that does not repeat.
     if (!least.report.violation) return shrink_outcome{failing, report, least.trials, false};
-    if (!is_finding(least)) allow_for_slices(least.smallest);
-    if (is_finding(least) || is_chance_failure(least, trials)) return least;
     const duration delay = delay_of(least.smallest);
+    if (allows(delay) || fails_at_any_delay(*least.report.violation)) return least;
+    const duration slice = may_grow_ ? time_slice_in(app_, least.smallest, traced_) : duration{0};
+    const duration allowed = delay_max_ + slices_per_race * slice;
+    if (delay <= allowed) {
+        delay_max_ = allowed;
+        may_grow_ = false;
+        return least;
+    }
+    if (is_chance_failure(least, trials)) return least;
     sensitive_failure* const entry = entry_for(least.report);
     if (entry == nullptr) {
-        listed_.push_back({std::move(least)});
+        listed_.push_back({std::move(least), allowed});
         return std::nullopt;
     }
     ++entry->failures;
-    if (delay < delay_of(entry->least.smallest)) entry->least = std::move(least);
+    if (delay < delay_of(entry->least.smallest))
+        *entry = {std::move(least), allowed, entry->failures};
     return std::nullopt;
 }
 

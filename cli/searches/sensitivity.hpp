@@ -29,6 +29,7 @@ void check_delay_max(const application&, const std::optional<duration>& delay_ma
 /// A failure that needs more than the threshold.
 struct sensitive_failure {
     shrink_outcome least;  ///< its schedule with the least delay
+    duration delay_max;    ///< that it exceeds, with any time slices of its trial
     std::uint64_t failures = 1;
 };
 
@@ -50,15 +51,13 @@ class delay_screen {
                                                        runner&);
 
     [[nodiscard]] bool allows(duration delay) const { return delay <= delay_max_; }
-    /// The default grows once, when a measure finds that the program has time slices.
+    /// The default grows once, when a failure is a finding only because of time slices.
     [[nodiscard]] duration delay_max() const { return delay_max_; }
     /// The least delay first.
     [[nodiscard]] std::vector<sensitive_failure> listed() const;
 
    private:
     [[nodiscard]] sensitive_failure* entry_for(const trial_report&);
-    [[nodiscard]] bool is_finding(const shrink_outcome& least) const;
-    void allow_for_slices(const schedule& least);
 
     const application& app_;
     traced_trial traced_;

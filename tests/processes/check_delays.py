@@ -152,6 +152,14 @@ class Delays(DelayCase):
         self.assertEqual(self.search(code=1)["delay_max_us"], 13000)
         self.assertEqual(self.search("--delay-max=5ms", code=0)["delay_max_us"], 5000)
 
+    def test_the_slices_of_one_failure_do_not_count_for_another(self):
+        self.build("if (is_late(8000)) return 3; pthread_t thread;"
+                   "pthread_create(&thread, 0, wait_in_slices, 0);"
+                   "pthread_create(&thread, 0, book, 0); usleep(60000); return seats;", SLICES)
+        text = self.text("explore", "--seed=3", "--trials=300", "--jobs=1", "--", "./test")
+        self.assertEqual(re.findall(r"of (\d+)[.\d]* ms or more, which is above (\d+) ms", text),
+                         [("8", "5"), ("60", "13")])
+
     def test_the_threshold_itself_is_tried(self):
         self.build("return is_late(100500);")
         self.search("--delay-max=105ms", code=1)

@@ -155,6 +155,19 @@ TEST(file_data, the_size_limit_shortens_a_write_and_then_signals) {
     EQ(caught(SIGXFSZ), 2);
 }
 
+TEST(file_data, a_copy_signals_at_the_size_limit_unless_it_copies_a_range) {
+    const int source = create("a", "abcdef");
+    const rlimit limit{4, 4};
+    catch_signal(SIGXFSZ);
+    OK(setrlimit(RLIMIT_FSIZE, &limit));
+    off_t offset = 0;
+    EQ(copy_file_range(source, &offset, create("b"), nullptr, 6, 0), 4);
+    EQ(caught(SIGXFSZ), 0);
+    offset = 0;
+    EQ(SYS(sendfile, create("c"), source, &offset, 6), 4);
+    EQ(caught(SIGXFSZ), 1);
+}
+
 TEST(file_data, statfs_describes_the_file_system) {
     struct statfs result {};
     OK(fstatfs(create("a"), &result));

@@ -117,6 +117,12 @@ class copy_side {
     long position_ = 0;
 };
 
+/// The bytes that RLIMIT_FSIZE allows from this position of a file.
+std::size_t room_after(long position) {
+    const rlim_t limit = this_process().limits[RLIMIT_FSIZE].rlim_cur;
+    return limit - std::min(limit, as<rlim_t>(position));
+}
+
 /// Copies what is possible without waiting, or waits if nothing is.
 long copy_between(copy_side source, copy_side sink, std::size_t size, bool nonblocking = false) {
     if (has(sink.target().flags, O_APPEND) && is_file(sink.target())) return -EINVAL;
@@ -140,8 +146,10 @@ long copy_between(copy_side source, copy_side sink, std::size_t size, bool nonbl
         if (count <= 0) return total != 0 ? total : or_wait(sink.target(), count, POLLOUT);
         TRY(source.consume(count));
         total += count;
-        // A write to a file is short only at a limit or after SIGKILL, and both end the call.
-        if (is_file(sink.target()) && count < std::ssize(*bytes)) break;
+        // SIGKILL has cut this write. At the size limit, Linux tries again, and so sends SIGXFSZ.
+        if (is_file(sink.target()) && count < std::ssize(*bytes) &&
+            room_after(sink.position()) != 0)
+            break;
         // Another read could take the socket's error, which only the next call can return.
         if (source.target().kind == description::category::socket) break;
     }
@@ -223,6 +231,9 @@ long copy_range(int from, user<long> from_offset, int to, user<long> to_offset, 
     const copy_side input = TRY(copy_side::of_descriptor(source, from_offset));
     const copy_side output = TRY(copy_side::of_descriptor(sink, to_offset));
     size = std::min(size, as<std::size_t>(std::max(input_status.st_size - input.position(), 0L)));
+    // Unlike the other copies, this one stops at the size limit without a signal.
+    if (const std::size_t room = room_after(output.position()); room != 0)
+        size = std::min(size, room);
     if (input_status.st_ino == output_status.st_ino &&
         as<std::size_t>(std::abs(input.position() - output.position())) < size)
         return -EINVAL;
