@@ -233,8 +233,11 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     }
     report.behaviours = result.behaviours;
     report.work = result.work;
-    for (const auto& [name, trials, work, fresh] : result.shapes)
-        report.shapes.push_back({name, {{"trials", trials}, {"work", work}, {"new", fresh}}});
+    for (const auto& [name, trials, work, fresh, finds] : result.shapes) {
+        report.shapes.push_back(
+            {name, {{"trials", trials}, {"work", work}, {"new", fresh}, {"finds", finds}}});
+    }
+    report.inventory = result.inventory;
     report.last_new_behaviour = result.last_fresh;
     report.virtual_ms_max = result.most.time / std::chrono::milliseconds(1);
     report.clients_max = result.most.clients;

@@ -6,6 +6,10 @@
 #include <cli/report/json_report.hpp>
 #include <partita/trials/explore.hpp>
 
+namespace partita {
+PARTITA_MESSAGE(point_counts, fault, sites, tried, total, not_reached)
+}  // namespace partita
+
 namespace partita::cli {
 
 /// What a random search tested.
@@ -27,10 +31,11 @@ struct coverage_report {
     keyed<keyed<std::uint64_t>> shapes{};
     std::uint64_t disturbed_trials = 0;  ///< in which a fault met a running workload
     std::vector<std::string> kinds{};    ///< of which a fault has acted
+    std::vector<point_counts> inventory{};
 };
 PARTITA_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour, saturated,
                 virtual_ms_max, clients_max, not_tried, operations, stall_places, work, shapes,
-                disturbed_trials, kinds)
+                disturbed_trials, kinds, inventory)
 
 [[nodiscard]] coverage_report coverage_of(const subject&, const fault_plan&,
                                           const explore_outcome&);

@@ -14,6 +14,7 @@ void add(shape_counts& counts, const trial_report& report, bool is_fresh) {
     ++counts.trials;
     counts.work += report.work;
     counts.fresh += is_fresh ? 1 : 0;
+    counts.finds += report.verdict == verdict::violated ? 1 : 0;
 }
 
 }  // namespace

@@ -106,6 +106,14 @@ struct trial_timeline {
     std::vector<output_mark> lines;
     /// Of trial_report::sites. Empty unless the application reads requests.
     std::vector<site_traffic> traffic{};
+    /// For each digest in site_traffic::request, the first name that has it.
+    std::map<std::uint32_t, std::string> request_names{};
+};
+
+/// The code of one executable or library that programs have entered.
+struct entered_code {
+    std::string file;
+    std::vector<std::uint64_t> addresses;  ///< as in the file
 };
 
 /// Statistics of a trial, for guided search and its summary.
@@ -155,6 +163,9 @@ struct trial_tally {
     /// Whether one of those faults began while the workload was running.
     bool has_met_workload = false;
     std::vector<std::uint32_t> later_effects{};  ///< see effect_in()
+    std::vector<entered_code> code{};            ///< only if coverage is recorded
+    /// Why later trials cannot share the set-up of this one. Empty if they can.
+    std::string unshared{};
 };
 
 /// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator

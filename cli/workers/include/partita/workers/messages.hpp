@@ -84,10 +84,11 @@ PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
 PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, first, last, has_more)
 PARTITA_MESSAGE(output_mark, node, wording, time)
 PARTITA_MESSAGE(site_traffic, request, connection)
-PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic)
+PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic, request_names)
+PARTITA_MESSAGE(entered_code, file, addresses)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
                 crashed_after, waited_for, operations, places, timeline, initiator, acting_kinds,
-                has_met_workload, later_effects)
+                has_met_workload, later_effects, code, unshared)
 PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)

@@ -36,6 +36,12 @@ struct explore_options {
     /// the steps before it. If the clients are programs, the search then treats that workload as it
     /// does without `base`.
     bool has_usual_workload = false;
+    /// If set, the search continues after `trials_max` trials, until it is saturated or has done
+    /// this much work; see trial_report::work.
+    std::optional<std::uint64_t> work_max{};
+    /// Whether a failure that needs a fault in the very first start of a server counts as any
+    /// other. Otherwise it is only listed in explore_outcome::first_start_failures.
+    bool judges_first_start = false;
 };
 
 /// What the trials of one shape of schedule have cost and shown.
@@ -44,6 +50,16 @@ struct shape_counts {
     std::uint64_t trials = 0;
     std::uint64_t work = 0;   ///< see trial_report::work
     std::uint64_t fresh = 0;  ///< trials that showed a new behaviour
+    std::uint64_t finds = 0;  ///< trials that violated a property
+};
+
+/// The fault points of one fault and one sort of site: `reset: 11 of 14 requests`.
+struct point_counts {
+    std::string fault;                     ///< `power loss`
+    std::string sites;                     ///< in the plural: `kinds of disk operation`
+    std::uint64_t tried = 0;               ///< classes at which the fault has acted
+    std::uint64_t total = 0;               ///< classes that any trial has shown
+    std::vector<std::string> not_reached;  ///< the names of the others
 };
 
 struct explore_outcome {
@@ -92,6 +108,12 @@ struct explore_outcome {
     /// Whether steps start the clients, so that a trial may have no workload at all.
     bool starts_clients = false;
     std::vector<std::uint64_t> later_effects{};  ///< see effect_in()
+    std::vector<point_counts> inventory{};
+    /// Whether all fault points have been tried, and the later trials have shown nothing new.
+    bool is_saturated = false;
+    /// One for each symptom; see explore_options::judges_first_start.
+    std::vector<std::pair<schedule, trial_report>> first_start_failures{};
+    std::string unshared{};  ///< the first trial_tally::unshared that is not empty
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that

@@ -174,6 +174,7 @@ enum class command_effect : std::uint8_t {
     time,      ///< lets the number of seconds in its first argument pass
     launch,    ///< starts a client that is a program, and responds at once
     epilogue,  ///< as a step of a schedule, runs application::epilogue at that point
+    progress,  ///< waits for clients that are programs, so its length is not known in advance
 };
 
 /// A command of an application: its syntax, its implementation and its effect on the abstract
@@ -450,6 +451,8 @@ struct application {
     /// From the start of the first client of a trial to the end of the last; nothing if none ran.
     /// Null: the workload lasts for the whole trial.
     std::function<std::optional<std::pair<time_point, time_point>>(const trace&)> workload_time;
+    /// By parameter, the values other than its default that a random search tries.
+    std::map<std::string, std::vector<std::string>> varied_values;
 
     application();
     application(const application&);

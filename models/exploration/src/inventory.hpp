@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <partita/runtime/random_source.hpp>
+#include <partita/trials/explore.hpp>
+
+namespace partita::detail {
+
+/// A kind of fault at a class of site, in the words of a report.
+struct fault_point {
+    std::string fault;  ///< `power loss`
+    std::string sites;  ///< the sort of the class, in the plural: `kinds of disk operation`
+    std::string name;   ///< of the class: `db: sync *.log`
+
+    auto operator<=>(const fault_point&) const = default;
+};
+
+/// How soon a point gets its turn among those that have had equally many.
+struct point_rank {
+    std::uint32_t weight = 1;  ///< at least 1
+    /// Whether only trials with a fault have shown the class. Tests seldom reach such code.
+    bool follows_fault = false;
+};
+
+/// The fault points that the trials of a search have shown, and what each has had. Actors and
+/// programs differ in their classes of site and in how they place a fault, not in this. The output
+/// depends only on the sequence of calls.
+class fault_inventory {
+   public:
+    /// Counts from 0, in the order of add().
+    using point_id = std::size_t;
+
+    /// Returns the earlier id if the point is known.
+    point_id add(const fault_point&, point_rank);
+    [[nodiscard]] std::size_t size() const { return entries_.size(); }
+
+    /// Chooses among the eligible points one that has had the fewest turns, and counts its turn.
+    [[nodiscard]] std::optional<point_id> take_turn(
+        random_source&, const std::function<bool(point_id)>& is_eligible = {});
+    [[nodiscard]] std::uint32_t turns_of(point_id id) const { return entries_.at(id).turns; }
+    /// Which of `count` > 0 occurrences the point's latest turn should have.
+    [[nodiscard]] std::size_t occurrence_of(point_id, std::size_t count) const;
+
+    /// A fault has acted at the point.
+    void note_tried(point_id);
+    [[nodiscard]] bool is_tried(point_id id) const { return entries_.at(id).is_tried; }
+    [[nodiscard]] bool is_complete() const { return tried_ == entries_.size(); }
+    /// Whether some point has not had a turn.
+    [[nodiscard]] bool has_new_points() const { return begun_ < entries_.size(); }
+
+    /// By fault and sort of site.
+    [[nodiscard]] std::vector<point_counts> counts() const;
+
+   private:
+    struct entry {
+        point_rank rank;
+        std::uint32_t turns = 0;
+        std::uint32_t phase = 0;  ///< where its first turn is among the occurrences, of 2^32
+        bool is_tried = false;
+    };
+
+    std::map<fault_point, point_id> ids_;
+    std::vector<entry> entries_;
+    std::size_t begun_ = 0;  // entries with a turn
+    std::size_t tried_ = 0;
+};
+
+}  // namespace partita::detail
