@@ -10,6 +10,7 @@
 #include <cli/options/input_files.hpp>
 #include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/searches/exploration.hpp>
 #include <cli/searches/sensitivity.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
@@ -32,6 +33,7 @@ struct line_arguments {
     std::uint64_t trials = 10'000;
     std::uint64_t commands = 0;
     std::optional<duration> delay_max;
+    bool judges_first_start = false;
     std::uint64_t parts = 1;
     std::string from;
 };
@@ -59,10 +61,18 @@ random_search read_explore(const session& invocation, const line_arguments& args
     subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
     check_delay_max(target.app, args.delay_max);
+    check_first_start(target.app, args.judges_first_start);
     const auto [first, last] = parse_seeds(args.seeds);
     std::vector<fault_kind> named = named_kinds(args.plan, target);
-    return {std::move(target), plan,          first, last, args.trials, args.commands,
-            std::move(named),  args.delay_max};
+    return {.target = std::move(target),
+            .plan = plan,
+            .first_seed = first,
+            .last_seed = last,
+            .trials = args.trials,
+            .commands = args.commands,
+            .named = std::move(named),
+            .delay_max = args.delay_max,
+            .judges_first_start = args.judges_first_start};
 }
 
 exhaustive_search read_exhaust(const session& invocation, const line_arguments& args) {
@@ -97,6 +107,7 @@ void declare_all(declaration& parser, line_arguments& args) {
     random.number({"--trials", "N", ""}, any, args.trials);
     random.number({"--commands", "N", ""}, {1, 10'000}, args.commands);
     declare_delay_max(random, args.delay_max);
+    declare_first_start(random, args.judges_first_start);
     declaration exhaustive = parser.sub("exhaust", "");
     declare(exhaustive, args.trial);
     declare(exhaustive, args.plan);

@@ -34,6 +34,7 @@ struct random_search {
     std::uint64_t commands = 0;
     std::vector<fault_kind> named{};  ///< see named_kinds()
     std::optional<duration> delay_max{};
+    bool judges_first_start = false;
 };
 
 /// `exhaust`: one unit per part; see search_part.

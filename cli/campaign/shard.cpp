@@ -72,6 +72,26 @@ std::string command_of(const campaign_line& line, const std::vector<std::string>
     return shell_line(words);
 }
 
+/// The failures that do not fail a search, each with its replay.
+std::string listed_failures(const session& invocation, const subject& target,
+                            const exploration& summary, std::uint64_t seed) {
+    std::string text;
+    const auto add = [&](const std::string& lead, const schedule& failing,
+                         const trial_report& report) {
+        text += lead + "\nbecause: " + report.violation.value().explanation + "\nreplay: " +
+                run_document(invocation, with_host_names(target.app.host_names, failing),
+                             target.property);
+    };
+    const std::string origin = "seed " + std::to_string(seed) + " ";
+    for (const sensitive_failure& each : summary.sensitive_to_time) {
+        add("sensitive to time: " + origin + format_least_delay(delay_of(each.least.smallest)),
+            each.least.smallest, each.least.report);
+    }
+    for (const auto& [failing, report] : summary.outcome.first_start_failures)
+        add("first start: " + origin + "fails only with --first-start", failing, report);
+    return text;
+}
+
 // ---- the three kinds of searches ---------------------------------------------------------------
 
 unit_outcome run_unit(const session& invocation, const random_search& search,
@@ -82,6 +102,7 @@ unit_outcome run_unit(const session& invocation, const random_search& search,
     options.seed = seed;
     options.trials_max = search.trials;
     options.commands_max = search.commands;
+    options.judges_first_start = search.judges_first_start;
     if (search.target.has_schedule) options.base = search.target.base;
     options.has_usual_workload = search.target.has_usual_workload;
     search_origin origin = origin_of(search.target, search.plan);
@@ -101,15 +122,7 @@ unit_outcome run_unit(const session& invocation, const random_search& search,
     result.unit.inconclusive = summary.outcome.inconclusive;
     result.unit.digest = summary.outcome.digest;
     result.unit.failing = summary.outcome.found ? 1 : 0;
-    for (const sensitive_failure& each : summary.sensitive_to_time) {
-        const schedule& failing = each.least.smallest;
-        result.unit.note += "sensitive to time: seed " + std::to_string(seed) + " " +
-                            format_least_delay(delay_of(failing)) +
-                            "\nbecause: " + each.least.report.violation.value().explanation +
-                            "\nreplay: " +
-                            run_document(invocation, with_host_names(app.host_names, failing),
-                                         search.target.property);
-    }
+    result.unit.note = listed_failures(invocation, search.target, summary, seed);
     if (const auto& shrunk = summary.smallest; !shrunk) {
         // A campaign has no budget of time.
         if (const auto reason = lack_of_faults(search.plan, search.named, summary.outcome, false))

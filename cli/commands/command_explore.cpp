@@ -164,6 +164,28 @@ std::vector<sensitive_report> sensitive_reports(const exploration& result,
     return reports;
 }
 
+struct first_start_report {
+    const std::pair<partita::schedule, trial_report>& trial;
+    const session& invocation;
+    const subject& target;
+    partita::verdict verdict = trial.second.verdict;
+    nullable<partita::violation> violation{trial.second.violation};
+    const partita::schedule& schedule = trial.first;
+    std::string replay =
+        run_document(invocation, with_host_names(target.app.host_names, schedule), target.property);
+};
+PARTITA_PARTIAL_MESSAGE(first_start_report, verdict, violation, schedule, replay)
+
+std::vector<first_start_report> first_start_reports(const explore_outcome& outcome,
+                                                    const session& invocation,
+                                                    const subject& target) {
+    std::vector<first_start_report> reports;
+    reports.reserve(outcome.first_start_failures.size());
+    for (const auto& each : outcome.first_start_failures)
+        reports.push_back({each, invocation, target});
+    return reports;
+}
+
 struct finding_report {
     const shrink_outcome& shrunk;
     const partita::schedule& generated;
@@ -237,13 +259,17 @@ struct explore_report {
         only_if(is_judged_by_delay(target.app), sensitive_reports(result, invocation, target));
     std::optional<std::uint64_t> delay_max_us =
         only_if(sensitive_to_time.has_value(), microseconds_in(result.delay_max));
+    std::vector<first_start_report> first_start_failures =
+        first_start_reports(result.outcome, invocation, target);
+    std::optional<std::string> unshared_setup =
+        only_if(!result.outcome.unshared.empty(), result.outcome.unshared);
 };
 PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
                         first_inconclusive, interrupted, failing, verdict, finding, power_loss,
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
                         out_of_time, shrink_seconds, assertions, reason, sensitive_to_time,
-                        delay_max_us)
+                        delay_max_us, first_start_failures, unshared_setup)
 
 std::string workload_of(const subject& target, const explore_outcome& outcome,
                         std::size_t commands_max) {
@@ -282,6 +308,8 @@ std::string format_result(const explore_report& report) {
         text = report.known_failures.value_or(0) == 0
                    ? "verdict: holds in the trials that ran\n"
                    : "verdict: no new failure in the trials that ran\n";
+        if (!report.first_start_failures.empty())
+            text.insert(text.size() - 1, ", apart from the first start");
     }
     if (report.interrupted) text += "interrupted: the results are partial\n";
     if (finding) {
@@ -339,6 +367,27 @@ std::string format_sensitive(const explore_report& report) {
     return text;
 }
 
+std::string format_first_start(const explore_report& report) {
+    std::string text;
+    for (const first_start_report& each : report.first_start_failures) {
+        text +=
+            "\n" +
+            wrapped("first start: " + std::string(to_text(each.verdict)) +
+                    " after a fault in the very first start of a server; this counts only "
+                    "with --first-start") +
+            wrapped("because: " + legible_lines(each.violation.value_or_null.value().explanation)) +
+            "replay: " + each.replay;
+    }
+    return text;
+}
+
+/// A search that has stopped at a find has not used its budget.
+std::string format_rest_of_budget(const explore_report& report) {
+    const explore_arguments& args = report.args;
+    if (!report.finding.group || args.keeps_going || !args.budget || report.trials == 1) return "";
+    return "stopped at the first failure; --keep-going spends the rest of the budget on other bugs";
+}
+
 std::string format_search(const explore_report& report) {
     std::string counts = counted(report.trials, "trial") + ", " +
                          counted(report.executions, "execution") + ", " + grouped(report.failing) +
@@ -350,7 +399,7 @@ std::string format_search(const explore_report& report) {
         report.out_of_time && report.args.budget &&
                 (report.args.keeps_going || !report.result.outcome.found)
             ? "until the budget of " + to_text(*report.args.budget) + " was used up (--budget)"
-            : "";
+            : format_rest_of_budget(report);
     const fault_plan searched = searched_part_of(report.bounds.plan, report.result.outcome);
     std::vector<std::string> fault_lines = random_bound_lines(
         searched, report.bounds.lengths,
@@ -374,7 +423,10 @@ std::string format_search(const explore_report& report) {
 
 std::string format_report(const explore_report& report) {
     const extension_report extension = report.extension.group.value_or(extension_report{});
-    std::string text = format_result(report) + format_bugs(report) + format_sensitive(report);
+    std::string text = format_result(report) + format_bugs(report) + format_sensitive(report) +
+                       format_first_start(report);
+    if (report.unshared_setup)
+        text += wrapped("note: trials repeat the set-up: " + *report.unshared_setup);
     for (const std::string& each : extension.notes) text += wrapped("note: " + each);
     return text + "\n" + format_search(report) +
            (extension.statistics ? extension.statistics->text : "");
@@ -409,6 +461,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
     check_delay_max(target.app, args.delay_max);
+    check_first_start(target.app, args.options.judges_first_start);
     if (!args.budget && !args.trials)
         args.budget = detail::system_of(target.app).budgets.search_time;
     if (args.options.commands_max != 0 && (args.trial.file || !args.trial.lines.empty()))
@@ -487,6 +540,7 @@ void add_explore(declaration& parser, session& invocation) {
     declare_delay_max(command, args.delay_max);
     command.toggle("--keep-going", "Continue after a failure, and group the failures by cause",
                    args.keeps_going);
+    declare_first_start(command, args.options.judges_first_start);
     command.toggle("--skip-known",
                    "Ignore failures with the cause of a counterexample in the corpus",
                    args.skips_known);

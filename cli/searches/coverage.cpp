@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/runtime/trace_event.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/trials/programs.hpp>
 
 #include <cli/report/certificate_text.hpp>
@@ -61,6 +63,28 @@ std::vector<std::string> stall_lines(const coverage_report& report) {
     }
     if (report.stall_places && lines.empty())
         return {"none: no survey has seen two threads at once"};
+    return lines;
+}
+
+/// One line for each fault, and the first few points that were not reached.
+std::vector<std::string> inventory_lines(const std::vector<point_counts>& inventory) {
+    constexpr std::size_t names_max = 3;
+    std::vector<std::string> lines;
+    std::vector<std::string> names;
+    std::uint64_t missing = 0;
+    std::string_view fault;
+    for (const point_counts& each : inventory) {
+        const bool is_next_fault = std::exchange(fault, each.fault) != each.fault;
+        if (is_next_fault) lines.push_back(each.fault);
+        lines.back() += (is_next_fault ? ": " : ", ") + grouped(each.tried) + " of " +
+                        grouped(each.total) + " " + each.sites;
+        missing += each.not_reached.size();
+        if (!each.not_reached.empty() && names.size() < names_max)
+            names.push_back(each.fault + " at " + legible_lines(each.not_reached.front()));
+    }
+    if (missing > names.size())
+        names.push_back(grouped(missing - names.size()) + " more, which --json names");
+    if (missing != 0) lines.push_back("not reached: " + joined(names, "; "));
     return lines;
 }
 
@@ -283,7 +307,9 @@ std::string format_coverage(const coverage_report& report) {
     return fields("commands", commands) +
            fields("operations", report.operations ? operation_lines(*report.operations)
                                                   : std::vector<std::string>{}) +
-           fields("effects", {joined(totals)}) + fields("stalls", stall_lines(report)) +
+           fields("effects", {joined(totals)}) +
+           fields("inventory", inventory_lines(report.inventory)) +
+           fields("stalls", stall_lines(report)) +
            fields("trials",
                   {grouped(report.disturbed_trials) + " in which a fault met the running workload",
                    trials}) +

@@ -6,8 +6,10 @@
 #include <utility>
 
 #include <cli/options/reproduction.hpp>
+#include <cli/report/failure.hpp>
 #include <cli/searches/assertion_counter.hpp>
 #include <partita/trials/delays.hpp>
+#include <partita/trials/programs.hpp>
 #include <partita/trials/shrinking.hpp>
 #include <partita/workers/interruptions.hpp>
 
@@ -308,6 +310,18 @@ class isolated_search {
 };
 
 }  // namespace
+
+void declare_first_start(declaration& command, bool& is_judged) {
+    command.toggle("--first-start",
+                   "Also fail if a server does not survive a fault in its very first start "
+                   "(default: only list it)",
+                   is_judged);
+}
+
+void check_first_start(const application& app, bool is_judged) {
+    if (is_judged && (!has_own_clients(app) || is_judged_by_delay(app)))
+        throw failure("--first-start: applies only to the servers of a cluster file");
+}
 
 exploration explore_isolated(const exploration_request& request,
                              const isolation_options& isolation) {

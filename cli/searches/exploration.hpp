@@ -68,6 +68,11 @@ struct exploration_request {
     std::optional<duration> delay_max{};
 };
 
+/// Declares `--first-start`; see explore_options::judges_first_start.
+void declare_first_start(declaration&, bool& is_judged);
+/// Throws failure if the option was given, but the application has no servers.
+void check_first_start(const application&, bool is_judged);
+
 /// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if
 /// interrupted.
 [[nodiscard]] exploration explore_isolated(const exploration_request&, const isolation_options&);

@@ -23,6 +23,7 @@ std::uint32_t moment_weights::of(moment_kind kind) const {
         case moment_kind::message: return message;
         case moment_kind::heartbeat: return heartbeat;
         case moment_kind::output: return output;
+        case moment_kind::idle: return idle;
         case moment_kind::time: return time;
     }
     // clang-format on
@@ -30,7 +31,7 @@ std::uint32_t moment_weights::of(moment_kind kind) const {
 }
 
 std::optional<duration> draw_fault_length(fault_kind kind, const fault_plan& plan,
-                                          random_source& random) {
+                                          random_source& random, duration length_max) {
     const fault_placement* const placement = row_of(kind).in_programs.placement;
     PARTITA_ASSERT(placement != nullptr);
     if (const auto& sizes = plan.sizes.at(static_cast<std::size_t>(kind)); !sizes.empty()) {
@@ -56,11 +57,15 @@ std::optional<duration> draw_fault_length(fault_kind kind, const fault_plan& pla
     for (std::uint64_t rest = random.below(total); rest >= range->weight; ++range)
         rest -= range->weight;
     const duration unit = range->low < 100ms ? 1ms : 100ms;
-    return unit * random.between(range->low / unit, range->high / unit);
+    const duration length = unit * random.between(range->low / unit, range->high / unit);
+    if (length <= length_max) return length;
+    // A fault that was meant to be long stays as long as it may be, roughly.
+    constexpr int tenths = 10;
+    return length_max * random.between(tenths / 2, tenths) / tenths;
 }
 
 std::optional<duration> placement_draw::length() const {
-    return draw_fault_length(kind, plan, random);
+    return draw_fault_length(kind, plan, random, length_max);
 }
 
 node_id placement_draw::peer() const {

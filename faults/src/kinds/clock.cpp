@@ -165,8 +165,8 @@ placed_fault place_clock_jump(const placement_draw& draw) {
 }
 
 constexpr fault_placement clock_placement{
-    .shape = fault_shape::clock_jump,
-    .weight = 1,
+    .name = "clock jump",
+    .weight = 3,
     .at_moments = {.request = 3, .reply = 3, .message = 2, .heartbeat = 1, .time = 3},
     .suits = suits_every_moment,
     .lengths = outlasting_lengths,

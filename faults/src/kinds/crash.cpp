@@ -142,9 +142,39 @@ placed_fault place_power_loss(const placement_draw& draw) {
     return fault;
 }
 
+/// Mostly keeps the beginning of each write to the file that is being synced, and otherwise all but
+/// a part of the last write.
+placed_fault place_torn_write(const placement_draw& draw) {
+    placed_fault fault = place_at_node(draw);
+    fault.details = draw_torn_changes(draw);
+    if (draw.random.chance(1, 3)) return fault;
+    // Mostly the first page, which a kill can leave too. A sector also tears a single page.
+    const std::string sectors = draw.random.chance(1, 4) ? "1" : "1..8";
+    for (deviation& each : fault.details) {
+        const site_parts site = each.site.parts();
+        each.arguments.clear();
+        if (is_site_of(site_place::writing, site) &&
+            site.object() == draw.place.site.parts().object())
+            each.arguments = {"sectors", sectors};
+    }
+    return fault;
+}
+
+constexpr fault_placement torn_write_placement{
+    .name = torn_write_name,
+    .weight = 3,
+    .at_moments = {.sync = 1},
+    .suits = [](const moment& it) { return it.unsynced_writes != 0 && !it.site.empty(); },
+    .lengths = restart_lengths,
+    .nodes_min = 1,
+    .hits_several_nodes = false,
+    .interrupts_recovery = true,
+    .place = place_torn_write,
+    .is_in_plan = [](const fault_plan& plan) { return plan.allows(fault_kind::writeback); }};
+
 constexpr fault_placement crash_placement{
-    .shape = fault_shape::power_loss,
-    .weight = 6,
+    .name = "power loss",
+    .weight = 12,
     .at_moments = {.request = 3,
                    .reply = 3,
                    .sync = 5,
@@ -159,6 +189,7 @@ constexpr fault_placement crash_placement{
     .hits_several_nodes = true,
     .interrupts_recovery = true,
     .place = place_power_loss,
+    .next = &torn_write_placement,
 };
 
 }  // namespace

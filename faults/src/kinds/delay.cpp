@@ -62,8 +62,8 @@ placed_fault place_slow_link(const placement_draw& draw) {
 }
 
 constexpr fault_placement delay_placement{
-    .shape = fault_shape::slow_link,
-    .weight = 2,
+    .name = "slow link",
+    .weight = 3,
     .at_moments = {.request = 2, .message = 6, .heartbeat = 2, .output = 1, .time = 1},
     .suits = suits_every_moment,
     .lengths = outlasting_lengths,

@@ -97,7 +97,42 @@ constexpr std::array disk_sites{
 
 constexpr std::array disk_sizes{duration(std::chrono::seconds(3))};
 
-/// Failing and full disks are its other forms.
+/// One operation fails, or all for some time if the moment has no site.
+placed_fault place_disk_error(const placement_draw& draw, const char* verb, const char* window) {
+    if (!draw.place.site.empty()) return draw.at_site(verb);
+    return {draw.just_before(), fault_step{window, {draw.place.node.name()}}, draw.length()};
+}
+
+bool has_disk_errors(const fault_plan& plan) { return !plan.has_only_slow_disks; }
+
+constexpr fault_placement failing_disk_placement{
+    .name = "failing disk",
+    .weight = 3,
+    .at_moments = {.sync = 3, .write = 2},
+    .suits = suits_every_moment,
+    .lengths = {},
+    .nodes_min = 1,
+    .hits_several_nodes = false,
+    .interrupts_recovery = true,
+    .place = [](const placement_draw& it) { return place_disk_error(it, "fail", "failing_disk"); },
+    .is_in_plan = has_disk_errors};
+
+constexpr fault_placement full_disk_placement{
+    .name = "full disk",
+    .weight = 4,
+    .at_moments = {.write = 1},
+    .suits =
+        [](const moment& it) {
+            return it.site.empty() || is_site_of(site_place::writing, it.site.parts());
+        },
+    .lengths = {},
+    .nodes_min = 1,
+    .hits_several_nodes = false,
+    .interrupts_recovery = true,
+    .place = [](const placement_draw& it) { return place_disk_error(it, "fill", "full_disk"); },
+    .is_in_plan = has_disk_errors,
+    .next = &failing_disk_placement};
+
 placed_fault place_slowness(const placement_draw& draw) {
     using namespace std::chrono_literals;
     const duration length = draw.length().value();
@@ -108,8 +143,8 @@ placed_fault place_slowness(const placement_draw& draw) {
 }
 
 constexpr fault_placement disk_placement{
-    .shape = fault_shape::slow_disk,
-    .weight = 3,
+    .name = "slow disk",
+    .weight = 8,
     .at_moments = {.sync = 5, .write = 1},
     .suits = suits_every_moment,
     .lengths =
@@ -118,9 +153,16 @@ constexpr fault_placement disk_placement{
     .hits_several_nodes = false,
     .interrupts_recovery = false,
     .place = place_slowness,
+    .next = &full_disk_placement,
 };
 
 }  // namespace
+
+bool is_disk_error(const fault_step& line) {
+    return line.name == "full_disk" || line.name == "failing_disk";
+}
+
+bool is_disk_error(const deviation& line) { return line.action == "fill" || line.action == "fail"; }
 
 constinit const fault_row disk_row{
     .plural = "disk faults",
@@ -146,10 +188,9 @@ constinit const fault_row disk_row{
     .includes = {},
     .effect = nullptr,
     .sentences = {},
-    .in_programs = {
-        .use = program_use::usual,
-        .is_hidden_by_tcp = false,
-        .placement = &disk_placement,
-        .has_other_forms = [](const fault_plan& plan) { return !plan.has_only_slow_disks; }}};
+    .in_programs = {.use = program_use::usual,
+                    .is_hidden_by_tcp = false,
+                    .placement = &disk_placement,
+                    .has_other_forms = in_no_plan}};
 
 }  // namespace partita

@@ -47,8 +47,8 @@ constexpr std::array freeze_sentences{
     fault_sentence{"thaw", "the program of ", " continues (SIGCONT)"}};
 
 constexpr fault_placement freeze_placement{
-    .shape = fault_shape::halt,
-    .weight = 5,
+    .name = "freeze",
+    .weight = 10,
     .at_moments = {.request = 4,
                    .reply = 2,
                    .sync = 1,

@@ -137,8 +137,8 @@ constexpr std::array kill_sentences{
 constexpr std::array kill_includes{fault_kind::stop};
 
 constexpr fault_placement kill_placement{
-    .shape = fault_shape::kill,
-    .weight = 6,
+    .name = "kill",
+    .weight = 14,
     .at_moments = {.request = 3,
                    .reply = 3,
                    .sync = 4,

@@ -71,8 +71,8 @@ placed_fault place_loss(const placement_draw& draw) {
 }
 
 constexpr fault_placement omission_placement{
-    .shape = fault_shape::cut,
-    .weight = 1,
+    .name = "lost packets",
+    .weight = 2,
     .at_moments = {.request = 2, .reply = 1, .message = 6, .heartbeat = 2, .output = 1, .time = 1},
     .suits = suits_every_moment,
     .lengths = outlasting_lengths,

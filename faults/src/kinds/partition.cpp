@@ -258,8 +258,8 @@ placed_fault place_cut(const placement_draw& draw) {
 }
 
 constexpr fault_placement partition_placement{
-    .shape = fault_shape::cut,
-    .weight = 5,
+    .name = "partition",
+    .weight = 8,
     .at_moments =
         {.request = 3, .reply = 2, .sync = 1, .message = 6, .heartbeat = 2, .output = 2, .time = 1},
     .suits = suits_every_moment,

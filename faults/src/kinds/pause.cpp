@@ -54,8 +54,8 @@ constexpr milder_fault pause_milder{.kind = fault_kind::freeze,
 constexpr std::array pause_includes{fault_kind::freeze};
 
 constexpr fault_placement pause_placement{
-    .shape = fault_shape::halt,
-    .weight = 2,
+    .name = "pause",
+    .weight = 4,
     .at_moments = {.request = 3,
                    .reply = 2,
                    .sync = 1,

@@ -34,16 +34,36 @@ constexpr fault_effect reset_effect{.key = "resets", .singular = "reset", .plura
 
 constexpr std::array reset_sentences{fault_sentence{"reset", "a connection of ", " is reset"}};
 
+/// As a proxy or a firewall does: drops one connection of a peer, or all of them.
+placed_fault place_idle_reset(const placement_draw& draw) {
+    const moment& place = draw.place;
+    fault_step line{"reset", {place.node.name(), place.peer.name(), "all"}};
+    if (place.connection_rank != 0 && draw.random.chance(3, 4))
+        line.arguments.back() = std::to_string(place.connection_rank);
+    return {place.time, line, duration{0}};
+}
+
+constexpr fault_placement idle_reset_placement{.name = "reset",
+                                               .weight = 5,
+                                               .at_moments = {.idle = 1},
+                                               .suits = suits_every_moment,
+                                               .lengths = {},
+                                               .nodes_min = 1,
+                                               .hits_several_nodes = false,
+                                               .interrupts_recovery = false,
+                                               .place = place_idle_reset};
+
 constexpr fault_placement reset_placement{
-    .shape = fault_shape::connection,
-    .weight = 3,
+    .name = "reset",
+    .weight = 7,
     .at_moments = {.request = 3, .reply = 3, .message = 5, .heartbeat = 1},
     .suits = suits_stream_data,
     .lengths = {},
     .nodes_min = 1,
     .hits_several_nodes = false,
-    .interrupts_recovery = false,
-    .place = [](const placement_draw& draw) { return draw.at_site("reset"); }};
+    .interrupts_recovery = true,
+    .place = [](const placement_draw& draw) { return draw.at_site("reset"); },
+    .next = &idle_reset_placement};
 
 }  // namespace
 

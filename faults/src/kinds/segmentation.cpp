@@ -58,8 +58,8 @@ placed_fault place_segmentation(const placement_draw& draw) {
 }
 
 constexpr fault_placement segmentation_placement{
-    .shape = fault_shape::connection,
-    .weight = 1,
+    .name = "split or joined data",
+    .weight = 2,
     .at_moments = {.request = 3, .message = 3, .heartbeat = 1},
     .suits = suits_received_data,
     .lengths = {},

@@ -50,8 +50,8 @@ constexpr std::array stop_sentences{
 constexpr std::array stop_includes{fault_kind::kill};
 
 constexpr fault_placement stop_placement{
-    .shape = fault_shape::kill,
-    .weight = 1,
+    .name = "stop",
+    .weight = 2,
     .at_moments = {.request = 3,
                    .reply = 3,
                    .sync = 2,

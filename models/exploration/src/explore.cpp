@@ -79,8 +79,10 @@ class random_search {
             // The undisturbed schedule runs first: it discovers the sites, and may itself fail.
             run_round(1, 1, source_.first());
             while (continues()) {
-                if (auto survey = source_.next_survey()) {
-                    run_survey(*survey);
+                if (failed_survey_) {
+                    check_failed_survey();
+                } else if (auto survey = source_.next_survey()) {
+                    run_survey(std::move(*survey));
                 } else {
                     run_drawn_round();
                 }
@@ -118,21 +120,25 @@ class random_search {
         return result;
     }
 
+    /// A survey takes as long as many trials, which the other workers run in the meantime.
+    void run_survey(detail::drawn_trial survey) {
+        constexpr std::uint64_t trials_next_to_survey = 16;
+        const std::uint64_t count = source_.has_drawn() ? 1 + trials_next_to_survey : 1;
+        run_round(std::min(count, options_.trials_max - outcome_.trials), trials_next_to_survey,
+                  std::move(survey));
+    }
+
     /// A survey puts breakpoints into programs, and a program may notice them. So a survey that
     /// does not hold has a verdict only if its schedule has the same one in an ordinary trial.
     /// Otherwise the ordinary trial counts in its place, and no stall is drawn from what the survey
     /// has seen.
-    void run_survey(detail::drawn_trial& survey) {
-        amend(survey.schedule);
-        std::optional<trial_report> report = run_alone(survey.schedule, wanted::survey);
-        if (report && report->verdict != verdict::holds) {
-            const trial_report surveyed = std::move(*report);
-            report = run_alone(survey.schedule, wanted::tally);
-            if (report && ends_alike(*report, surveyed)) {
-                report->tally.places = surveyed.tally.places;
-            } else if (report) {
-                name_dropped_survey(surveyed);
-            }
+    void check_failed_survey() {
+        const auto [survey, surveyed] = *std::exchange(failed_survey_, std::nullopt);
+        std::optional<trial_report> report = run_alone(survey.schedule, wanted::tally);
+        if (report && ends_alike(*report, surveyed)) {
+            report->tally.places = surveyed.tally.places;
+        } else if (report) {
+            name_dropped_survey(surveyed);
         }
         if (report) take_report(survey, *report);
         is_over_ = is_over_ || !report || (options_.is_over && options_.is_over());
@@ -162,12 +168,12 @@ class random_search {
 
     /// Draws each trial once the one `window` places before it has ended.
     void run_round(std::size_t count, std::size_t window,
-                   std::optional<detail::drawn_trial> only = {}) {
+                   std::optional<detail::drawn_trial> first = {}) {
         std::vector<detail::drawn_trial> drawn(count);
         std::vector<trial_request> requests(count);
         const auto draw = [&](std::size_t index) {
             if (index >= count) return;
-            drawn[index] = only ? std::move(*only) : source_.draw();
+            drawn[index] = first && index == 0 ? std::move(*first) : source_.draw();
             amend(drawn[index].schedule);
             requests[index] = {&drawn[index].schedule, {}, drawn[index].contents};
         };
@@ -175,7 +181,11 @@ class random_search {
         const std::uint64_t old_trials = outcome_.trials;
         const runner::sink on_report = [&](std::size_t index, const trial_report& report) {
             if (outcome_.found) return;
-            take_report(drawn[index], report);
+            if (drawn[index].contents == wanted::survey && report.verdict != verdict::holds) {
+                failed_survey_.emplace(drawn[index], report);
+            } else {
+                take_report(drawn[index], report);
+            }
             is_over_ = is_over_ || (options_.is_over && options_.is_over());
             // A cheap batch runs to its end, which keeps its workers.
             if (index + 1 < count && (is_over_ || (outcome_.found && window < count)))
@@ -192,7 +202,7 @@ class random_search {
             // The remaining trials do not count.
         }
         // A runner that reports no trial has ended the search.
-        is_over_ = is_over_ || outcome_.trials == old_trials;
+        is_over_ = is_over_ || (outcome_.trials == old_trials && !failed_survey_);
     }
 
     void take_report(const detail::drawn_trial& trial, const trial_report& report) {
@@ -212,6 +222,9 @@ class random_search {
             return;
         }
         if (worth.is_discarded) return;
+        if (worth.disturbs_first_start && !options_.judges_first_start &&
+            report.verdict != verdict::holds && !has_no_success(report))
+            return list_first_start_failure(input, report);
         // Faults may outlast a short workload. That proves nothing, but leaves nothing open either.
         if (outcome_.trials > 1 && has_no_success(report) && fault_count(input) != 0) {
             ++outcome_.without_success;
@@ -249,6 +262,15 @@ class random_search {
         });
     }
 
+    /// Few users rank such a failure among their bugs, and it would hide the others.
+    void list_first_start_failure(const schedule& input, const trial_report& report) {
+        constexpr std::size_t listed_max = 8;
+        auto& listed = outcome_.first_start_failures;
+        const auto is_alike = [&](const auto& it) { return ends_alike(it.second, report); };
+        if (listed.size() < listed_max && std::ranges::none_of(listed, is_alike))
+            listed.emplace_back(with_named_events(input, report), report);
+    }
+
     void take_failure(const detail::drawn_trial& trial, const trial_report& report) {
         schedule failing = with_named_events(trial.schedule, report);
         if (options_.is_known && options_.is_known(failing, report)) return;
@@ -274,6 +296,7 @@ class random_search {
     void count(const trial_report& report) {
         ++outcome_.trials;
         outcome_.work += report.work;
+        if (outcome_.unshared.empty()) outcome_.unshared = report.tally.unshared;
         outcome_.disturbed += report.tally.has_met_workload ? 1 : 0;
         // The first trial has no fault of the search.
         if (outcome_.trials > 1) acting_kinds_ |= report.tally.acting_kinds;
@@ -308,6 +331,7 @@ class random_search {
     bool has_time_limit_;
     bool is_over_ = false;
     bool has_dropped_survey_ = false;
+    std::optional<std::pair<detail::drawn_trial, trial_report>> failed_survey_;  // not counted yet
     const application_reference& reference_;
     const fault_plan& plan_;
     const explore_options& options_;

@@ -46,6 +46,11 @@ std::size_t fault_inventory::occurrence_of(point_id id, std::size_t count) const
     return (std::uint64_t{position} * count) >> position_bits;
 }
 
+void fault_inventory::return_turn(point_id id) {
+    PARTITA_ASSERT(entries_.at(id).turns > 0);
+    if (--entries_[id].turns == 0) --begun_;
+}
+
 void fault_inventory::note_tried(point_id id) {
     if (!std::exchange(entries_.at(id).is_tried, true)) ++tried_;
 }

@@ -48,6 +48,9 @@ class fault_inventory {
     /// Which of `count` > 0 occurrences the point's latest turn should have.
     [[nodiscard]] std::size_t occurrence_of(point_id, std::size_t count) const;
 
+    /// Takes back a turn whose fault has not reached the point.
+    void return_turn(point_id);
+
     /// A fault has acted at the point.
     void note_tried(point_id);
     [[nodiscard]] bool is_tried(point_id id) const { return entries_.at(id).is_tried; }

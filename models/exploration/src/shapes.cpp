@@ -40,7 +40,8 @@ std::string_view trial_source::shape_name(const drawn_trial& trial) const {
 std::optional<drawn_trial> trial_source::next_survey() {
     std::optional<schedule> survey = shapes_->next_survey(drawn_, surveys_);
     if (!survey) return std::nullopt;
-    return drawn_trial{std::move(*survey), std::nullopt, wanted::survey};
+    return drawn_trial{
+        .schedule = std::move(*survey), .contents = wanted::survey, .number = ++numbered_};
 }
 
 /// New behaviour is only a hint at bugs, so it at most halves or doubles a weight.
@@ -64,10 +65,13 @@ drawn_trial trial_source::draw() {
         if (weights_[index] != 0) total += weights_[index] * payoff_percent(counts_[index]);
         sums_.push_back(total);
     }
-    if (total == 0) return {shapes_->draw(std::nullopt), weights_.size()};
+    if (total == 0)
+        return {.schedule = shapes_->draw(std::nullopt),
+                .shape = weights_.size(),
+                .number = ++numbered_};
     const auto chosen = static_cast<std::size_t>(
         std::ranges::upper_bound(sums_, random_.below(total)) - sums_.begin());
-    return {shapes_->draw(chosen), chosen};
+    return {.schedule = shapes_->draw(chosen), .shape = chosen, .number = ++numbered_};
 }
 
 trial_worth trial_source::learn(const drawn_trial& trial, const trial_report& report) {

@@ -24,12 +24,14 @@ struct drawn_trial {
     /// The index of its shape. Nothing for the undisturbed trial and for surveys.
     std::optional<std::size_t> shape{};
     wanted contents = wanted::tally;
+    std::uint64_t number = 0;  ///< counts the surveys and draws of a shape_table from 1
 };
 
 /// What a trial was worth to the generators.
 struct trial_worth {
     bool is_fresh = false;      ///< it showed new behaviour
     bool is_discarded = false;  ///< it did what the application does not allow, and has no verdict
+    bool disturbs_first_start = false;  ///< its only fault was in the very first start of a server
 };
 
 /// The ways in which a kind of system draws schedules: a table of *shapes* and their generators.
@@ -40,7 +42,7 @@ class shape_table {
     virtual ~shape_table() = default;
 
     [[nodiscard]] virtual std::vector<std::string_view> names() const = 0;
-    /// Returns a schedule to run with wanted::survey before the next one is drawn, if there is one.
+    /// Returns a schedule to run with wanted::survey, if one is due.
     /// The arguments are the totals so far.
     [[nodiscard]] virtual std::optional<schedule> next_survey(const shape_counts& drawn,
                                                               const shape_counts& surveys) = 0;
@@ -67,7 +69,9 @@ class trial_source {
     trial_source& operator=(const trial_source&) = delete;
 
     [[nodiscard]] drawn_trial first() const { return {undisturbed_}; }
-    /// Returns a trial that must have ended before the next one is drawn, if there is one.
+    /// Whether trials have had faults, so that there are others to run next to a survey.
+    [[nodiscard]] bool has_drawn() const { return drawn_.trials != 0; }
+    /// Returns a trial to run with wanted::survey, if one is due.
     [[nodiscard]] std::optional<drawn_trial> next_survey();
     [[nodiscard]] drawn_trial draw();
     trial_worth learn(const drawn_trial&, const trial_report&);
@@ -85,6 +89,7 @@ class trial_source {
     shape_counts surveys_{"survey"};
     std::vector<std::uint32_t> weights_;  // reused by draw()
     std::vector<std::uint64_t> sums_;     // the same
+    std::uint64_t numbered_ = 0;
     random_source random_;
 };
 

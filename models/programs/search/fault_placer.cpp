@@ -1,8 +1,6 @@
 #include "fault_placer.hpp"
 
-#include <algorithm>
-#include <string>
-#include <utility>
+#include <set>
 
 #include <partita/text/assert.hpp>
 
@@ -12,12 +10,10 @@ std::span<const placement_rule> placement_rules() {
     static const std::vector<placement_rule> all = [] {
         std::vector<placement_rule> rules;
         for (const fault_kind kind : all_fault_kinds()) {
-            if (const fault_placement* const placement = row_of(kind).in_programs.placement)
-                rules.push_back({*placement, kind});
+            for (const fault_placement* form = row_of(kind).in_programs.placement; form != nullptr;
+                 form = form->next)
+                rules.push_back({*form, kind});
         }
-        std::ranges::stable_sort(rules, [](const auto& one, const auto& other) {
-            return one.shape != other.shape ? one.shape < other.shape : one.weight > other.weight;
-        });
         return rules;
     }();
     return all;
@@ -27,54 +23,32 @@ bool suits(const placement_rule& rule, const moment& place) {
     return rule.at_moments.of(place.kind) != 0 && rule.suits(place);
 }
 
-placement_draw fault_placer::inputs_for(fault_kind kind, const moment& place,
-                                        const measured_trial& trial, const timed_faults& faults) {
-    faulty_ = faults.faulty_at(place.time);
-    return {.kind = kind,
-            .place = place,
-            .moments = trial.moments,
-            .plan = plan_,
-            .nodes = nodes_,
-            .faulty = faulty_,
-            .earliest = faults.last_begin(),
-            .random = random_};
+placed_fault fault_placer::draw(const placement_rule& rule, const moment& place,
+                                const measured_trial& trial, const timed_faults& faults) {
+    PARTITA_ASSERT(suits(rule, place) && nodes_.size() >= rule.nodes_min);
+    const std::set<node_id> faulty = faults.faulty_at(place.time);
+    return rule.place({.kind = rule.kind,
+                       .place = place,
+                       .moments = trial.moments,
+                       .plan = plan_,
+                       .nodes = nodes_,
+                       .faulty = faulty,
+                       .earliest = faults.last_begin(),
+                       .random = random_,
+                       .length_max = length_max});
 }
 
-void fault_placer::place(fault_kind kind, const moment& place, const measured_trial& trial,
-                         timed_faults& faults) {
-    const fault_placement* const placement = row_of(kind).in_programs.placement;
-    PARTITA_ASSERT(placement != nullptr && suits({*placement, kind}, place));
-    PARTITA_ASSERT(nodes_.size() >= placement->nodes_min);
-    faults.add(placement->place(inputs_for(kind, place, trial, faults)));
-}
-
-bool fault_placer::place_torn_write(const moment& place, const measured_trial& trial,
-                                    timed_faults& faults) {
-    PARTITA_ASSERT(!place.site.empty());
-    const placement_draw draw = inputs_for(fault_kind::crash, place, trial, faults);
-    std::vector<deviation> changes = draw_torn_changes(draw);
-    if (changes.empty()) return false;
-    placed_fault power_loss = place_at_node(draw);
-    power_loss.details = std::move(changes);
-    faults.add(std::move(power_loss));
-    return true;
-}
-
-void fault_placer::place_torn_file(const moment& place, const measured_trial& trial,
-                                   timed_faults& faults) {
-    PARTITA_ASSERT(!place.site.empty());
-    const placement_draw draw = inputs_for(fault_kind::crash, place, trial, faults);
-    placed_fault power_loss = place_at_node(draw);
-    power_loss.details = draw_torn_changes(draw);
-    // Mostly the first page, which a kill can leave too. A sector also tears a single page.
-    const std::string sectors = random_.chance(1, 4) ? "1" : "1..8";
-    for (deviation& each : power_loss.details) {
-        const site_parts site = each.site.parts();
-        each.arguments.clear();
-        if (is_site_of(site_place::writing, site) && site.object() == place.site.parts().object())
-            each.arguments = {"sectors", sectors};
-    }
-    faults.add(std::move(power_loss));
+bool has_room(const fault_plan& plan, const placement_rule& rule, const moment& place,
+              const timed_faults& faults) {
+    if (!plan.covers(place.node) ||
+        faults.count_until(place.time, rule.kind) >= plan.most_of(rule.kind))
+        return false;
+    const std::set<node_id> faulty = faults.faulty_at(place.time);
+    if (faulty.contains(place.node)) return false;
+    // A server may exit after a disk error.
+    const bool may_end_node =
+        row_of(rule.kind).makes_faulty || (rule.kind == fault_kind::disk && !faulty.empty());
+    return !may_end_node || faulty.size() < plan.tolerance;
 }
 
 }  // namespace partita::detail

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <partita/text/assert.hpp>
-
 namespace partita::detail {
 
 given_lines::given_lines(const application& app, const schedule& base, bool has_usual_workload)
@@ -32,31 +30,16 @@ bool given_lines::has_given_site(const deviation& line) const {
 schedule given_lines::added_to(schedule drawn) const {
     if (has_steps_) {
         const timed_steps additions(application_, drawn.steps);
-        PARTITA_ASSERT(additions.tail.empty());
         timed_steps all = fixed_steps_;
         all.steps.insert(additions.steps.begin(), additions.steps.end());
         all.length = std::max(all.length, additions.length);
+        if (all.tail.empty()) all.tail = additions.tail;
         drawn.steps = all.in_order();
     }
     if (deviations_.empty()) return drawn;
     std::erase_if(drawn.deviations, [this](const deviation& it) { return has_given_site(it); });
     drawn.deviations.insert(drawn.deviations.end(), deviations_.begin(), deviations_.end());
     return canonical(std::move(drawn));
-}
-
-schedule given_lines::removed_from(schedule trial) const {
-    std::erase_if(trial.deviations, [this](const deviation& it) { return has_given_site(it); });
-    if (!has_steps_) return trial;
-    timed_steps rest(application_, trial.steps);
-    rest.tail.clear();
-    for (const auto& entry : fixed_steps_.steps) {
-        const auto [first, last] = rest.steps.equal_range(entry.first);
-        const auto match = std::find(first, last, entry);
-        PARTITA_ASSERT(match != last);
-        rest.steps.erase(match);
-    }
-    trial.steps = rest.in_order();
-    return trial;
 }
 
 }  // namespace partita::detail

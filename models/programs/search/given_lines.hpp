@@ -10,7 +10,7 @@ namespace partita::detail {
 
 /// The steps and deviations that the user has given to a search of programs, with `--with` or
 /// `--schedule`. The generators know only schedules without them. This class adds them to what is
-/// drawn, each step at its own time, and removes them from what is learned.
+/// drawn, each step at its own time.
 ///
 ///     given   fault kill db, wait 2s, fault restart db
 ///     drawn   wait 1s, fault clock web +5s, wait 3s
@@ -25,13 +25,13 @@ class given_lines {
     [[nodiscard]] const schedule& background() const { return background_; }
     /// Whether the given steps are the whole workload, so that no other may be drawn.
     [[nodiscard]] bool has_workload() const { return has_workload_; }
+    [[nodiscard]] bool has_steps() const { return has_steps_; }
+    [[nodiscard]] bool has_deviations() const { return !deviations_.empty(); }
     /// The time from the first given step to the last.
     [[nodiscard]] duration length() const { return fixed_steps_.length; }
 
     /// A drawn deviation gives way to a given one at the same site.
     [[nodiscard]] schedule added_to(schedule drawn) const;
-    /// The inverse, apart from the waits.
-    [[nodiscard]] schedule removed_from(schedule trial) const;
 
    private:
     [[nodiscard]] bool has_given_site(const deviation&) const;

@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <optional>
 #include <set>
+#include <utility>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/assert.hpp>
+#include <partita/trials/causes.hpp>
+#include <partita/trials/host_names.hpp>
+
+#include "site_names.hpp"
 
 namespace partita::detail {
 namespace {
@@ -21,83 +25,163 @@ bool is_among(const std::vector<node_id>& nodes, node_id id) {
     return std::ranges::count(nodes, id) != 0;
 }
 
-/// `NODE at send|receive SOURCE -> DESTINATION TYPE #N`
-std::optional<moment> packet_moment(const site_parts& site, const std::vector<node_id>& servers) {
-    const bool is_sent = site.is_at_send();
-    const std::string_view type = site.type();
-    // The last two carry the operations of a server that is an adapter.
-    constexpr std::array<std::string_view, 5> work_types{"tcp_data", "udp", "tcp_connect",
-                                                         "op_request", "op_reply"};
-    if (std::ranges::count(work_types, type) == 0) return std::nullopt;
-    moment found;
-    found.peer = node_id(site.peer());
-    const bool is_at_server = is_among(servers, node_id(site.node()));
-    const bool is_from_server = is_sent ? is_at_server : is_among(servers, found.peer);
-    const bool is_to_server = is_sent ? is_among(servers, found.peer) : is_at_server;
-    found.kind = is_from_server == is_to_server ? moment_kind::heartbeat
-                 : is_from_server               ? moment_kind::reply
-                                                : moment_kind::request;
-    found.series = mix_bits(found.peer.bits() ^ name_hash(type)) + (is_sent ? 1 : 0);
-    return found;
-}
-
-/// `NODE at VERB FILE #N`. Numbered files, such as the segments of a log, are one series.
-moment disk_moment(const site_parts& site) {
-    std::string name = std::string(site.verb()).append(site.object());
-    std::erase_if(name, [](char it) { return it >= '0' && it <= '9'; });
-    moment found;
-    found.kind = site.verb() == "sync" ? moment_kind::sync : moment_kind::write;
-    found.series = name_hash(name);
-    return found;
-}
-
-std::optional<moment> moment_at(const site_parts& site, const std::vector<node_id>& nodes,
-                                const std::vector<node_id>& servers) {
-    const node_id node(site.node());
-    const bool is_packet = is_site_of(site_place::packet, site);
-    if (!is_among(nodes, node) || (!is_packet && !is_site_of(site_place::disk, site)))
-        return std::nullopt;
-    std::optional<moment> found = is_packet ? packet_moment(site, servers) : disk_moment(site);
-    if (!found) return found;
-    found->node = node;
-    found->site = site_label(site.text());
-    found->series = mix_bits(found->series ^ node.bits());
-    return found;
-}
-
-/// Divides the series of packets by their requests, so that a rare request gets as many faults as
-/// a frequent one of the same peer.
-class request_series {
+/// Turns the sites of one trial into moments, and names their classes.
+class moment_reader {
    public:
-    /// `traffic` is that of all sites of the trial.
-    explicit request_series(const std::vector<site_traffic>& traffic) {
-        for (const site_traffic& each : traffic) {
-            if (each.connection != 0 && each.request != 0)
-                first_requests_.try_emplace(each.connection, each.request);
+    /// All arguments must outlive this.
+    moment_reader(measured_trial& trial, const std::vector<node_id>& servers, const name_map& hosts,
+                  const trial_timeline& timeline)
+        : trial_(trial), servers_(servers), hosts_(hosts), timeline_(timeline) {}
+
+    /// `NODE at send|receive SOURCE -> DESTINATION TYPE #N`
+    void read_packet(moment place, const site_traffic& traffic) {
+        // The last two carry the operations of a server that is an adapter.
+        constexpr std::array<std::string_view, 5> work_types{"tcp_data", "udp", "tcp_connect",
+                                                             "op_request", "op_reply"};
+        const site_parts site = place.site.parts();
+        const bool is_sent = site.is_at_send();
+        const std::string_view type = site.type();
+        place.peer = node_id(site.peer());
+        if (type == "tcp_close") close(traffic.connection, place.time);
+        if (std::ranges::count(work_types, type) == 0) return;
+        const bool is_from_server = is_among(servers_, is_sent ? place.node : place.peer);
+        const bool is_to_server = is_among(servers_, is_sent ? place.peer : place.node);
+        place.kind = is_from_server == is_to_server ? moment_kind::heartbeat
+                     : is_from_server               ? moment_kind::reply
+                                                    : moment_kind::request;
+        const bool connects = type == "tcp_connect";
+        trial_.has_datagrams = trial_.has_datagrams || type == "udp";
+        if (place.kind != moment_kind::heartbeat && place.time >= duration{0})
+            note_work(place, connects);
+        const std::string content = connects ? "a new connection" : request_name(traffic);
+        if (traffic.connection != 0) note_use(traffic.connection, place, content);
+        const std::string peer = peer_name(place.peer);
+        add(std::move(place), content + (is_sent ? " to " : " from ") + peer);
+    }
+
+    /// `NODE at VERB FILE #N`. A commit syncs one write to a log, and a checkpoint first several
+    /// blocks of a database and then its header, so the number of writes tells syncs apart.
+    void read_disk(moment place) {
+        const site_parts site = place.site.parts();
+        std::string name = std::string(site.verb()) + " " + pattern_of(site.object());
+        std::ranges::replace(name, ':', '/');
+        std::uint32_t& writes = unsynced_[{place.node, std::string(site.object())}];
+        place.kind = site.verb() == "sync" ? moment_kind::sync : moment_kind::write;
+        if (place.kind == moment_kind::sync) place.unsynced_writes = std::exchange(writes, 0);
+        if (is_site_of(site_place::writing, site)) ++writes;
+        if (place.unsynced_writes == 2) name += " (two writes)";
+        if (place.unsynced_writes > 2) name += " (more writes)";
+        add(std::move(place), name);
+    }
+
+    /// Call once, when the time of the work is known.
+    void add_quiet_moments(const std::vector<node_id>& nodes) {
+        constexpr std::int64_t times_per_node = 16;
+        for (const auto& [number, connection] : open_) add_idle(number, trial_.work_end);
+        const duration span = trial_.work_end - trial_.work_begin;
+        for (std::int64_t part = 0; part < times_per_node; ++part) {
+            const duration time = trial_.work_begin + span * part / times_per_node;
+            for (const node_id each : nodes) add({.time = time, .node = each}, "between events");
         }
     }
 
-    [[nodiscard]] std::uint64_t divide(std::uint64_t series, const site_traffic& packet) {
-        // Names that contain keys or random words would crowd out all other series, so the later
-        // ones stay together.
-        constexpr std::size_t requests_max = 16;
-        const std::uint32_t request = request_of(packet);
-        std::set<std::uint32_t>& requests = requests_[series];
-        if (request != 0 && requests.size() < requests_max) requests.insert(request);
-        return requests.contains(request) ? mix_bits(series ^ request) : series;
-    }
-
    private:
-    /// A packet without a request, such as the one that opens a connection, serves the first
-    /// request of that connection.
-    [[nodiscard]] std::uint32_t request_of(const site_traffic& packet) const {
-        const auto first = first_requests_.find(packet.connection);
-        return packet.request != 0 || first == first_requests_.end() ? packet.request
-                                                                     : first->second;
+    /// As the first node sees it that has a site for it.
+    struct open_connection {
+        node_id node;
+        node_id peer;
+        duration last_use{0};
+        std::string last_content{};
+    };
+
+    void add(moment place, const std::string& activity) {
+        site_class name{service_name(place.node), activity};
+        place.series = mix_bits(name_hash(name.service)) ^ name_hash(activity);
+        trial_.classes.try_emplace(place.series, std::move(name));
+        trial_.moments.push_back(std::move(place));
     }
 
-    std::map<std::uint32_t, std::uint32_t> first_requests_;      // by connection
-    std::map<std::uint64_t, std::set<std::uint32_t>> requests_;  // by undivided series
+    /// Nodes without a name may run different programs.
+    [[nodiscard]] std::string service_name(node_id id) const {
+        const std::string host = host_name(hosts_, id);
+        return host == id.name() ? host : service_of(host);
+    }
+
+    [[nodiscard]] std::string peer_name(node_id id) const {
+        return is_among(servers_, id) ? service_name(id) : "a client";
+    }
+
+    [[nodiscard]] std::string request_name(const site_traffic& packet) const {
+        const auto name = timeline_.request_names.find(packet.request);
+        if (name == timeline_.request_names.end()) return "data";
+        // An unknown protocol is named by its port, and two ports are two services.
+        const bool needs_number = packet.request != (wording_of(name->second) | 1U);
+        return needs_number ? name->second : pattern_of(name->second);
+    }
+
+    /// A connection that is refused is no work, so the first data begins it, with its connection.
+    void note_work(const moment& place, bool connects) {
+        if (connects && !has_data_) trial_.work_begin = place.time;
+        if (!std::exchange(trial_.has_clients, true)) trial_.work_begin = place.time;
+        has_data_ = has_data_ || !connects;
+        trial_.work_end = place.time;
+        if (connects || place.kind != moment_kind::reply || !place.site.parts().is_at_send())
+            return;
+        // A long series of sites is sampled, but its ordinals count all of them.
+        const std::uint64_t ordinal = place.site.parts().ordinal();
+        std::uint64_t& replies = replies_[{place.node, place.peer}];
+        if (ordinal > replies) trial_.operations += ordinal - std::exchange(replies, ordinal);
+    }
+
+    void note_use(std::uint32_t number, const moment& place, const std::string& content) {
+        if (closed_.contains(number)) return;
+        open_connection& connection =
+            open_.try_emplace(number, open_connection{place.node, place.peer, place.time})
+                .first->second;
+        add_idle(number, place.time);
+        connection.last_use = place.time;
+        connection.last_content = content;
+    }
+
+    void close(std::uint32_t number, duration time) {
+        if (!open_.contains(number)) return;
+        add_idle(number, time);
+        open_.erase(number);
+        closed_.insert(number);
+    }
+
+    /// For the time from the last use of an open connection until `end`.
+    void add_idle(std::uint32_t number, duration end) {
+        // A shorter gap is a packet on its way, or a request that is being answered.
+        constexpr duration gap_min = 10ms;
+        // Bounds the time that is spent on counting.
+        constexpr std::size_t ranked_max = 64;
+        const open_connection& idle = open_.at(number);
+        if (end - idle.last_use < gap_min) return;
+        moment place{
+            .time = std::chrono::round<std::chrono::milliseconds>((idle.last_use + end) / 2),
+            .node = idle.node,
+            .kind = moment_kind::idle,
+            .peer = idle.peer};
+        // Servers may have connections from the set-up, which have no site.
+        if (!is_among(servers_, idle.peer) && open_.size() <= ranked_max) {
+            for (const auto& [other, each] : open_) {
+                if (other <= number && each.node == idle.node && each.peer == idle.peer)
+                    ++place.connection_rank;
+            }
+        }
+        add(std::move(place), "with " + peer_name(idle.peer) + ", after " + idle.last_content);
+    }
+
+    measured_trial& trial_;
+    const std::vector<node_id>& servers_;
+    const name_map& hosts_;
+    const trial_timeline& timeline_;
+    bool has_data_ = false;                                              // of a client
+    std::map<std::pair<node_id, std::string>, std::uint32_t> unsynced_;  // writes, by file
+    std::map<std::pair<node_id, node_id>, std::uint64_t> replies_;       // by server and client
+    std::map<std::uint32_t, open_connection> open_;                      // by number
+    std::set<std::uint32_t> closed_;
 };
 
 /// Adds a moment of output for the first event of a node after each of its recorded lines.
@@ -108,7 +192,7 @@ void add_output(std::vector<moment>& moments, const std::vector<output_mark>& li
         const auto end = moments.begin() + static_cast<std::ptrdiff_t>(events);
         const auto next = std::find_if(
             std::ranges::lower_bound(moments.begin(), end, line.time, {}, &moment::time), end,
-            [&](const moment& it) { return it.node == node; });
+            [&](const moment& it) { return it.node == node && !it.site.empty(); });
         if (next == end) continue;
         moment copy = *next;
         copy.kind = moment_kind::output;
@@ -120,6 +204,7 @@ void add_output(std::vector<moment>& moments, const std::vector<output_mark>& li
 void mark_messages(std::vector<moment>& moments) {
     duration last_activity = -1h;
     for (moment& each : moments) {
+        if (each.site.empty()) continue;
         if (each.kind != moment_kind::heartbeat) {
             last_activity = each.time;
         } else if (each.time - last_activity <= echo_time) {
@@ -132,14 +217,14 @@ void mark_messages(std::vector<moment>& moments) {
 
 measured_trial::measured_trial(partita::schedule input, const trial_report& report,
                                const std::vector<node_id>& nodes,
-                               const std::vector<node_id>& faulty_clients)
+                               const std::vector<node_id>& faulty_clients, const name_map& hosts)
     : schedule(std::move(input)), deviation_times(schedule.deviations.size(), duration::max()) {
     std::vector<node_id> servers = nodes;
     std::erase_if(servers, [&](node_id it) { return is_among(faulty_clients, it); });
     const std::vector<duration>& times = report.tally.timeline.site_times;
     const std::vector<site_traffic>& traffic = report.tally.timeline.traffic;
     PARTITA_ASSERT(traffic.empty() || traffic.size() == times.size());
-    request_series requests(traffic);
+    moment_reader reader(*this, servers, hosts, report.tally.timeline);
     std::size_t index = 0;
     for (auto label = report.sites.begin(); index < times.size(); ++label, ++index) {
         PARTITA_ASSERT(label != report.sites.end());
@@ -148,27 +233,25 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
                 deviation_times[each] = std::min(deviation_times[each], times[index]);
         }
         const site_parts site(*label);
-        std::optional<moment> found = moment_at(site, nodes, servers);
-        if (!found) continue;
-        found->time = times[index];
-        if (!traffic.empty()) found->series = requests.divide(found->series, traffic[index]);
-        has_datagrams = has_datagrams || (site.names_message() && site.type() == "udp");
-        if (found->kind == moment_kind::request || found->kind == moment_kind::reply) {
-            if (!std::exchange(has_clients, true)) work_begin = found->time;
-            work_end = found->time;
+        const node_id node(site.node());
+        const bool is_packet = is_site_of(site_place::packet, site);
+        if (!is_among(nodes, node) || (!is_packet && !is_site_of(site_place::disk, site))) continue;
+        moment place{.time = times[index], .node = node, .site = site_label(site.text())};
+        if (is_packet) {
+            reader.read_packet(std::move(place), traffic.empty() ? site_traffic{} : traffic[index]);
+        } else {
+            reader.read_disk(std::move(place));
         }
-        moments.push_back(std::move(*found));
     }
-    if (!has_clients) work_end = times.empty() ? report.tally.time : times.back();
+    if (!has_clients)
+        work_end = times.empty() ? report.tally.time : std::max(times.back(), duration{0});
+    if (!report.tally.operations.empty()) operations = 0;
+    for (const function_outcomes& each : report.tally.operations) operations += each.ok;
+    reader.add_quiet_moments(nodes);
+    std::ranges::stable_sort(moments, {}, &moment::time);
     add_output(moments, report.tally.timeline.lines);
     std::ranges::stable_sort(moments, {}, &moment::time);
     mark_messages(moments);
-    constexpr std::int64_t times_per_node = 16;
-    for (std::int64_t part = 0; part < times_per_node; ++part) {
-        const duration time = work_begin + (work_end - work_begin) * part / times_per_node;
-        for (const node_id each : nodes) moments.push_back({.time = time, .node = each});
-    }
-    std::ranges::stable_sort(moments, {}, &moment::time);
 }
 
 }  // namespace partita::detail

@@ -1,14 +1,17 @@
+// What a search of programs learns from its trials, and what it reports of them.
+
 #include "program_generator.hpp"
 
 #include <algorithm>
 #include <iterator>
-#include <span>
+#include <utility>
 
 #include <partita/text/duration.hpp>
+#include <partita/text/list.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/stalls.hpp>
 
-#include "actors/generate.hpp"
+#include "search_odds.hpp"
 #include "timed_steps.hpp"
 
 namespace partita::detail {
@@ -16,40 +19,24 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A new world must run from its beginning twice before trials share it.
-constexpr std::uint64_t draws_per_world = 96;
-/// Few users rank a failure in the very first start among their bugs, and it would hide the others.
-constexpr std::uint64_t draws_before_first_start = 1'024;
-/// If the steps start the clients, each of these turns tries other steps.
-constexpr std::uint64_t turns_per_workload = 4;
-constexpr std::size_t origins_max = 16;
-constexpr std::size_t faults_max = 5;
-
-template <typename Item>
-void keep(std::deque<Item>& items, Item item) {
-    items.push_back(std::move(item));
-    if (items.size() > origins_max) items.pop_front();
-}
-
 /// Faults just after the last reply find what only final clients notice.
 constexpr duration time_after_work = 100ms;
+/// Computing takes no time, so a start is over by then even if no client calls.
+constexpr duration first_start_max = 1s;
+/// A recovery ends with the node's first reply, or after this time.
+constexpr duration recovery_time_max = 5s;
 
-/// For each step that starts work, the last reply before the next such step. Earlier ones may be
-/// mere greetings.
-std::vector<const moment*> last_replies_in(const application& app, const measured_trial& world,
-                                           const fault_plan& plan) {
-    const timed_steps timed(app, world.schedule.steps);
-    std::map<duration, const moment*> replies;
-    for (const moment& each : world.moments) {
-        const auto next = timed.steps.upper_bound(each.time);
-        if (each.kind == moment_kind::reply && plan.covers(each.node) &&
-            next != timed.steps.begin())
-            replies[std::prev(next)->first] = &each;
-    }
-    std::vector<const moment*> all;
-    all.reserve(replies.size());
-    for (const auto& [time, reply] : replies) all.push_back(reply);
-    return all;
+template <typename Item>
+void keep_recent(std::deque<Item>& items, Item item) {
+    constexpr std::size_t items_max = 16;
+    items.push_back(std::move(item));
+    if (items.size() > items_max) items.pop_front();
+}
+
+bool has_met(const deviation& line, const schedule& trial, const trial_report& report) {
+    const auto index = static_cast<std::size_t>(std::ranges::find(trial.deviations, line) -
+                                                trial.deviations.begin());
+    return index < std::min(trial.deviations.size(), report.met.size()) && report.met[index];
 }
 
 }  // namespace
@@ -57,50 +44,149 @@ std::vector<const moment*> last_replies_in(const application& app, const measure
 program_generator::program_generator(const application& app, const given_lines& lines,
                                      fault_plan plan, std::uint64_t seed)
     : application_(app),
-      base_(lines.background()),
-      draws_workloads_(app.draw_workload && !lines.has_workload()),
-      given_time_(lines.has_workload() ? lines.length() : duration{0}),
+      lines_(lines),
       plan_(std::move(plan)),
-      nodes_(nodes_of(settings_of(app, base_.application).value())),
-      random_(mix_bits(seed ^ name_hash("programs"))),
-      placer_(plan_, nodes_, random_) {
+      nodes_(nodes_of(settings_of(app, lines.background().application).value())),
+      random_(mix_bits(seed ^ name_hash("programs"))) {
     for (const fault_kind kind : all_fault_kinds()) {
         if (!check_fault_kind(app, kind)) (void)plan_.allow(kind, 0);
     }
+    for (const placement_rule& rule : placement_rules()) {
+        if (plan_.allows(rule.kind) && nodes_.size() >= rule.nodes_min &&
+            (rule.is_in_plan == nullptr || rule.is_in_plan(plan_)))
+            rules_.push_back(&rule);
+    }
 }
 
-// ---- learning ----
+// ---- worlds ----
+
+std::optional<program_draft> program_generator::next_world() {
+    // Work after the last reply may be all that the plan's faults can affect.
+    if (!can_place_any_ && !rules_.empty()) ++draws_;
+    const std::optional<world_purpose> purpose = worlds_.next_purpose(draws_);
+    if (!purpose) return std::nullopt;
+    return program_draft{.schedule = worlds_.draw(*purpose, first_world_->work_end),
+                         .purpose = purpose};
+}
+
+program_draft program_generator::draw_other_seed() {
+    return {.schedule = worlds_.draw(world_purpose::other_seed, first_world_->work_end),
+            .purpose = world_purpose::other_seed};
+}
+
+duration program_generator::last_moment_of(const measured_trial& trial) const {
+    return std::max(trial.work_end + time_after_work,
+                    lines_.has_workload() ? lines_.length() : duration{0});
+}
+
+life_phase program_generator::phase_in(const measured_trial& world, duration time) const {
+    const duration start_end =
+        application_.prologue ? duration{0} : std::min(world.work_begin, first_start_max);
+    if (time < start_end) return life_phase::first_start;
+    return time <= last_moment_of(world) ? life_phase::work : life_phase::late;
+}
+
+bool program_generator::learn_world(const shared_trial& world,
+                                    std::optional<world_purpose> purpose) {
+    // These two repeat the first world, to show one more phase of it.
+    std::optional<life_phase> only;
+    if (purpose == world_purpose::idle_time) only = life_phase::late;
+    if (purpose == world_purpose::first_start) only = life_phase::first_start;
+    if (!only) latest_world_ = world;
+    if (world == first_world_ || only == life_phase::late) {
+        measured_time_ = std::max({measured_time_, last_moment_of(*first_world_),
+                                   timed_steps(application_, world->schedule.steps).length,
+                                   world->moments.empty() ? 0s : world->moments.back().time});
+    }
+    has_measured_first_start_ = has_measured_first_start_ || only == life_phase::first_start;
+    const auto phase_of = [&](const moment& place) -> std::optional<life_phase> {
+        const life_phase phase = phase_in(only ? *first_world_ : *world, place.time);
+        if (phase != only.value_or(phase)) return std::nullopt;
+        // Heartbeats are the same at all times.
+        const bool is_routine = place.site.empty() || (place.kind == moment_kind::heartbeat &&
+                                                       points_.is_usual(place.series));
+        if (phase != life_phase::work && is_routine) return std::nullopt;
+        return phase;
+    };
+    const bool is_fresh = points_.add(world, timed_faults(application_, *world), phase_of);
+    can_place_any_ = points_.has({});
+    return is_fresh;
+}
 
 void program_generator::learn_kinds(const measured_trial& world) {
-    has_syncs_ = std::ranges::any_of(world.moments, [&](const moment& it) {
-        return it.kind == moment_kind::sync && it.time >= world.work_begin && plan_.covers(it.node);
-    });
-    for (const placement_rule& rule : placement_rules()) {
-        const auto can_act = [&](const moment& it) {
-            return it.time >= world.work_begin && plan_.covers(it.node) && suits(rule, it);
-        };
-        const bool is_tolerated = plan_.tolerance > 0 || !row_of(rule.kind).makes_faulty;
-        if (plan_.allows(rule.kind) && nodes_.size() >= rule.nodes_min && is_tolerated &&
-            std::ranges::any_of(world.moments, can_act))
-            usable_rules_.push_back(&rule);
-    }
+    const bool has_better_kinds = points_.has({.has_rule = [](const placement_rule& it) {
+        return !row_of(it.kind).in_programs.is_hidden_by_tcp;
+    }});
     for (const fault_kind kind : all_fault_kinds()) {
         const program_role& role = row_of(kind).in_programs;
         if (!plan_.allows(kind) || !role.has_other_forms(plan_)) continue;
-        if (role.is_hidden_by_tcp && nodes_.size() == 1) {
-            packet_kinds_.push_back(kind);
-            continue;
-        }
-        const bool has_better_kinds =
-            std::ranges::any_of(usable_rules_, [](const placement_rule* it) {
-                return !row_of(it->kind).in_programs.is_hidden_by_tcp;
-            });
-        if (role.is_hidden_by_tcp && !world.has_datagrams && has_better_kinds) {
-            packet_kinds_.push_back(kind);
+        const bool is_pointless =
+            role.is_hidden_by_tcp &&
+            (nodes_.size() == 1 || (!world.has_datagrams && has_better_kinds));
+        (is_pointless ? packet_kinds_ : other_kinds_).push_back(kind);
+    }
+}
+
+// ---- trials with faults ----
+
+bool program_generator::learn_recoveries(const shared_trial& trial, std::vector<duration> news) {
+    // Each trial at such a point repeats all these faults.
+    constexpr std::size_t earlier_faults_max = 8;
+    const timed_faults faults(application_, *trial);
+    const timed_steps steps(application_, trial->schedule.steps);
+    const duration known_end = steps.tail.empty() ? duration::max() : steps.length;
+    const auto can_follow = [&](duration time) {
+        const std::size_t count = faults.count_until(time - 1ns);
+        return time < known_end && count != 0 && count <= earlier_faults_max;
+    };
+    std::erase_if(news, [&](duration it) { return !can_follow(it); });
+    if (!news.empty()) keep_recent(new_output_, {trial, std::move(news)});
+    std::map<node_id, duration> last_replies;
+    return points_.add(trial, faults, [&](const moment& place) -> std::optional<life_phase> {
+        if (place.site.empty() || !can_follow(place.time)) return std::nullopt;
+        const std::optional<duration> restart = faults.last_restart(place.node, place.time);
+        duration& last_reply = last_replies[place.node];
+        // The first request may come long after the start, and does what the start has put off.
+        const bool is_recovering =
+            restart && last_reply <= *restart &&
+            (place.time - *restart <= recovery_time_max || place.kind != moment_kind::heartbeat);
+        if (place.kind == moment_kind::reply) last_reply = place.time;
+        if (is_recovering) return life_phase::after_restart;
+        if (points_.is_usual(place.series)) return std::nullopt;
+        return life_phase::after_fault;
+    });
+}
+
+/// A point counts as tried only if the report shows that its fault has acted there.
+void program_generator::credit(const program_draft& draft, const measured_trial& measured,
+                               const schedule& trial, const trial_report& report) {
+    const auto has_acted = [&](const program_draft::aim& aim) {
+        const moment& wanted = *aim.point.place;
+        if ((report.tally.acting_kinds & kind_bit(aim.point.rule->kind)) == 0) return false;
+        const auto* const line = std::get_if<deviation>(&aim.line);
+        if (line == nullptr)
+            return aim.is_exact &&
+                   std::ranges::count(trial.steps, step{std::get<fault_step>(aim.line)}) != 0;
+        if (!has_met(*line, trial, report)) return false;
+        if (aim.is_exact) return true;
+        // After another fault, the site may carry another request, or its program may be down.
+        const auto place = std::ranges::find(measured.moments, wanted.site, &moment::site);
+        return place != measured.moments.end() && place->series == wanted.series &&
+               !timed_faults(application_, measured)
+                    .faulty_at(place->time - 1ns)
+                    .contains(place->node);
+    };
+    for (const program_draft::aim& each : draft.aims) {
+        if (has_acted(each)) {
+            points_.note_tried(each.point.id);
         } else {
-            other_kinds_.push_back(kind);
+            points_.note_missed(each.point.id, each.is_exact);
         }
     }
+}
+
+void program_generator::forget(const program_draft& draft) {
+    for (const program_draft::aim& each : draft.aims) points_.note_missed(each.point.id, false);
 }
 
 bool program_generator::is_progress(const assertion_status& status) {
@@ -112,7 +198,7 @@ bool program_generator::is_progress(const assertion_status& status) {
     return is_first || is_closer;
 }
 
-void program_generator::learn(const schedule& input, const trial_report& report) {
+std::vector<duration> program_generator::news_in(const trial_report& report) {
     std::vector<duration> news;
     for (const output_mark& each : report.tally.timeline.lines) {
         if (wordings_.insert(each.wording).second) news.push_back(each.time);
@@ -120,434 +206,94 @@ void program_generator::learn(const schedule& input, const trial_report& report)
     for (const assertion_status& each : report.assertions) {
         if (is_progress(each)) news.push_back(each.time);
     }
-    const bool is_first = worlds_.empty();
-    if (!is_first && (report.verdict != verdict::holds || stall_count(input) != 0 ||
-                      !report.tally.places.empty()))
-        return;
-    if (fault_count(input) == 0) {
-        if (worlds_.size() == 2) worlds_.pop_back();
-        worlds_.emplace_back(input, report, nodes_, application_.faulty_clients);
-        if (is_first) learn_kinds(worlds_.front());
-        // Another workload has come closer to an assertion.
-        if (!is_first && draws_workloads_ && !news.empty() && can_place_any())
-            keep(new_output_, {worlds_.back(), std::move(news)});
-        return;
+    return news;
+}
+
+bool program_generator::learn(const program_draft& draft, const schedule& trial,
+                              const trial_report& report) {
+    std::vector<duration> news = news_in(report);
+    const bool has_news = !news.empty();
+    // Stalls and surveys move the sites.
+    const bool is_origin = report.verdict == verdict::holds && !draft.disturbs_first_start &&
+                           stall_count(draft.schedule) == 0 && report.tally.places.empty();
+    has_failed_ =
+        has_failed_ || (report.verdict == verdict::violated && !draft.disturbs_first_start);
+    if (first_world_ && !is_origin && draft.aims.empty()) return has_news;
+    const auto measured = std::make_shared<const measured_trial>(
+        draft.schedule, report, nodes_, application_.faulty_clients, application_.host_names);
+    if (!first_world_) {
+        first_world_ = measured;
+        (void)learn_world(measured, std::nullopt);
+        learn_kinds(*measured);
+        return true;
     }
-    const bool has_restart = report.tally.effects[trial_tally::restarted] != 0;
-    if (!can_place_any() || (!has_restart && news.empty())) return;
-    measured_trial trial(input, report, nodes_, application_.faulty_clients);
-    const timed_faults faults(application_, trial);
-    if (faults.size() >= faults_max) return;
-    std::erase_if(news, [&](duration it) { return it < faults.last_begin(); });
-    if (!news.empty()) keep(new_output_, {trial, std::move(news)});
-    if (!faults.restarts().empty()) keep(recoveries_, std::move(trial));
+    credit(draft, *measured, trial, report);
+    if (!is_origin) return has_news;
+    if (draft.purpose) {
+        // Another workload has come closer to an assertion.
+        if (draft.purpose == world_purpose::other_workload && has_news && can_place_any_)
+            keep_recent(new_output_, {measured, std::move(news)});
+        return learn_world(measured, draft.purpose) || has_news;
+    }
+    // A report lists only a sample of very frequent sites, so a fault's time may be unknown.
+    for (std::size_t index = 0; index < draft.schedule.deviations.size(); ++index) {
+        if (measured->deviation_times[index] == duration::max() &&
+            has_met(draft.schedule.deviations[index], trial, report))
+            return has_news;
+    }
+    return (can_place_any_ && learn_recoveries(measured, std::move(news))) || has_news;
 }
 
-// ---- when the shapes apply ----
-
-bool program_generator::needs_world() {
-    if (draws_workloads_ && ++turns_ % turns_per_workload == 0) return true;
-    return can_place_any() && draws_ - draws_at_last_world_ >= draws_per_world &&
-           !base_.application.parameters.contains("seed");
-}
-
-template <typename Field>
-program_generator::rule_list program_generator::rules_with(Field fault_placement::*field,
-                                                           Field value) const {
-    rule_list rules = usable_rules_;
-    std::erase_if(rules, [&](const placement_rule* it) { return it->*field != value; });
-    return rules;
-}
+// ---- the report ----
 
 bool program_generator::is_usable(fault_kind kind) const {
-    return std::ranges::count(usable_rules_, kind, &placement_rule::kind) != 0;
+    return points_.has({.has_rule = [kind](const placement_rule& it) { return it.kind == kind; }});
 }
 
-bool program_generator::can_place(fault_shape shape) const {
-    return !rules_with(&fault_placement::shape, shape).empty();
-}
-
-bool program_generator::can_tear_write() const {
-    return has_syncs_ && plan_.allows(fault_kind::writeback) && is_usable(fault_kind::crash);
-}
-
-/// Most drawn workloads are those of stores, and their most common bug is a reply before a sync.
-bool program_generator::is_turn_of_durability() const {
-    constexpr std::uint64_t turns = 3;
-    return draws_workloads_ && losses_after_replies_ < turns && is_usable(fault_kind::crash) &&
-           !last_replies_in(application_, worlds_.front(), plan_).empty();
-}
-
-std::uint64_t program_generator::turns_per_sync_class() const {
-    // A tear does no harm if it spares the changed bytes, so one turn is not enough.
-    constexpr std::uint64_t first_turns = 4;
-    constexpr std::uint64_t draws_per_further_turn = 64;
-    return first_turns + draws_ / draws_per_further_turn;
-}
-
-/// A torn write is a harsher fault than most, so others come first.
-const measured_trial* program_generator::world_with_untorn_syncs() const {
-    constexpr std::uint64_t draws_before = 5;
-    if (!draws_workloads_ || draws_ < draws_before || !can_tear_write()) return nullptr;
-    const auto world = std::ranges::find_if(worlds_, [this](const measured_trial& it) {
-        return syncs_.has_due(it, turns_per_sync_class());
-    });
-    return world == worlds_.end() ? nullptr : &*world;
-}
-
-bool program_generator::can_fail_together() const {
-    return plan_.tolerance > 1 && (plan_.nodes.empty() ? nodes_ : plan_.nodes).size() > 1 &&
-           !rules_with(&fault_placement::hits_several_nodes, true).empty();
-}
-
-bool program_generator::is_turn_of_first_start() const {
-    return can_place_any() && worlds_.front().work_begin > duration{0} &&
-           draws_ >= draws_before_first_start;
-}
-
-void program_generator::name_gaps(explore_outcome& outcome) const {
-    if (worlds_.empty()) return;
+void program_generator::name_unused_kinds(explore_outcome& outcome) const {
     std::vector<std::string>& lines = outcome.left_out;
-    for (const placement_rule& rule : placement_rules()) {
-        const bool is_drawn =
-            is_usable(rule.kind) || std::ranges::count(other_kinds_, rule.kind) != 0;
-        if (!plan_.allows(rule.kind) || is_drawn || row_of(rule.kind).in_programs.is_hidden_by_tcp)
+    for (const fault_kind kind : all_fault_kinds()) {
+        const program_role& role = row_of(kind).in_programs;
+        if (role.placement == nullptr || !plan_.allows(kind) || role.is_hidden_by_tcp ||
+            is_usable(kind) || std::ranges::count(other_kinds_, kind) != 0)
             continue;
-        lines.push_back(std::string(row_of(rule.kind).plural) +
-                        (nodes_.size() < rule.nodes_min
+        lines.push_back(std::string(row_of(kind).plural) +
+                        (nodes_.size() < role.placement->nodes_min
                              ? ", which need a second server or a client in `faulty:`"
                              : ", which have no place here"));
-        outcome.left_out_kinds.push_back(rule.kind);
+        outcome.left_out_kinds.push_back(kind);
     }
     if (!packet_kinds_.empty())
         lines.emplace_back(nodes_.size() == 1 ? "faults of single packets, which need two servers"
                                               : "faults of single packets, which TCP hides");
     std::ranges::copy(packet_kinds_, std::back_inserter(outcome.left_out_kinds));
-    if (!can_place_any()) return;
-    const measured_trial& world = worlds_.front();
-    if (application_.prologue) lines.emplace_back("faults during the set-up");
-    if (world.work_begin > duration{0} && !is_turn_of_first_start()) {
-        lines.push_back("faults before the first request of a client, which begin after " +
-                        std::to_string(draws_before_first_start) + " trials");
+}
+
+void program_generator::name_times_without_faults(std::vector<std::string>& lines) const {
+    if (application_.prologue) {
+        lines.emplace_back(has_measured_first_start_ ? "faults during `setup` commands"
+                                                     : "faults during the set-up");
     }
-    const duration end = last_moment_of(world);
-    const std::string reason = end == given_time_  ? "when the given steps end"
-                               : world.has_clients ? "just after the last packet of a client"
-                                                   : "just after its last event";
-    lines.push_back(
-        "a first fault after " + to_text(std::chrono::ceil<std::chrono::milliseconds>(end)) +
-        " of the undisturbed trial, " + reason + ": later work and final clients have no faults" +
-        (draws_workloads_ ? "" : " (--with 'sleep N' extends this time)"));
+    lines.push_back("a first fault after " +
+                    to_text(std::chrono::ceil<std::chrono::milliseconds>(measured_time_)) +
+                    " of the undisturbed trial" +
+                    (draws_workloads() ? "" : " (--with 'sleep N' extends this time)") +
+                    ", and faults while final clients run");
 }
 
-// ---- placing one fault ----
-
-duration program_generator::last_moment_of(const measured_trial& trial) const {
-    return std::max(trial.work_end + time_after_work, given_time_);
-}
-
-const measured_trial& program_generator::draw_origin() {
-    return random_.chance(1, 3) ? worlds_.front() : worlds_.back();
-}
-
-/// Draws the kind of moment, then the series, then the moment, so that a rare event is as likely as
-/// a frequent one. Of two series or moments it takes the one that this kind has had less often.
-const moment* program_generator::draw_moment(const placement_rule& rule,
-                                             const measured_trial& trial,
-                                             const moment_filter& filter,
-                                             const timed_faults& faults) {
-    using series_list = std::map<std::uint64_t, std::vector<const moment*>>;
-    std::map<node_id, std::map<moment_kind, series_list>> by_node;
-    // Otherwise a node that clients never call would get few faults.
-    const bool is_node_first = random_.chance(1, 2);
-    for (const moment& each : trial.moments) {
-        if (each.time < filter.begin || each.time > filter.end || each.node == filter.except ||
-            (filter.only != node_id{} && each.node != filter.only) || !plan_.covers(each.node) ||
-            !suits(rule, each))
-            continue;
-        const std::set<node_id> faulty = faults.faulty_at(each.time);
-        if (faulty.contains(each.node) ||
-            (row_of(rule.kind).makes_faulty && faulty.size() >= plan_.tolerance))
-            continue;
-        by_node[is_node_first ? each.node : node_id{}][each.kind][each.series].push_back(&each);
-    }
-    if (by_node.empty()) return nullptr;
-    const auto& choices =
-        std::next(by_node.begin(), static_cast<std::ptrdiff_t>(random_.below(by_node.size())))
-            ->second;
-    const series_list& all_series = pick_weighted(choices, random_, [&](const auto& it) {
-                                        return rule.at_moments.of(it.first);
-                                    }).second;
-    const auto less_used = [&](const auto& items, const auto& key_of) -> decltype(auto) {
-        const auto any = [&] {
-            return std::next(items.begin(),
-                             static_cast<std::ptrdiff_t>(random_.below(items.size())));
-        };
-        const auto one = any();
-        const auto other = any();
-        const auto chosen =
-            uses_[{rule.kind, key_of(*one)}] <= uses_[{rule.kind, key_of(*other)}] ? one : other;
-        ++uses_[{rule.kind, key_of(*chosen)}];
-        return *chosen;
-    };
-    const auto& series = less_used(all_series, [](const auto& it) { return it.first; }).second;
-    // The first of a series often differs from the rest, and leaves most of the workload to notice.
-    const std::size_t count = random_.chance(1, 2)
-                                  ? series.size()
-                                  : std::min(series.size(), std::size_t{1} << random_.below(3));
-    return less_used(std::span(series).first(count),
-                     [](const moment* it) { return name_hash(it->site.text()); });
-}
-
-bool program_generator::add_fault(const rule_list& rules, const measured_trial& trial,
-                                  const moment_filter& filter, timed_faults& faults) {
-    constexpr int attempts = 4;
-    for (int attempt = 0; attempt < attempts && !rules.empty(); ++attempt) {
-        const placement_rule& rule =
-            *pick_weighted(rules, random_, [](const placement_rule* it) { return it->weight; });
-        const moment* const place = draw_moment(rule, trial, filter, faults);
-        if (place == nullptr) continue;
-        placer_.place(rule.kind, *place, trial, faults);
-        return true;
-    }
-    return false;
-}
-
-std::vector<node_id> program_generator::draw_victims(node_id first) {
-    std::vector<node_id> victims = plan_.nodes.empty() ? nodes_ : plan_.nodes;
-    std::erase(victims, first);
-    random_.shuffle(victims);
-    victims.insert(victims.begin(), first);
-    return victims;
-}
-
-/// timed_faults knows when each fault lasts, so only the steps' groups are left for the tolerance.
-schedule program_generator::finish(const timed_faults& faults) {
-    ++draws_;
-    // The commands are those of a trial that has run, so all of them stay.
-    constexpr workload_bounds any_commands{.commands = SIZE_MAX, .clients = SIZE_MAX};
-    schedule draft = faults.to_schedule();
-    std::vector<deviation> deviations = std::exchange(draft.deviations, {});
-    draft = restrict_to_plan(application_, plan_, any_commands, std::move(draft));
-    draft.deviations = std::move(deviations);
-    fault_plan counts_only = plan_;
-    counts_only.tolerance = fault_plan::unbounded;
-    return restrict_to_plan(application_, counts_only, any_commands, std::move(draft));
-}
-
-schedule program_generator::with_one_fault(const rule_list& rules, const measured_trial& trial,
-                                           const moment_filter& filter) {
-    timed_faults faults(application_, trial);
-    (void)add_fault(rules, trial, filter, faults);
-    return finish(faults);
-}
-
-// ---- the shapes ----
-
-schedule program_generator::draw_world() {
-    constexpr std::uint64_t seeds = 1'000'000;
-    schedule draft = base_;
-    if (draws_workloads_) {
-        application_.draw_workload(draft, random_);
-        // With the same seed, the trial shares the set-up.
-        if (draws_ - draws_at_last_world_ < draws_per_world && can_place_any()) return draft;
-    }
-    draws_at_last_world_ = draws_;
-    draft.application.parameters.try_emplace("seed", std::to_string(1 + random_.below(seeds)));
-    if (random_.chance(1, 2))
-        draft.application.parameters.try_emplace("latency", jittering_latency);
-    return draft;
-}
-
-schedule program_generator::draw_one(fault_shape shape) {
-    const measured_trial& world = draw_origin();
-    return with_one_fault(rules_with(&fault_placement::shape, shape), world,
-                          {world.work_begin, last_moment_of(world)});
-}
-
-schedule program_generator::draw_torn_write() {
-    placement_rule at_syncs{*crash_row.in_programs.placement, fault_kind::crash};
-    at_syncs.at_moments = {.sync = 1};
-    constexpr int attempts = 8;
-    const measured_trial& world = draw_origin();
-    timed_faults faults(application_, world);
-    for (int attempt = 0; attempt < attempts; ++attempt) {
-        const moment* const place =
-            draw_moment(at_syncs, world, {world.work_begin, last_moment_of(world)}, faults);
-        if (place != nullptr && placer_.place_torn_write(*place, world, faults)) break;
-    }
-    return finish(faults);
-}
-
-schedule program_generator::draw_loss_after_reply() {
-    const measured_trial& world = worlds_.front();
-    const std::vector<const moment*> replies = last_replies_in(application_, world, plan_);
-    // The first trial has the first step, which makes the smallest counterexample.
-    const moment& reply =
-        *(losses_after_replies_++ == 0 ? replies.front() : pick(replies, random_));
-    std::vector<node_id> victims = draw_victims(reply.node);
-    victims.resize(std::min<std::size_t>(victims.size(), plan_.tolerance));
-    timed_faults faults(application_, world);
-    const std::optional<duration> length = placer_.draw_length(fault_kind::crash);
-    for (const node_id each : victims)
-        faults.add_step(reply.time + 1us, node_step(fault_kind::crash, each), length);
-    (void)faults.take_late_launches();
-    return finish(faults);
-}
-
-schedule program_generator::draw_at_each_sync() {
-    constexpr std::uint64_t usual_turns = 2;
-    // A drawn workload may be too short for a second checkpoint, and the usual one is not.
-    const measured_trial* world =
-        syncs_.has_due(worlds_.front(), usual_turns) ? &worlds_.front() : &draw_origin();
-    if (!syncs_.has_due(*world, turns_per_sync_class())) world = world_with_untorn_syncs();
-    PARTITA_ASSERT(world != nullptr);
-    timed_faults faults(application_, *world);
-    placer_.place_torn_file(syncs_.draw(*world, turns_per_sync_class(), random_), *world, faults);
-    return finish(faults);
-}
-
-/// A short workload would otherwise end before a long fault has any effect, such as an election.
-schedule program_generator::draw_work_in_fault() {
-    constexpr duration recovery_time = 2s;
-    const measured_trial& world = draw_origin();
-    timed_faults faults(application_, world);
-    const duration middle = (world.work_begin + world.work_end) / 2;
-    if (!add_fault(usable_rules_, world, {world.work_begin, middle}, faults)) return draw_any();
-    const duration first = faults.last_begin() + 1ns;
-    const duration last = std::max(first, faults.last_end());
-    if (random_.chance(1, 2)) {
-        faults.move_launches(first, last);
-    } else {
-        faults.move_launches(std::max(first, last - recovery_time), last + recovery_time);
-    }
-    return finish(faults);
-}
-
-schedule program_generator::draw_any() {
-    const measured_trial& world = draw_origin();
-    return with_one_fault(usable_rules_, world, {world.work_begin, last_moment_of(world)});
-}
-
-schedule program_generator::draw_in_first_start() {
-    const measured_trial& world = draw_origin();
-    return with_one_fault(usable_rules_, world, {duration{0}, world.work_begin});
-}
-
-schedule program_generator::draw_other_kind() {
-    const measured_trial& world = draw_origin();
-    timed_faults faults(application_, world);
-    const fault_kind kind = pick(other_kinds_, random_);
-    const std::vector<fault_step> custom = sample_custom_faults(application_);
-    std::vector<site_action> actions = actions_of({plan_, application_.rewrites, nodes_, custom});
-    std::erase_if(actions, [&](const site_action& it) { return it.kind != kind; });
-    // The site of a packet that leaves its node has no prefix.
-    const auto label_for = [](const site_form& form, const moment& place) {
-        const site_parts site = place.site.parts();
-        if (form.at_node()) return site.text();
-        const bool is_inside =
-            place.kind == moment_kind::message || place.kind == moment_kind::heartbeat;
-        return is_inside && site.is_at_send() ? site.message_label() : std::string_view();
-    };
-    const bool is_at_site = !actions.empty() && random_.chance(2, 3);
-    const site_action* const action = is_at_site ? &pick(actions, random_) : nullptr;
-    std::vector<const moment*> places;
-    for (const moment& each : world.moments) {
-        if (each.time < world.work_begin || each.time > last_moment_of(world) ||
-            !plan_.covers(each.node))
-            continue;
-        const std::string_view label = is_at_site ? label_for(*action->form, each) : "";
-        if (!is_at_site || (!label.empty() && is_site_of(action->form->place, label)))
-            places.push_back(&each);
-    }
-    if (places.empty()) return finish(faults);
-    const moment& place = *pick(places, random_);
-    if (is_at_site) {
-        faults.add_deviation(place.time,
-                             {std::string(action->form->verb),
-                              site_label(label_for(*action->form, place)), words_of(*action)},
-                             action->arguments.time);
-    } else if (const auto fault =
-                   row_of(kind).draw({place.node, static_cast<std::uint32_t>(random_.next()),
-                                      nodes_, plan_, custom})) {
-        faults.add_step(place.time, *fault, 1s * random_.between(1, 5));
-    }
-    return finish(faults);
-}
-
-schedule program_generator::draw_together() {
-    const measured_trial& world = draw_origin();
-    timed_faults faults(application_, world);
-    const placement_rule& rule =
-        *pick_weighted(rules_with(&fault_placement::hits_several_nodes, true), random_,
-                       [](const placement_rule* it) { return it->weight; });
-    const moment* const place =
-        draw_moment(rule, world, {world.work_begin, last_moment_of(world)}, faults);
-    if (place == nullptr) return finish(faults);
-    std::vector<node_id> victims = draw_victims(place->node);
-    const std::size_t count_max = std::min<std::size_t>(victims.size(), plan_.tolerance);
-    victims.resize(random_.chance(1, 2) ? count_max : 2);
-    const bool ends_together = random_.chance(1, 2);
-    std::optional<duration> length = placer_.draw_length(rule.kind);
-    for (const node_id each : victims) {
-        faults.add_step(place->time + 1us, node_step(rule.kind, each), length);
-        if (!ends_together) length = placer_.draw_length(rule.kind);
-    }
-    return finish(faults);
-}
-
-/// The first fault moves all later events, so the others have only a time.
-schedule program_generator::draw_series() {
-    const measured_trial& world = draw_origin();
-    timed_faults faults(application_, world);
-    const duration span = last_moment_of(world) - world.work_begin;
-    (void)add_fault(usable_rules_, world, {world.work_begin, world.work_begin + span / 2}, faults);
-    rule_list timed_rules = usable_rules_;
-    std::erase_if(timed_rules, [](const placement_rule* it) { return !suits(*it, moment{}); });
-    if (timed_rules.empty()) return finish(faults);
-    for (std::uint64_t left = 1 + random_.below(faults_max - 1); left > 0; --left) {
-        const bool overlaps = plan_.tolerance > 1 && random_.chance(1, 2);
-        const duration pause = 1ms * random_.between(1, random_.chance(1, 2) ? 300 : 3'000);
-        const duration time = (overlaps ? faults.last_begin() : faults.last_end()) + pause;
-        if (time > last_moment_of(world) + span / 4) break;
-        const moment place{.time = time,
-                           .node = pick(plan_.nodes.empty() ? nodes_ : plan_.nodes, random_)};
-        const std::set<node_id> faulty = faults.faulty_at(time);
-        if (faulty.contains(place.node) || faulty.size() >= plan_.tolerance) continue;
-        const fault_kind kind =
-            pick_weighted(timed_rules, random_, [](const auto* it) { return it->weight; })->kind;
-        placer_.place(kind, place, measured_trial(), faults);
-    }
-    return finish(faults);
-}
-
-schedule program_generator::draw_in_recovery() {
-    const measured_trial& origin = pick(recoveries_, random_);
-    timed_faults faults(application_, origin);
-    const auto& [node, restart] =
-        *std::ranges::max_element(faults.restarts(), {}, [](const auto& it) { return it.second; });
-    constexpr std::array<duration, 3> reaches{20ms, 500ms, 4s};
-    moment_filter filter{std::max(restart, faults.last_begin()) + 1ns,
-                         restart + pick(reaches, random_)};
-    if (nodes_.size() > 1 && random_.chance(1, 2)) {
-        filter.except = node;
-    } else {
-        filter.only = node;
-    }
-    const rule_list ends = rules_with(&fault_placement::interrupts_recovery, true);
-    if (!add_fault(ends.empty() || random_.chance(1, 3) ? usable_rules_ : ends, origin, filter,
-                   faults))
-        return draw_any();
-    return finish(faults);
-}
-
-schedule program_generator::draw_after_new_output() {
-    const trial_with_news& origin = pick(new_output_, random_);
-    timed_faults faults(application_, origin.trial);
-    const duration time = std::max(pick(origin.times, random_), faults.last_begin() + 1ns);
-    const duration reach = random_.chance(1, 2) ? 10ms : 500ms;
-    if (!add_fault(usable_rules_, origin.trial, {time, time + reach}, faults)) return draw_any();
-    return finish(faults);
+void program_generator::report(explore_outcome& outcome) const {
+    if (!first_world_) return;
+    name_unused_kinds(outcome);
+    const std::vector<std::string> values = worlds_.untried_values();
+    if (!values.empty()) outcome.left_out.push_back("the values " + joined(values));
+    if (!can_place_any_) return;
+    name_times_without_faults(outcome.left_out);
+    outcome.inventory = points_.inventory().counts();
+    outcome.behaviours = wordings_.size() + points_.inventory().size();
+    // By then the search has seen other seeds, and all phases of the system.
+    outcome.is_saturated = points_.inventory().is_complete() && values.empty() &&
+                           draws_ > program_odds.trials_per_setup &&
+                           outcome.last_fresh <= outcome.trials / 2;
 }
 
 }  // namespace partita::detail

@@ -8,136 +8,165 @@
 
 #include "fault_placer.hpp"
 #include "given_lines.hpp"
-#include "sync_classes.hpp"
+#include "program_points.hpp"
+#include "program_worlds.hpp"
 
 namespace partita::detail {
 
+/// A schedule without the given lines, and what its trial is meant to try.
+struct program_draft {
+    struct aim {
+        chosen_point point;
+        std::variant<fault_step, deviation> line;
+        /// Whether the trial equals the measured one up to this fault.
+        bool is_exact = true;
+    };
+
+    partita::schedule schedule;
+    std::vector<aim> aims{};
+    std::optional<world_purpose> purpose{};
+    bool disturbs_first_start = false;
+};
+
 /// Draws the faults for programs that bring their own clients. Their trials are expensive, so it
-/// measures undisturbed ones, and places faults at moments of those. Most trials have one of two
-/// worlds, and thus share everything before their first fault. The output depends only on the seed
-/// and the sequence of calls.
+/// measures them, and keeps an inventory of the fault points that they show. Each trial takes its
+/// first fault from there, and shares all that precedes it with the measured trial. The output
+/// depends only on the seed and the sequence of calls.
+///
+/// program_generator.cpp learns from trials, and fault_shapes.cpp draws them.
 class program_generator {
    public:
-    /// All schedules of this class are without the given lines. Those and the application must
-    /// outlive this.
+    /// The given lines and the application must outlive this.
     program_generator(const application&, const given_lines&, fault_plan, std::uint64_t seed);
     program_generator(const program_generator&) = delete;
     program_generator& operator=(const program_generator&) = delete;
 
-    void learn(const schedule&, const trial_report&);
+    /// `trial` is the draft with the given lines. Returns whether it has shown a new fault point,
+    /// a new wording of output or progress towards an assertion.
+    bool learn(const program_draft&, const schedule& trial, const trial_report&);
+    /// For a draft whose trial has not run.
+    void forget(const program_draft&);
+
+    /// Call once before each draw. Returns a trial without faults, if one is due.
+    [[nodiscard]] std::optional<program_draft> next_world();
+    /// For a search in which no fault can act.
+    [[nodiscard]] program_draft draw_other_seed();
 
     // When the shapes apply; see program_shapes.cpp.
-    /// Call once before each draw.
-    [[nodiscard]] bool needs_world();
-    [[nodiscard]] bool draws_workloads() const { return draws_workloads_; }
-    [[nodiscard]] bool can_place(fault_shape) const;
-    [[nodiscard]] bool can_place_any() const { return !usable_rules_.empty(); }
+    [[nodiscard]] bool draws_workloads() const { return worlds_.draws_workloads(); }
+    [[nodiscard]] bool can_place_any() const { return can_place_any_; }
+    [[nodiscard]] bool has_failed() const { return has_failed_; }
     [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
-    [[nodiscard]] bool can_tear_write() const;
     [[nodiscard]] bool is_turn_of_durability() const;
-    [[nodiscard]] bool has_untorn_syncs() const { return world_with_untorn_syncs() != nullptr; }
-    [[nodiscard]] bool can_move_workload() const { return draws_workloads_ && can_place_any(); }
+    [[nodiscard]] bool has_untorn_syncs() const;
     [[nodiscard]] bool can_fail_together() const;
-    [[nodiscard]] bool has_recoveries() const { return !recoveries_.empty(); }
+    [[nodiscard]] bool can_count_operations() const;
+    [[nodiscard]] bool has_recoveries() const;
+    [[nodiscard]] bool has_new_recoveries() const;
     [[nodiscard]] bool has_new_output() const { return !new_output_.empty(); }
     [[nodiscard]] bool is_turn_of_first_start() const;
 
-    /// The undisturbed schedule with another seed, and often with varying latencies.
-    [[nodiscard]] schedule draw_world();
-    /// One fault of a kind that has this shape.
-    [[nodiscard]] schedule draw_one(fault_shape);
-    [[nodiscard]] schedule draw_any();
-    /// A power loss during a sync, which keeps a part of the last write.
-    [[nodiscard]] schedule draw_torn_write();
-    /// A power loss of as many nodes as the plan allows, just after the last reply to one step. The
-    /// later steps are left out.
-    [[nodiscard]] schedule draw_loss_after_reply();
-    /// A power loss during a sync of the class that has had the fewest, which tears all its writes.
-    [[nodiscard]] schedule draw_at_each_sync();
-    /// One fault, with the rest of the workload during it or around its end.
-    [[nodiscard]] schedule draw_work_in_fault();
-    /// A fault of a kind that has no placement_rule, or in a form that its rule does not draw.
-    [[nodiscard]] schedule draw_other_kind();
+    [[nodiscard]] program_draft draw_one_point();
+    /// Points of one world, each at its site.
+    [[nodiscard]] program_draft draw_several_points();
+    /// A point, and then one fault after the other until the workload ends.
+    [[nodiscard]] program_draft draw_filled();
     /// The same fault of several nodes at once.
-    [[nodiscard]] schedule draw_together();
-    /// Several faults, one after the other.
-    [[nodiscard]] schedule draw_series();
-    /// An earlier trial, and a fault while a node recovers: of that node or of a peer.
-    [[nodiscard]] schedule draw_in_recovery();
+    [[nodiscard]] program_draft draw_together();
+    /// The same fault several times, with a recovery in between.
+    [[nodiscard]] program_draft draw_repeated();
+    /// A fault that lasts until the clients have had a number of answers.
+    [[nodiscard]] program_draft draw_for_operations();
+    /// An earlier trial, and a point that only follows its faults.
+    [[nodiscard]] program_draft draw_in_recovery();
     /// An earlier trial, and a fault just after a line that no program had printed before, or
     /// after progress towards an assertion.
-    [[nodiscard]] schedule draw_after_new_output();
-    /// A fault before the first request of a client.
-    [[nodiscard]] schedule draw_in_first_start();
+    [[nodiscard]] program_draft draw_after_new_output();
+    [[nodiscard]] program_draft draw_in_first_start();
+    /// A power loss of as many nodes as the plan allows, just after the last reply to one step. The
+    /// later steps are left out.
+    [[nodiscard]] program_draft draw_loss_after_reply();
+    /// A torn write at the class of sync that has had the fewest.
+    [[nodiscard]] program_draft draw_at_each_sync();
+    /// One fault, with the rest of the workload during it or around its end.
+    [[nodiscard]] program_draft draw_work_in_fault();
+    /// A fault of a kind that has no placement_rule, or in a form that its rule does not draw.
+    [[nodiscard]] program_draft draw_other_kind();
 
-    /// Adds the kinds that the plan allows but that were not drawn, and the times without faults,
-    /// to explore_outcome::left_out.
-    void name_gaps(explore_outcome&) const;
+    /// Sets the inventory, and adds the kinds and times without faults to `left_out`.
+    void report(explore_outcome&) const;
 
    private:
-    using rule_list = std::vector<const placement_rule*>;
-    /// The moments that a fault may have.
-    struct moment_filter {
-        duration begin{0};
-        duration end{0};
-        node_id only{};
-        node_id except{};
-    };
     struct trial_with_news {
-        measured_trial trial;
+        shared_trial trial;
         std::vector<duration> times;  ///< of its new lines
     };
+    /// A schedule that is being drawn.
+    struct sketch {
+        shared_trial origin;
+        timed_faults faults;
+        std::vector<program_draft::aim> aims{};
+    };
 
+    // program_generator.cpp
     void learn_kinds(const measured_trial&);
     /// Whether the assertion is true for the first time, or closer to its goal than ever.
     [[nodiscard]] bool is_progress(const assertion_status&);
-    /// The usable rules in which the field has this value.
-    template <typename Field>
-    [[nodiscard]] rule_list rules_with(Field fault_placement::*, Field value) const;
+    [[nodiscard]] std::vector<duration> news_in(const trial_report&);
+    void credit(const program_draft&, const measured_trial&, const schedule& trial,
+                const trial_report&);
+    bool learn_world(const shared_trial&, std::optional<world_purpose>);
+    bool learn_recoveries(const shared_trial&, std::vector<duration> news);
+    [[nodiscard]] life_phase phase_in(const measured_trial& world, duration time) const;
     [[nodiscard]] bool is_usable(fault_kind) const;
-    /// The latest time for the first fault of a trial.
+    /// The end of the time in which clients notice a fault at once.
     [[nodiscard]] duration last_moment_of(const measured_trial&) const;
-    /// How many power losses each class of sync may have had by now.
-    [[nodiscard]] std::uint64_t turns_per_sync_class() const;
-    /// Returns null if there is none, or if it is not the time for it.
-    [[nodiscard]] const measured_trial* world_with_untorn_syncs() const;
-    [[nodiscard]] const measured_trial& draw_origin();
-    [[nodiscard]] const moment* draw_moment(const placement_rule&, const measured_trial&,
-                                            const moment_filter&, const timed_faults&);
-    /// Returns false if no rule has a moment.
-    bool add_fault(const rule_list&, const measured_trial&, const moment_filter&, timed_faults&);
-    [[nodiscard]] schedule with_one_fault(const rule_list&, const measured_trial&,
-                                          const moment_filter&);
+    void name_unused_kinds(explore_outcome&) const;
+    void name_times_without_faults(std::vector<std::string>& lines) const;
+
+    // fault_shapes.cpp
+    [[nodiscard]] sketch begin_in_world();
+    /// Requires: the filter has a point.
+    [[nodiscard]] sketch begin_at_point(const point_filter&);
+    void add_point(const chosen_point&, sketch&);
+    /// Draws a rule, and a moment of the origin in that time at which the plan has room for it.
+    /// `is_timed`: an earlier fault has moved the sites, so the moment has none.
+    [[nodiscard]] std::optional<std::pair<const placement_rule*, moment>> draw_place(
+        const rule_list&, const sketch&, std::pair<duration, duration> time, bool is_timed);
+    void add_together(const placement_rule&, const moment&, sketch&);
+    void fill(sketch&);
+    void add_final_restart(sketch&);
+    void bound_lengths();
     /// That node, and then the others that the plan covers in a random order.
     [[nodiscard]] std::vector<node_id> draw_victims(node_id first);
-    [[nodiscard]] schedule finish(const timed_faults&);
+    /// May end the workload early, and restart the servers after it.
+    [[nodiscard]] program_draft follow_up(sketch);
+    [[nodiscard]] program_draft finish(schedule, std::vector<program_draft::aim> = {});
 
     const application& application_;
-    const schedule& base_;
-    bool draws_workloads_;
-    duration given_time_;  // of a workload that the user has written
+    const given_lines& lines_;
     fault_plan plan_;
     std::vector<node_id> nodes_;
     random_source random_;
-    fault_placer placer_;
-    sync_classes syncs_{plan_};
+    fault_placer placer_{plan_, nodes_, random_};
+    rule_list rules_;  // that the plan allows
+    program_points points_{plan_, rules_, random_};
+    program_worlds worlds_{application_, lines_, random_};
 
-    std::deque<measured_trial> worlds_;  // the first, and the latest
-    std::deque<measured_trial> recoveries_;
+    shared_trial first_world_;
+    shared_trial latest_world_;
+    duration measured_time_{0};  // of the first world, from its first step
+    bool has_measured_first_start_ = false;
     std::deque<trial_with_news> new_output_;
     std::set<std::uint32_t> wordings_;
     std::set<std::string> true_assertions_;
     std::map<std::string, std::int64_t> best_scores_;
-    rule_list usable_rules_;
     std::vector<fault_kind> other_kinds_;
     std::vector<fault_kind> packet_kinds_;  // allowed, but not worth drawing
-    bool has_syncs_ = false;
-    /// How often each kind was placed in each series of moments, and at each site.
-    std::map<std::pair<fault_kind, std::uint64_t>, std::uint32_t> uses_;
-    std::uint64_t turns_ = 0;  // of any shape
-    std::uint64_t draws_ = 0;
+    bool can_place_any_ = false;
+    bool has_failed_ = false;
+    std::uint64_t draws_ = 0;  // with faults
     std::uint64_t losses_after_replies_ = 0;
-    std::uint64_t draws_at_last_world_ = 0;
 };
 
 }  // namespace partita::detail

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
+#include <utility>
 
+#include <partita/text/assert.hpp>
 #include <partita/trials/programs.hpp>
 
 #include "actors/actor_shapes.hpp"
 #include "given_lines.hpp"
 #include "program_generator.hpp"
+#include "search_odds.hpp"
 #include "shapes.hpp"
 #include "stalls/stall_generator.hpp"
 
@@ -17,6 +21,7 @@ namespace {
 /// What the shapes draw from.
 struct program_generators {
     const schedule& undisturbed;
+    bool judges_first_start = false;
     /// Null unless the clients are programs, which need no commands.
     std::optional<program_generator> faults{};
     std::optional<stall_generator> stalls{};  ///< null unless the plan allows them
@@ -25,91 +30,113 @@ struct program_generators {
 /// One way to draw a schedule.
 struct program_shape {
     std::string_view name;
-    std::uint32_t weight;
-    bool (*applies)(const program_generators&);
-    schedule (*draw)(program_generators&);
+    std::uint32_t (*weigh)(const program_generators&);  ///< 0 if it does not apply
+    program_draft (*draw)(program_generators&);
 };
 
-// ---- when a shape applies ----
+using programs = program_generator;
 
-template <bool (program_generator::*condition)() const>
-bool for_programs(const program_generators& all) {
-    return all.faults && (*all.faults.*condition)();
+// ---- the weight of a shape ----
+
+bool can_place_any(const program_generators& all) {
+    return all.faults && all.faults->can_place_any();
 }
 
-template <fault_shape shape>
-bool can_place(const program_generators& all) {
-    return all.faults && all.faults->can_place(shape);
+template <std::uint32_t weight, bool (programs::*condition)() const = &programs::can_place_any>
+std::uint32_t weight_if(const program_generators& all) {
+    return all.faults && (*all.faults.*condition)() ? weight : 0;
 }
 
-bool can_stall(const program_generators& all) { return all.stalls && all.stalls->has_places(); }
+std::uint32_t weigh_one_point(const program_generators& all) {
+    if (!can_place_any(all)) return 0;
+    return all.faults->has_failed() ? program_odds.one_point_after_find : program_odds.one_point;
+}
+
+std::uint32_t weigh_recovery(const program_generators& all) {
+    if (!all.faults || !all.faults->has_recoveries()) return 0;
+    return all.faults->has_new_recoveries() ? program_odds.new_recovery : program_odds.recovery;
+}
+
+std::uint32_t weigh_first_start(const program_generators& all) {
+    if (!all.faults || !all.faults->is_turn_of_first_start()) return 0;
+    return all.judges_first_start ? program_odds.judged_first_start : program_odds.first_start;
+}
+
+std::uint32_t weigh_each_sync(const program_generators& all) {
+    if (!all.faults || !all.faults->has_untorn_syncs()) return 0;
+    return all.faults->draws_workloads() ? program_odds.each_sync_of_store : program_odds.each_sync;
+}
+
+std::uint32_t weigh_work_in_fault(const program_generators& all) {
+    return can_place_any(all) && all.faults->draws_workloads() ? program_odds.work_in_fault : 0;
+}
+
+std::uint32_t weigh_stalls(const program_generators& all) {
+    return all.stalls && all.stalls->has_places() ? program_odds.stalls : 0;
+}
+
+std::uint32_t weigh_stalls_and_fault(const program_generators& all) {
+    return weigh_stalls(all) != 0 && can_place_any(all) ? program_odds.stalls_and_fault : 0;
+}
 
 // ---- how it is drawn ----
 
-template <schedule (program_generator::*draw)()>
-schedule of_programs(program_generators& all) {
+template <program_draft (programs::*draw)()>
+program_draft of_programs(program_generators& all) {
     return (*all.faults.*draw)();
 }
 
-template <fault_shape shape>
-schedule one_of(program_generators& all) {
-    return all.faults->draw_one(shape);
-}
-
 /// Where other faults act too, trials share much, but only within a world.
-schedule with_stalls(program_generators& all, schedule draft) {
-    all.stalls->add_stalls(draft, for_programs<&program_generator::can_place_any>(all));
+program_draft with_stalls(program_generators& all, program_draft draft) {
+    all.stalls->add_stalls(draft.schedule, can_place_any(all));
+    for (program_draft::aim& each : draft.aims) each.is_exact = false;
     return draft;
 }
 
-using programs = program_generator;
-using enum fault_shape;
-
 // clang-format off
 constexpr std::array shapes_of_programs{
-    // One fault of a program, at a moment of an undisturbed trial. The row of a kind of fault
-    // names its shape.
-    program_shape{"kill", 14, can_place<kill>, one_of<kill>},
-    program_shape{"power loss", 12, can_place<power_loss>, one_of<power_loss>},
-    program_shape{"torn write", 5, for_programs<&programs::can_tear_write>,
-                  of_programs<&programs::draw_torn_write>},
-    program_shape{"halt", 14, can_place<halt>, one_of<halt>},
-    program_shape{"cut", 10, can_place<cut>, one_of<cut>},
-    program_shape{"slow disk", 8, can_place<slow_disk>, one_of<slow_disk>},
-    program_shape{"connection", 6, can_place<connection>, one_of<connection>},
-    program_shape{"slow link", 3, can_place<slow_link>, one_of<slow_link>},
-    program_shape{"clock jump", 3, can_place<clock_jump>, one_of<clock_jump>},
-    program_shape{"other kinds", 6, for_programs<&programs::has_other_kinds>,
-                  of_programs<&programs::draw_other_kind>},
-    // Where the search draws the workload too. The first has few turns, and takes them at once.
-    program_shape{"after a reply", 10'000, for_programs<&programs::is_turn_of_durability>,
-                  of_programs<&programs::draw_loss_after_reply>},
-    program_shape{"each sync", 100, for_programs<&programs::has_untorn_syncs>,
-                  of_programs<&programs::draw_at_each_sync>},
-    program_shape{"work in a fault", 8, for_programs<&programs::can_move_workload>,
+    // The first fault is at a point of the inventory.
+    program_shape{"one point", weigh_one_point, of_programs<&programs::draw_one_point>},
+    program_shape{"several points", weight_if<program_odds.several_points>,
+                  of_programs<&programs::draw_several_points>},
+    program_shape{"filled", weight_if<program_odds.filled>, of_programs<&programs::draw_filled>},
+    program_shape{"repeated", weight_if<program_odds.repeated>,
+                  of_programs<&programs::draw_repeated>},
+    program_shape{"each sync", weigh_each_sync, of_programs<&programs::draw_at_each_sync>},
+    program_shape{"recovery", weigh_recovery, of_programs<&programs::draw_in_recovery>},
+    program_shape{"first start", weigh_first_start, of_programs<&programs::draw_in_first_start>},
+    program_shape{"work in a fault", weigh_work_in_fault,
                   of_programs<&programs::draw_work_in_fault>},
-    // Several faults of programs.
-    program_shape{"together", 6, for_programs<&programs::can_fail_together>,
+    // Other faults.
+    program_shape{"together", weight_if<program_odds.together, &programs::can_fail_together>,
                   of_programs<&programs::draw_together>},
-    program_shape{"series", 8, for_programs<&programs::can_place_any>,
-                  of_programs<&programs::draw_series>},
-    program_shape{"recovery", 8, for_programs<&programs::has_recoveries>,
-                  of_programs<&programs::draw_in_recovery>},
-    program_shape{"new output", 6, for_programs<&programs::has_new_output>,
+    program_shape{"for operations",
+                  weight_if<program_odds.for_operations, &programs::can_count_operations>,
+                  of_programs<&programs::draw_for_operations>},
+    program_shape{"new output", weight_if<program_odds.new_output, &programs::has_new_output>,
                   of_programs<&programs::draw_after_new_output>},
-    program_shape{"first start", 4, for_programs<&programs::is_turn_of_first_start>,
-                  of_programs<&programs::draw_in_first_start>},
+    program_shape{"after a reply",
+                  weight_if<program_odds.after_reply, &programs::is_turn_of_durability>,
+                  of_programs<&programs::draw_loss_after_reply>},
+    program_shape{"other kinds", weight_if<program_odds.other_kinds, &programs::has_other_kinds>,
+                  of_programs<&programs::draw_other_kind>},
     // Threads.
-    program_shape{"stalls", 10, can_stall,
-                  [](program_generators& all) { return with_stalls(all, all.undisturbed); }},
-    program_shape{"stalls and a fault", 3,
-                  [](const program_generators& all) {
-                      return can_stall(all) && for_programs<&programs::can_place_any>(all);
-                  },
+    program_shape{"stalls", weigh_stalls,
+                  [](program_generators& all) { return with_stalls(all, {all.undisturbed}); }},
+    program_shape{"stalls and a fault", weigh_stalls_and_fault,
                   [](program_generators& all) {
-                      return with_stalls(all, all.faults->draw_any());
+                      return with_stalls(all, all.faults->draw_one_point());
                   }}};
 // clang-format on
+
+bool has_disk_error(const schedule& lines) {
+    const auto is_error = [](const step& it) {
+        const auto* const fault = std::get_if<fault_step>(&it);
+        return fault != nullptr && is_disk_error(*fault);
+    };
+    return std::ranges::any_of(lines.steps, is_error) ||
+           std::ranges::any_of(lines.deviations, [](const auto& it) { return is_disk_error(it); });
+}
 
 /// Nothing if the workload consists of commands, which the shapes of actors draw or keep.
 std::optional<given_lines> given_lines_of(const search_setting& search) {
@@ -125,7 +152,10 @@ class program_shapes final : public shape_table {
         : commands_(search),
           command_shapes_(commands_.names().size()),
           user_lines_(given_lines_of(search)),
-          generators_{user_lines_ ? user_lines_->background() : search.undisturbed},
+          generators_{user_lines_ ? user_lines_->background() : search.undisturbed,
+                      search.options.judges_first_start},
+          has_disk_exits_(std::ranges::count(search.app.parameters, disk_exits_parameter,
+                                             &parameter::name) != 0),
           starts_clients_(search.app.draw_workload != nullptr) {
         const std::uint64_t seed = search.options.seed;
         if (user_lines_) generators_.faults.emplace(search.app, *user_lines_, search.plan, seed);
@@ -143,33 +173,38 @@ class program_shapes final : public shape_table {
     /// share.
     std::optional<schedule> next_survey(const shape_counts& drawn,
                                         const shape_counts& surveys) override {
-        constexpr std::uint64_t trials_before = 16;
         constexpr std::uint64_t work_per_survey_work = 8;
         if (!generators_.stalls) return std::nullopt;
         const bool has_rivals = generators_.faults ? generators_.faults->can_place_any()
                                                    : commands_.generator().has_base_faults();
-        if (has_rivals &&
-            (drawn.trials < trials_before || drawn.work < work_per_survey_work * surveys.work))
+        if (has_rivals && (drawn.trials < program_odds.surveys_after ||
+                           drawn.work < work_per_survey_work * surveys.work))
             return std::nullopt;
         std::optional<schedule> survey = generators_.stalls->next_survey();
         if (!survey) return std::nullopt;
-        return completed(std::move(*survey));
+        return completed({std::move(*survey)});
     }
 
     void weigh(std::vector<std::uint32_t>& weights) override {
-        needs_world_ = generators_.faults && generators_.faults->needs_world();
-        if (needs_world_) return weights.assign(command_shapes_ + shapes_of_programs.size(), 0);
+        if (auto world = generators_.faults ? generators_.faults->next_world() : std::nullopt)
+            due_worlds_.push_back(std::move(*world));
+        if (!due_worlds_.empty())
+            return weights.assign(command_shapes_ + shapes_of_programs.size(), 0);
         commands_.weigh(weights);
         if (generators_.faults) std::ranges::fill(weights, 0);
         for (const program_shape& each : shapes_of_programs)
-            weights.push_back(each.applies(generators_) ? each.weight : 0);
+            weights.push_back(each.weigh(generators_));
     }
 
     schedule draw(std::optional<std::size_t> shape) override {
         if (shape && *shape >= command_shapes_)
             return completed(shapes_of_programs.at(*shape - command_shapes_).draw(generators_));
-        if (needs_world_ || (generators_.faults && generators_.faults->draws_workloads()))
-            return completed(generators_.faults->draw_world());
+        if (!due_worlds_.empty()) {
+            program_draft world = std::move(due_worlds_.front());
+            due_worlds_.pop_front();
+            return completed(std::move(world));
+        }
+        if (generators_.faults) return completed(generators_.faults->draw_other_seed());
         return commands_.draw(shape);
     }
 
@@ -177,8 +212,11 @@ class program_shapes final : public shape_table {
         has_surveyed_ = has_surveyed_ || trial.contents == wanted::survey;
         if (generators_.stalls) generators_.stalls->learn(trial.schedule, report);
         if (!generators_.faults) return commands_.learn(trial, report);
-        generators_.faults->learn(user_lines_->removed_from(trial.schedule), report);
-        return {.is_fresh = commands_.generator().learn_behaviours(report)};
+        const program_draft draft = take_draft_of(trial);
+        bool is_fresh = generators_.faults->learn(draft, trial.schedule, report);
+        // Without an inventory, as with stalls alone, the order of events is all that can be new.
+        if (!can_place_any(generators_)) is_fresh = commands_.generator().learn_behaviours(report);
+        return {.is_fresh = is_fresh, .disturbs_first_start = draft.disturbs_first_start};
     }
 
     void report(explore_outcome& outcome) const override {
@@ -192,20 +230,43 @@ class program_shapes final : public shape_table {
             outcome.left_out.emplace_back("stalls, which begin after the first trials");
             outcome.left_out_kinds.push_back(fault_kind::stall);
         }
-        if (generators_.faults) generators_.faults->name_gaps(outcome);
+        if (generators_.faults) generators_.faults->report(outcome);
     }
 
    private:
-    [[nodiscard]] schedule completed(schedule draft) const {
-        return user_lines_ ? user_lines_->added_to(std::move(draft)) : std::move(draft);
+    /// Adds the given lines, and remembers the draft until its trial has run.
+    [[nodiscard]] schedule completed(program_draft draft) {
+        if (!user_lines_) return std::move(draft.schedule);
+        if (has_disk_exits_ && has_disk_error(draft.schedule))
+            draft.schedule.application.parameters.emplace(disk_exits_parameter, "restart");
+        schedule lines = user_lines_->added_to(draft.schedule);
+        running_.push_back(std::move(draft));
+        return lines;
+    }
+
+    /// Reports come in the order of the draws, but a failure abandons the trials that follow it.
+    [[nodiscard]] program_draft take_draft_of(const drawn_trial& trial) {
+        if (trial.number <= ended_) return {generators_.undisturbed};
+        for (;; running_.pop_front()) {
+            PARTITA_ASSERT(!running_.empty());
+            if (++ended_ == trial.number) break;
+            generators_.faults->forget(running_.front());
+            if (running_.front().purpose) due_worlds_.push_back(std::move(running_.front()));
+        }
+        program_draft draft = std::move(running_.front());
+        running_.pop_front();
+        return draft;
     }
 
     actor_shapes commands_;
     std::size_t command_shapes_;
     std::optional<given_lines> user_lines_;
     program_generators generators_;
+    bool has_disk_exits_;  // as a parameter
     bool starts_clients_;
-    bool needs_world_ = false;  // for the next draw
+    std::deque<program_draft> due_worlds_;
+    std::deque<program_draft> running_;
+    std::uint64_t ended_ = 0;  // the drawn_trial::number before that of the first in running_
     bool has_surveyed_ = false;
 };
 

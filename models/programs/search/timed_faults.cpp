@@ -25,11 +25,12 @@ std::optional<duration> length_of(const site_action& action) {
 
 }  // namespace
 
-timed_faults::timed_faults(const application& app, const measured_trial& trial)
+timed_faults::timed_faults(const application& app, const measured_trial& trial, duration until)
     : application_(&app), reference_(trial.schedule.application), work_end_(trial.work_end) {
     std::vector<std::pair<duration, fault_step>> steps;
     duration now{0};
     for (const step& each : trial.schedule.steps) {
+        if (has_effect(app, each, command_effect::progress)) break;
         if (const auto* const wait = std::get_if<wait_step>(&each)) now += wait->duration;
         if (const auto* const fault = std::get_if<fault_step>(&each))
             steps.emplace_back(now, *fault);
@@ -39,7 +40,7 @@ timed_faults::timed_faults(const application& app, const measured_trial& trial)
     }
     for (auto first = steps.begin(); first != steps.end(); ++first) {
         const auto fault = parse_fault(app, first->second);
-        if (!fault || fault->ends) continue;
+        if (!fault || fault->ends || first->first > until) continue;
         const auto last = std::find_if(first + 1, steps.end(), [&](const auto& it) {
             return it.second == fault->ending().words;
         });
@@ -51,7 +52,8 @@ timed_faults::timed_faults(const application& app, const measured_trial& trial)
         const site_action action = parse_action(line).value();
         if (action.kind == fault_kind::writeback) {
             add_detail(line);
-        } else if (trial.deviation_times[index] != duration::max()) {
+        } else if (trial.deviation_times[index] != duration::max() &&
+                   trial.deviation_times[index] <= until) {
             add_deviation(trial.deviation_times[index], line, length_of(action));
         }
     }
@@ -60,12 +62,10 @@ timed_faults::timed_faults(const application& app, const measured_trial& trial)
 void timed_faults::note(fault_kind kind, duration time, std::optional<duration> length,
                         std::vector<node_id> nodes) {
     PARTITA_ASSERT(time >= duration{0} && (!length || *length >= duration{0}));
-    if (row_of(kind).impact == node_impact::ends && length) {
-        PARTITA_ASSERT(!nodes.empty());
-        restarts_[nodes.front()] = time + *length;
-    }
-    if (!row_of(kind).makes_faulty) nodes.clear();
-    faults_.push_back({time, length ? time + *length : duration::max(), std::move(nodes)});
+    // A server that has exited after a disk error takes a while to start again.
+    const duration restart_time = kind == fault_kind::disk ? 2s : 0s;
+    faults_.push_back(
+        {kind, time, length ? time + *length + restart_time : duration::max(), std::move(nodes)});
     last_begin_ = std::max(last_begin_, time);
     last_end_ =
         std::max(last_end_, length ? time + *length : std::max(time, work_end_) + permanent_margin);
@@ -77,13 +77,19 @@ void timed_faults::add_step(duration time, const fault_step& words,
     const bool is_instant = fault.form != nullptr && fault.form->ended_by == fault.form->name;
     steps_.emplace(time, words);
     if (length && !is_instant) steps_.emplace(time + *length, fault.ending().words);
-    note(fault.kind, time, is_instant ? duration{0} : length, fault.faulty());
+    std::vector<node_id> faulty;
+    if (row_of(fault.kind).makes_faulty) faulty = fault.faulty();
+    if (is_disk_error(words)) faulty = {fault.arguments.node};
+    note(fault.kind, time, is_instant ? duration{0} : length, std::move(faulty));
 }
 
 void timed_faults::add_deviation(duration time, deviation line, std::optional<duration> length) {
     const auto action = parse_action(line);
     PARTITA_ASSERT(action.has_value());
-    note(action->kind, time, length, {node_id(line.site.parts().node())});
+    std::vector<node_id> faulty;
+    if (row_of(action->kind).makes_faulty || is_disk_error(line))
+        faulty.emplace_back(line.site.parts().node());
+    note(action->kind, time, length, std::move(faulty));
     deviations_.push_back(std::move(line));
 }
 
@@ -99,10 +105,35 @@ void timed_faults::add(placed_fault fault) {
 std::set<node_id> timed_faults::faulty_at(duration time) const {
     std::set<node_id> nodes;
     for (const timed_fault& each : faults_) {
-        if (each.begin <= time && time <= each.end)
+        if (each.begin <= time && time < each.end)
             nodes.insert(each.faulty.begin(), each.faulty.end());
     }
     return nodes;
+}
+
+std::optional<duration> timed_faults::last_restart(node_id node, duration time) const {
+    std::optional<duration> last;
+    for (const timed_fault& each : faults_) {
+        if (row_of(each.kind).impact == node_impact::ends && each.end <= time &&
+            each.faulty.front() == node)
+            last = std::max(last.value_or(each.end), each.end);
+    }
+    return last;
+}
+
+std::size_t timed_faults::count_until(duration time, std::optional<fault_kind> kind) const {
+    return static_cast<std::size_t>(std::ranges::count_if(faults_, [&](const timed_fault& it) {
+        return it.begin <= time && it.kind == kind.value_or(it.kind);
+    }));
+}
+
+void timed_faults::drop_idle_launches(duration margin) {
+    constexpr std::ptrdiff_t first_kept = 3;
+    auto first = steps_.upper_bound(last_end_ + margin);
+    if (std::distance(first, steps_.end()) <= first_kept + 1) return;
+    std::advance(first, first_kept);
+    first->second = steps_.rbegin()->second;
+    steps_.erase(std::next(first), steps_.end());
 }
 
 std::vector<step> timed_faults::take_late_launches() {
@@ -129,6 +160,7 @@ schedule timed_faults::to_schedule() const {
     timed_steps all;
     all.steps = steps_;
     all.length = last_end_ + 100ms;
+    all.tail = tail_;
     return canonical({reference_, all.in_order(), deviations_});
 }
 

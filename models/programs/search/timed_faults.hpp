@@ -16,8 +16,9 @@ namespace partita::detail {
 class timed_faults {
    public:
     /// The faults of a trial whose steps are waits, faults and starts of clients, apart from its
-    /// undisturbed ones.
-    timed_faults(const application&, const measured_trial&);
+    /// undisturbed ones. Leaves out the faults that begin after `until`, or after a step whose
+    /// length is not known.
+    timed_faults(const application&, const measured_trial&, duration until = duration::max());
 
     /// `length`: nullopt if the fault outlasts the workload; it ends with the steps.
     void add_step(duration time, const fault_step&, std::optional<duration> length);
@@ -33,11 +34,18 @@ class timed_faults {
     void move_launches(duration begin, duration end);
     /// Removes those starts, and returns them.
     std::vector<step> take_late_launches();
+    /// Of the starts that follow the end of all faults by more than `margin`, keeps only the first
+    /// few and the last, which may be a check.
+    void drop_idle_launches(duration margin);
+    /// Adds a step that follows all those with a time.
+    void add_last(step line) { tail_.push_back(std::move(line)); }
 
     [[nodiscard]] duration last_begin() const { return last_begin_; }
     [[nodiscard]] duration last_end() const { return last_end_; }
-    /// When each node that was ended or crashed last starts again.
-    [[nodiscard]] const std::map<node_id, duration>& restarts() const { return restarts_; }
+    /// When the node has last started again by that time, after it was ended or crashed.
+    [[nodiscard]] std::optional<duration> last_restart(node_id, duration time) const;
+    /// How many faults have begun by that time: of that kind, or of any.
+    [[nodiscard]] std::size_t count_until(duration time, std::optional<fault_kind> = {}) const;
     [[nodiscard]] std::set<node_id> faulty_at(duration time) const;
     [[nodiscard]] std::size_t size() const { return faults_.size(); }
 
@@ -46,6 +54,7 @@ class timed_faults {
 
    private:
     struct timed_fault {
+        fault_kind kind;
         duration begin{0};
         duration end{0};
         std::vector<node_id> faulty;
@@ -59,7 +68,7 @@ class timed_faults {
     std::multimap<duration, step> steps_;
     std::vector<deviation> deviations_;
     std::vector<timed_fault> faults_;
-    std::map<node_id, duration> restarts_;
+    std::vector<step> tail_;
     duration last_begin_{0};
     duration last_end_{0};
 };

@@ -31,7 +31,8 @@ bool has_effect(const application& app, const step& line, command_effect effect)
 
 timed_steps::timed_steps(const application& app, const std::vector<step>& lines) {
     for (const step& each : lines) {
-        if (!tail.empty() || has_effect(app, each, command_effect::epilogue)) {
+        if (!tail.empty() || has_effect(app, each, command_effect::epilogue) ||
+            has_effect(app, each, command_effect::progress)) {
             tail.push_back(each);
         } else if (const std::optional<duration> time = time_passed_by(app, each)) {
             length += std::min(*time, duration::max() - length);

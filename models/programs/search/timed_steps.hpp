@@ -21,7 +21,7 @@ struct timed_steps {
 
     std::multimap<duration, step> steps;  ///< without those that only let time pass
     duration length{0};
-    /// From the step that runs the epilogue on. No drawn fault may follow that.
+    /// From the first step that waits for clients or runs the epilogue on. These have no time.
     std::vector<step> tail;
 };
 

@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -23,6 +24,7 @@ enum class moment_kind : std::uint8_t {
     message,    ///< between nodes, soon after one of the above or after new output
     heartbeat,  ///< any other packet between nodes
     output,     ///< the first event after a line that the node seldom prints
+    idle,       ///< no event: between two packets of an open connection
     time        ///< no event; some are spread over each trial
 };
 
@@ -31,11 +33,14 @@ struct moment {
     duration time{0};  ///< from the first step
     node_id node;
     moment_kind kind = moment_kind::time;
-    site_label site{};  ///< empty for moment_kind::time
-    node_id peer{};     ///< of a packet
-    /// Equal for the moments of one node that repeat one activity: the same request of one peer, or
-    /// the same operation on one file.
+    site_label site{};  ///< empty if there is no event
+    node_id peer{};     ///< of a packet or a connection
+    /// Identifies its class of site. Equal for the moments that repeat one activity: the same
+    /// request between two services, or the same operation on one kind of file.
     std::uint64_t series = 0;
+    std::uint32_t unsynced_writes = 0;  ///< of a sync: to its file
+    /// Of an idle connection: 1 if it is the oldest with that peer, and so on. 0: not known.
+    std::uint32_t connection_rank = 0;
 };
 
 /// How often a fault is placed at each kind of moment, relative to the others. 0: never.
@@ -47,6 +52,7 @@ struct moment_weights {
     std::uint32_t message = 0;
     std::uint32_t heartbeat = 0;
     std::uint32_t output = 0;
+    std::uint32_t idle = 0;
     std::uint32_t time = 0;
 
     [[nodiscard]] std::uint32_t of(moment_kind) const;
@@ -68,18 +74,6 @@ inline constexpr length_weights outlasting_lengths{
 inline constexpr length_weights restart_lengths{
     .up_to_100ms = 5, .up_to_1200ms = 5, .up_to_5s = 5, .up_to_12s = 3, .up_to_30s = 2};
 
-/// The shapes of the search that draw a single fault. The kinds of one shape share its trials.
-enum class fault_shape : std::uint8_t {
-    kill,
-    power_loss,
-    halt,
-    cut,
-    slow_disk,
-    connection,
-    slow_link,
-    clock_jump
-};
-
 /// One fault as lines of a schedule.
 struct placed_fault {
     duration time{0};  ///< of the step, or of the deviation's site
@@ -99,6 +93,7 @@ struct placement_draw {
     const std::set<node_id>& faulty;  ///< at that time, by earlier faults
     duration earliest;                ///< a step before this could move the site of another fault
     random_source& random;
+    duration length_max = duration::max();  ///< unless the plan names sizes
 
     /// Requires: `items` is not empty.
     [[nodiscard]] const auto& pick(const auto& items) const {
@@ -116,24 +111,32 @@ struct placement_draw {
     [[nodiscard]] placed_fault at_site(std::string verb) const;
 };
 
+/// A shape of its own repeats the placement with this name.
+inline constexpr std::string_view torn_write_name = "torn write";
+
 struct fault_placement {
-    fault_shape shape = detail::unstated;
-    std::uint32_t weight = detail::unstated;  ///< among several kinds
+    std::string_view name = detail::unstated;  ///< in the inventory of a search: `power loss`
+    std::uint32_t weight = detail::unstated;   ///< among all placements
     moment_weights at_moments = detail::unstated;
     /// Whether the fault can act at a moment whose kind has a weight.
     bool (*suits)(const moment&) = detail::unstated;
-    length_weights lengths = detail::unstated;
+    length_weights lengths = detail::unstated;  ///< only those of the first form are used
     std::size_t nodes_min = detail::unstated;
     /// Whether the shape `together` applies it to several nodes at once, as node_step().
     bool hits_several_nodes = detail::unstated;
-    /// Whether the shape `recovery` prefers it, to interrupt a node that has just restarted.
+    /// Whether the search also tries it at the sites that only follow another fault.
     bool interrupts_recovery = detail::unstated;
     placed_fault (*place)(const placement_draw&) = detail::unstated;
+    /// Whether a plan that allows the kind allows this form of it. Null: always.
+    bool (*is_in_plan)(const fault_plan&) = nullptr;
+    /// Another form of the kind, which the inventory counts separately.
+    const fault_placement* next = nullptr;
 };
 
 /// One of the plan's sizes, if it has any. Nullopt: permanent. Requires: the kind has a placement.
 [[nodiscard]] std::optional<duration> draw_fault_length(fault_kind, const fault_plan&,
-                                                        random_source&);
+                                                        random_source&,
+                                                        duration length_max = duration::max());
 /// `fault NAME NODE`, in the first form of the kind. Requires: it has a window_form.
 [[nodiscard]] fault_step node_step(fault_kind, node_id);
 
@@ -143,6 +146,10 @@ struct fault_placement {
 [[nodiscard]] bool suits_stream_data(const moment&);
 /// `VERB SITE for LENGTH` in the first form of the kind, or a step if the moment has no site.
 [[nodiscard]] placed_fault place_at_node(const placement_draw&);
+
+/// Whether the line makes an operation of a disk fail, which a server need not survive.
+[[nodiscard]] bool is_disk_error(const fault_step&);
+[[nodiscard]] bool is_disk_error(const deviation&);
 
 /// A random part of the node's unsynced changes, for a power loss at the moment.
 [[nodiscard]] std::vector<deviation> draw_kept_changes(const placement_draw&);

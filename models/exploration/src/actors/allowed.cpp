@@ -129,7 +129,8 @@ class plan_filter {
         std::vector<node_id> victims;
         if (row_of(kind).makes_faulty) victims = fault->faulty();
         if (!tolerates(victims) || !use_budget(kind)) return false;
-        open_.push_back({std::move(*fault), std::move(victims)});
+        // A reset is over at once, so it may repeat.
+        if (kind != fault_kind::reset) open_.push_back({std::move(*fault), std::move(victims)});
         return true;
     }
 

@@ -1,0 +1,112 @@
+#include "program_worlds.hpp"
+
+#include <algorithm>
+
+#include <partita/trials/programs.hpp>
+
+#include "actors/generate.hpp"
+#include "search_odds.hpp"
+
+namespace partita::detail {
+
+program_worlds::program_worlds(const application& app, const given_lines& lines,
+                               random_source& random)
+    : application_(app),
+      base_(lines.background()),
+      random_(random),
+      draws_workloads_(app.draw_workload && !lines.has_workload()),
+      // The parameter moves the ordinals of the given lines.
+      needs_first_start_(app.prologue && is_free(first_start_parameter) && !lines.has_deviations()),
+      latest_(base_.application),
+      next_value_(program_odds.other_values_after),
+      next_seed_(base_.application.parameters.contains("seed") ? UINT64_MAX
+                                                               : program_odds.other_seed_after),
+      next_setup_(program_odds.trials_per_setup) {
+    for (const auto& [name, values] : app.varied_values) {
+        if (!is_free(name)) continue;
+        for (const std::string& each : values) values_.emplace_back(name, each);
+    }
+}
+
+/// Whether the application has the parameter, and the user has not set it.
+bool program_worlds::is_free(std::string_view parameter) const {
+    return std::ranges::count(application_.parameters, parameter, &partita::parameter::name) != 0 &&
+           !base_.application.parameters.contains(std::string(parameter));
+}
+
+std::optional<world_purpose> program_worlds::next_purpose(std::uint64_t trials) {
+    trials_ = trials;
+    if (++turns_ >= next_value_ && !values_.empty()) {
+        next_value_ = turns_ + program_odds.other_values_after;
+        return world_purpose::other_value;
+    }
+    if (trials >= next_seed_) {
+        next_seed_ = trials + program_odds.trials_per_seed;
+        return world_purpose::other_seed;
+    }
+    if (trials >= program_odds.idle_time_after && std::exchange(needs_idle_time_, false))
+        return world_purpose::idle_time;
+    if (trials >= program_odds.first_start_after && std::exchange(needs_first_start_, false))
+        return world_purpose::first_start;
+    if (draws_workloads_ && turns_ % program_odds.turns_per_workload == 0)
+        return world_purpose::other_workload;
+    return std::nullopt;
+}
+
+void program_worlds::vary_seed(schedule& draft) {
+    constexpr std::uint64_t seeds = 1'000'000;
+    auto& parameters = draft.application.parameters;
+    for (const auto& [name, values] : application_.varied_values) {
+        // One more choice stands for the default.
+        const std::size_t choice = random_.below(values.size() + 1);
+        if (choice < values.size()) parameters.try_emplace(name, values[choice]);
+    }
+    const std::string seed = std::to_string(1 + random_.below(seeds));
+    if (application_.prologue && is_free(late_seed_parameter) && trials_ < next_setup_) {
+        parameters.emplace(late_seed_parameter, seed);
+        return;
+    }
+    next_setup_ = trials_ + program_odds.trials_per_setup;
+    parameters.try_emplace("seed", seed);
+    if (random_.chance(1, 2)) parameters.try_emplace("latency", jittering_latency);
+}
+
+schedule program_worlds::draw(world_purpose purpose, duration work_end) {
+    schedule draft = base_;
+    switch (purpose) {
+        case world_purpose::other_workload:
+            if (program_odds.latest_world(random_)) draft.application = latest_;
+            application_.draw_workload(draft, random_);
+            break;
+        case world_purpose::other_value:
+            draft.application.parameters.insert(values_.front());
+            values_.pop_front();
+            latest_ = draft.application;
+            break;
+        case world_purpose::other_seed:
+            vary_seed(draft);
+            latest_ = draft.application;
+            if (draws_workloads_) application_.draw_workload(draft, random_);
+            break;
+        case world_purpose::idle_time: {
+            timed_steps steps(application_, draft.steps);
+            steps.length =
+                std::chrono::ceil<std::chrono::seconds>(work_end) + program_odds.idle_time;
+            draft.steps = steps.in_order();
+            break;
+        }
+        case world_purpose::first_start:
+            draft.application.parameters.emplace(first_start_parameter, "on");
+            break;
+    }
+    return draft;
+}
+
+std::vector<std::string> program_worlds::untried_values() const {
+    std::vector<std::string> settings;
+    settings.reserve(values_.size());
+    for (const auto& [name, value] : values_) settings.emplace_back(name).append("=").append(value);
+    return settings;
+}
+
+}  // namespace partita::detail

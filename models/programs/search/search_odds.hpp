@@ -1,0 +1,91 @@
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include <partita/runtime/ids.hpp>
+#include <partita/runtime/random_source.hpp>
+
+namespace partita::detail {
+
+struct percent_chance {
+    std::uint32_t percent;
+
+    [[nodiscard]] bool operator()(random_source& random) const {
+        constexpr std::uint32_t whole = 100;
+        return random.chance(percent, whole);
+    }
+};
+
+/// The odds of a random search of programs. The weight of each fault is in the row of its kind.
+/// `tools/bench bugs` shows the trials and finds of each shape.
+struct program_search_odds {
+    // The weights of the shapes.
+    std::uint32_t one_point = 8;
+    /// After a failure. The more faults a trial has, the likelier it ends at that bug again.
+    std::uint32_t one_point_after_find = 60;
+    std::uint32_t several_points = 26;
+    std::uint32_t filled = 26;
+    std::uint32_t together = 10;
+    std::uint32_t repeated = 7;
+    std::uint32_t for_operations = 4;
+    std::uint32_t recovery = 8;
+    /// While a site that only a recovery has is waiting for its first kill.
+    std::uint32_t new_recovery = 60;
+    std::uint32_t new_output = 4;
+    std::uint32_t first_start = 4;
+    std::uint32_t judged_first_start = 30;
+    std::uint32_t other_kinds = 6;
+    std::uint32_t each_sync = 8;
+    std::uint32_t stalls = 10;
+    std::uint32_t stalls_and_fault = 3;
+    // Where the search draws the workload too, which is mostly that of a store.
+    std::uint32_t after_reply = 10'000;  ///< has few turns, and takes them at once
+    std::uint32_t each_sync_of_store = 100;
+    std::uint32_t work_in_fault = 8;
+
+    // When things begin, in trials with faults. Cheap and common bugs come first.
+    std::uint64_t tears_after = 5;
+    std::uint64_t recoveries_after = 10;
+    std::uint64_t other_values_after = 6;  ///< and between two values
+    std::uint64_t other_seed_after = 12;
+    std::uint64_t idle_time_after = 16;
+    std::uint64_t first_start_after = 20;
+    std::uint64_t surveys_after = 32;
+    std::uint64_t trials_per_seed = 24;
+    /// Between two worlds that repeat the set-up for another seed.
+    std::uint64_t trials_per_setup = 72;
+    /// If the steps start the clients, each of these turns tries other steps.
+    std::uint64_t turns_per_workload = 4;
+
+    // Within a trial.
+    percent_chance latest_world{60};
+    /// The first of a series often differs from the rest, and leaves most of the workload to notice.
+    percent_chance first_occurrence{35};
+    percent_chance final_restart{20};
+    percent_chance early_end{75};
+    percent_chance kind_in_filling{50};
+    percent_chance overlap_in_filling{40};
+    percent_chance together_in_filling{20};
+    percent_chance filling_after_together{50};
+    percent_chance rotation{35};
+    /// A fault whose points have all had a turn has its weight divided by this.
+    std::uint32_t repeat_divisor = 4;
+    std::int64_t points_max = 6;
+    std::size_t filling_max = 16;
+    std::int64_t repeats_min = 3;
+    std::int64_t repeats_max = 10;
+    /// A tear does no harm if it spares the changed bytes, so one turn is not enough.
+    std::uint32_t tears_per_sync = 4;
+    /// A trial with many faults draws one of these as the longest, so that clients still get answers.
+    std::array<duration, 6> length_bounds{std::chrono::milliseconds(400), std::chrono::seconds(2),
+                                          std::chrono::seconds(3),        std::chrono::seconds(4),
+                                          std::chrono::seconds(8),        std::chrono::seconds(30)};
+    /// One trial lasts this much longer than its clients, to see timers of up to a minute.
+    duration idle_time = std::chrono::seconds(65);
+};
+inline constexpr program_search_odds program_odds{};
+
+}  // namespace partita::detail
