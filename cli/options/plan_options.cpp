@@ -173,6 +173,8 @@ void declare(declaration& parser, plan_options& options) {
 fault_plan random_plan_of(const plan_options& options, const subject& target) {
     const fault_plan usual = detail::system_of(target.app).faults->usual_plan(target.app);
     fault_plan plan = plan_of(options, target, usual);
+    // Only this search lets a server exit after a disk error, and starts it again.
+    if (has_own_clients(target.app)) plan.has_only_slow_disks = false;
     if (target.config().is("overlay", "none")) {
         exclude(plan, fault_kind::overlay_change, options,
                 "the nodes have no overlay to change: expected --set overlay=full-mesh or another");
@@ -328,7 +330,6 @@ std::vector<std::string> bound_lines(const fault_plan& plan, const std::string& 
 
 std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_lengths lengths,
                                             std::optional<duration> delay_reached) {
-    constexpr std::uint32_t placed_faults_max = 5;
     const bool draws_all = lengths == fault_lengths::all_drawn;
     std::vector<std::string_view> unbounded;
     std::vector<std::string> lines;
@@ -349,11 +350,8 @@ std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_length
     if (!unbounded.empty()) lines.insert(lines.begin(), joined(unbounded));
     if (draws_all && kinds_of(plan) != std::vector{fault_kind::stall}) {
         // All nodes that may be faulty at once can fail together.
-        const std::uint32_t most =
-            std::max(placed_faults_max, limits_nodes(plan) ? plan.tolerance : 0);
-        lines.push_back("up to " + std::to_string(most) +
-                        " in a trial other than stalls and kept writes, of " + drawn_lengths_text +
-                        " where no size is named");
+        lines.push_back(std::string("each of ") + drawn_lengths_text +
+                        ", or of a number of operations, where no size is named");
     }
     if (limits_nodes(plan))
         lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + " at once");

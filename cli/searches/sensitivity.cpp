@@ -47,6 +47,7 @@ delay_screen::delay_screen(const application& app, std::optional<duration> delay
     : app_(app),
       traced_(std::move(traced)),
       applies_(is_judged_by_delay(app)),
+      has_usual_threshold_(!delay_max),
       may_grow_(!delay_max),
       delay_max_(delay_max.value_or(delay_max_usual)),
       base_delay_(applies_ && base ? delay_of(*base) : duration{0}) {}
@@ -125,7 +126,9 @@ std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
         may_grow_ = false;
         return least;
     }
-    if (is_chance_failure(least, trials)) return least;
+    if (is_chance_failure(least, trials) ||
+        (has_usual_threshold_ && is_race_with_disk(app_, least.smallest, traced_, trials)))
+        return least;
     sensitive_failure* const entry = entry_for(least.report);
     if (entry == nullptr) {
         listed_.push_back({std::move(least), allowed});

@@ -62,6 +62,7 @@ class delay_screen {
     const application& app_;
     traced_trial traced_;
     bool applies_;
+    bool has_usual_threshold_;
     bool may_grow_;  // delay_max_
     duration delay_max_;
     duration base_delay_;

@@ -119,7 +119,7 @@ class Defaults(SearchCase):
     def test_the_correct_store_holds(self) -> None:
         report = self.search(self.stores(db="safe"), "--trials=80", code=0)
         self.assertEqual(report["trials"], 80)
-        self.assertLessEqual({"kill", "power loss", "halt", "slow disk", "clock jump"},
+        self.assertLessEqual({"one point", "several points", "filled", "repeated", "recovery"},
                              set(report["tested"]["shapes"]))
 
     def test_a_budget_ends_the_search_and_a_pipe_shows_progress(self) -> None:

@@ -115,7 +115,7 @@ class Claims(SearchCase):
     def test_kinds_that_are_off_are_named(self):
         usual = self.not_tried(self.search(self.idle(), "--trials=2"))
         self.assertRegex(usual, "kinds that are off.*corruption")
-        self.assertIn("full and failing disks", usual)
+        self.assertNotIn("full and failing disks", usual)
         listed = self.not_tried(self.search(self.idle("faults: kill"), "--trials=4"))
         off = re.search("kinds that are off.*: (.*)", listed)[1].split(", ")
         self.assertLessEqual({"crash", "stall", "clock", "disk", "writeback"}, set(off))
@@ -127,10 +127,10 @@ class Claims(SearchCase):
         self.assertIn("resets of connections, which have no place here", text)
 
     def test_the_time_without_faults_is_named_and_steps_extend_the_search(self):
-        file = self.store("faults: kill", delay=3)
+        file = self.store("faults: kill", delay=100)
         report = self.search(file, "--trials=30")
-        self.assertRegex(self.not_tried(report), "a first fault after 6..ms")
-        self.search(file, "--trials=200", "--with=sleep 5", code=1)
+        self.assertRegex(self.not_tried(report), "a first fault after 66s")
+        self.search(file, "--trials=200", "--with=sleep 105", code=1)
 
     def test_the_usual_kinds_by_name_are_the_default_search(self):
         default = self.search(self.idle(), "--trials=12")

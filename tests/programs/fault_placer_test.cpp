@@ -26,7 +26,8 @@ class fault_placer_test : public testing::Test {
     [[nodiscard]] std::vector<fault_kind> kinds_for(const moment& place) const {
         std::vector<fault_kind> kinds;
         for (const placement_rule& rule : placement_rules()) {
-            if (rule.shape == fault_shape::connection && suits(rule, place))
+            if ((rule.kind == fault_kind::reset || rule.kind == fault_kind::segmentation) &&
+                suits(rule, place))
                 kinds.push_back(rule.kind);
         }
         return kinds;
@@ -43,10 +44,14 @@ class fault_placer_test : public testing::Test {
 TEST_F(fault_placer_test, each_rule_writes_one_fault_of_its_kind_at_each_moment_that_suits_it) {
     for (const placement_rule& rule : placement_rules()) {
         std::set<fault_kind> kinds;
-        for (const moment& place : trial.moments) {
+        std::vector<moment> places = trial.moments;
+        places.push_back({.node = nodes[0], .kind = moment_kind::idle, .peer = nodes[1]});
+        for (const moment& place : places) {
             if (!suits(rule, place)) continue;
             timed_faults faults(app, trial);
-            placer.place(rule.kind, place, trial, faults);
+            placed_fault fault = placer.draw(rule, place, trial, faults);
+            fault.details.clear();
+            faults.add(fault);
             ASSERT_EQ(faults.size(), 1U);
             const schedule output = faults.to_schedule();
             for (const deviation& each : output.deviations) {
@@ -87,8 +92,10 @@ TEST_F(fault_placer_test, the_sizes_of_the_plan_replace_the_usual_lengths) {
 TEST_F(fault_placer_test, a_torn_write_keeps_the_unsynced_changes_and_a_part_of_the_last) {
     plan.sized(fault_kind::crash, 1s);
     timed_faults faults(app, trial);
-    EXPECT_FALSE(placer.place_torn_write(moment_at("n1 at write index #1"), trial, faults));
-    ASSERT_TRUE(placer.place_torn_write(moment_at("n1 at sync log #2"), trial, faults));
+    const placement_rule& tear =
+        *std::ranges::find(placement_rules(), torn_write_name, &placement_rule::name);
+    EXPECT_FALSE(suits(tear, moment_at("n1 at write index #1")));
+    faults.add(placer.draw(tear, moment_at("n1 at sync log #2"), trial, faults));
     EXPECT_THAT(
         lines_of({{}, {}, faults.to_schedule().deviations}),
         testing::UnorderedElementsAre("crash n1 at sync log #2 for 1s", "keep n1 at write index #1",

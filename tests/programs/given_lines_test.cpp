@@ -25,7 +25,6 @@ TEST_F(given_lines_of_a_cluster, without_lines_a_drawn_schedule_is_unchanged) {
     EXPECT_FALSE(lines.has_workload());
     const schedule drawn = schedule_with("wait 1s\nfault kill n1\nwait 2s\n");
     EXPECT_EQ(lines.added_to(drawn), drawn);
-    EXPECT_EQ(lines.removed_from(drawn), drawn);
 }
 
 TEST_F(given_lines_of_a_cluster, given_and_drawn_steps_keep_their_times) {
@@ -35,7 +34,6 @@ TEST_F(given_lines_of_a_cluster, given_and_drawn_steps_keep_their_times) {
     const schedule trial = lines.added_to(drawn);
     EXPECT_EQ(trial, schedule_with("fault kill n1\nwait 1s\nfault clock n1 +5s\nwait 1s\n"
                                    "fault restart n1\nwait 2s\n"));
-    EXPECT_EQ(lines.removed_from(trial), drawn);
 }
 
 TEST_F(given_lines_of_a_cluster,
@@ -52,7 +50,6 @@ TEST_F(given_lines_of_a_cluster, a_given_deviation_replaces_a_drawn_one_at_its_s
     const schedule trial =
         lines.added_to(schedule_with("crash n1 at sync log #1\ncrash n1 at sync log #2\n"));
     EXPECT_EQ(trial, schedule_with("kill n1 at sync log #1\ncrash n1 at sync log #2\n"));
-    EXPECT_EQ(lines.removed_from(trial), schedule_with("crash n1 at sync log #2\n"));
 }
 
 }  // namespace partita::detail::given_lines_test

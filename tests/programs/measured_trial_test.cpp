@@ -63,7 +63,7 @@ TEST(measured_trial, numbered_files_are_one_series) {
                 ElementsAre(0, 0, 1, 2, 3));
 }
 
-TEST(measured_trial, each_request_of_a_peer_is_a_series_with_the_openings_of_its_connections) {
+TEST(measured_trial, each_request_of_a_peer_is_a_series_for_all_clients) {
     constexpr std::uint32_t health = 11;
     constexpr std::uint32_t charge = 13;
     EXPECT_THAT(series_of(measure({{1ms, "n1 at receive c1 -> n1 tcp_connect #1", {0, 1}},
@@ -74,15 +74,19 @@ TEST(measured_trial, each_request_of_a_peer_is_a_series_with_the_openings_of_its
                                    {6ms, "n1 at receive c1 -> n1 tcp_data #3", {health, 3}},
                                    {7ms, "n1 at receive c1 -> n1 tcp_data #4", {charge, 3}},
                                    {8ms, "n1 at receive c2 -> n1 tcp_data #1", {charge, 4}}})),
-                ElementsAre(0, 1, 2, 3, 0, 1, 3, 4));
+                ElementsAre(0, 1, 0, 2, 0, 1, 2, 2));
 }
 
-TEST(measured_trial, requests_with_ever_new_names_have_a_bounded_number_of_series) {
-    std::vector<timed_site> sites;
-    for (std::uint32_t each = 1; each <= 100; ++each)
-        sites.push_back(
-            {1ms * each, "n1 at receive c1 -> n1 tcp_data #" + std::to_string(each), {each, 1}});
-    EXPECT_EQ(std::ranges::max(series_of(measure(sites))), 16U);
+TEST(measured_trial, a_connection_is_idle_between_its_packets_until_it_is_closed) {
+    const measured_trial trial = measure({{0ms, "n1 at receive c1 -> n1 tcp_data #1", {1, 1}},
+                                          {2ms, "n1 at receive c1 -> n1 tcp_data #2", {1, 2}},
+                                          {40ms, "n1 at receive c1 -> n1 tcp_close #1", {0, 2}},
+                                          {100ms, "n1 at receive c1 -> n1 tcp_data #3", {1, 1}}});
+    std::map<duration, std::uint32_t> ranks;
+    for (const moment& each : trial.moments) {
+        if (each.kind == moment_kind::idle) ranks[each.time] = each.connection_rank;
+    }
+    EXPECT_THAT(ranks, ElementsAre(testing::Pair(21ms, 2), testing::Pair(50ms, 1)));
 }
 
 TEST(measured_trial, the_next_event_of_a_node_that_has_printed_is_also_a_moment_of_output) {

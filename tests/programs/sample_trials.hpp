@@ -32,6 +32,9 @@ inline trial_report report_of(const std::vector<timed_site>& sites) {
         report.sites.push_back(each.label);
         report.tally.timeline.site_times.push_back(each.time);
         report.tally.timeline.traffic.push_back(each.traffic);
+        if (each.traffic.request != 0)
+            report.tally.timeline.request_names[each.traffic.request] =
+                "port " + std::to_string(each.traffic.request);
     }
     return report;
 }

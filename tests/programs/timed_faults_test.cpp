@@ -12,7 +12,6 @@ using namespace sample_trials;
 using detail::timed_faults;
 using testing::ElementsAre;
 using testing::IsEmpty;
-using testing::Pair;
 
 const application app = of_programs();
 
@@ -45,7 +44,10 @@ TEST(timed_faults, only_a_node_that_was_ended_for_some_time_restarts) {
     faults.add_step(1s, {"stop", {"n1"}}, 2s);
     faults.add_step(1s, {"freeze", {"n2"}}, 2s);
     faults.add_step(1s, crash("n3"), std::nullopt);
-    EXPECT_THAT(faults.restarts(), ElementsAre(Pair(node_id("n1"), 3s)));
+    EXPECT_EQ(faults.last_restart(node_id("n1"), 1h), 3s);
+    EXPECT_EQ(faults.last_restart(node_id("n1"), 2s), std::nullopt);
+    EXPECT_EQ(faults.last_restart(node_id("n2"), 1h), std::nullopt);
+    EXPECT_EQ(faults.last_restart(node_id("n3"), 1h), std::nullopt);
 }
 
 TEST(timed_faults, a_measured_trial_gives_back_the_faults_that_it_has_met) {

@@ -54,6 +54,7 @@ struct program_search_odds {
     std::uint64_t idle_time_after = 16;
     std::uint64_t first_start_after = 20;
     std::uint64_t surveys_after = 32;
+    std::uint64_t long_stalls_after = 200;
     std::uint64_t trials_per_seed = 24;
     /// Between two worlds that repeat the set-up for another seed.
     std::uint64_t trials_per_setup = 72;
@@ -71,6 +72,8 @@ struct program_search_odds {
     percent_chance together_in_filling{20};
     percent_chance filling_after_together{50};
     percent_chance rotation{35};
+    percent_chance long_stalls{
+        35};  ///< among the trials with stalls, until each place has had them
     /// A fault whose points have all had a turn has its weight divided by this.
     std::uint32_t repeat_divisor = 4;
     std::int64_t points_max = 6;

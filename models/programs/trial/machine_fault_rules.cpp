@@ -66,6 +66,7 @@ class machine_fault_rules final : public fault_rules {
         for (const fault_kind kind : all_fault_kinds()) {
             if (row_of(kind).in_programs.use >= program_use::usual) (void)plan.allow(kind);
         }
+        plan.has_only_slow_disks = true;
         plan.tolerance = 2;
         return plan;
     }

@@ -26,7 +26,10 @@ std::vector<fault_kind> usual_fault_kinds(const application& app) {
 }
 
 void allow_usual_kinds(fault_plan& plan, const application& app, std::uint32_t most) {
+    const bool had_failing_disks = plan.allows(fault_kind::disk) && !plan.has_only_slow_disks;
     for (const fault_kind kind : usual_fault_kinds(app)) (void)plan.allow(kind, most);
+    plan.has_only_slow_disks =
+        detail::system_of(app).faults->usual_plan(app).has_only_slow_disks && !had_failing_disks;
 }
 
 }  // namespace partita

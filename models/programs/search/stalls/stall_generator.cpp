@@ -6,6 +6,8 @@
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/assert.hpp>
 
+#include "search_odds.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -61,7 +63,12 @@ void stall_generator::learn(const schedule& input, const trial_report& report) {
     if (ladder_) ladder_->learn(input, report);
     node_tables& tables = tables_.at(varies_processors_ && has_several_processors(input) ? 1 : 0);
     for (const place_visits& each : report.tally.places) {
-        if (plan_.covers(node_id(each.node))) tables[each.node].add(each);
+        if (!plan_.covers(node_id(each.node))) continue;
+        tables[each.node].add(each);
+        // A thread that comes by once is starting or ending, which other trials cover.
+        if (each.thread == 0 || each.first == each.last) continue;
+        const fault_point point{"stall", each.node, label_of(each, 1).text()};
+        if (exchanges_.add(point, {}) == exchange_visits_.size()) exchange_visits_.push_back(each);
     }
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
@@ -155,6 +162,27 @@ void stall_generator::add_at_accesses(const place_table& table, schedule& draft)
     }
 }
 
+/// Some races need a stall that outlasts a whole piece of background work, such as a flush. Few such
+/// stalls fit into a trial, so chance would miss most places. But nearly every window contains or
+/// ends at a place where threads exchange data, and these are few enough to take in turn.
+void stall_generator::add_in_turn(const std::string& node, schedule& draft) {
+    using namespace std::chrono_literals;
+    constexpr std::array<duration, 3> lengths{150ms, 40ms, 600ms};  // by turn
+    constexpr int stalls = 4;
+    for (int index = 0; index < stalls; ++index) {
+        const auto point = exchanges_.take_turn(random_, [&](fault_inventory::point_id it) {
+            return exchanges_.turns_of(it) < lengths.size() && exchange_visits_[it].node == node;
+        });
+        if (!point) return;
+        const place_visits& visits = exchange_visits_[*point];
+        // Other stalls leave a thread less time, so its later visits may not happen.
+        const std::uint64_t offset =
+            exchanges_.occurrence_of(*point, (visits.last - visits.first) / 2 + 1);
+        add_stall(draft, label_of(visits, visits.first + offset),
+                  lengths.at(exchanges_.turns_of(*point) - 1));
+    }
+}
+
 void stall_generator::add_interleaving(const place_table& table, trial_purpose purpose,
                                        schedule& draft) {
     using namespace std::chrono_literals;
@@ -194,13 +222,19 @@ void stall_generator::add_stalls(schedule& draft, bool keeps_world) {
 void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
     const bool is_survey = purpose == trial_purpose::survey;
     const bool is_parallel = varies_processors_ && has_several_processors(draft);
-    const place_table& table = draw_node(tables_.at(is_parallel ? 1 : 0)).second;
+    const auto& [node, table] = draw_node(tables_.at(is_parallel ? 1 : 0));
     const std::size_t others = draft.deviations.size();
     // An interleaving finds its bugs early, and accesses need many trials.
     constexpr std::uint64_t many_accesses = 1'000;
     constexpr std::uint64_t early_trials = 512;
     const bool is_large = table.count(place_kind::access) > many_accesses;
-    if (is_large && !is_survey && random_.chance(trials_ < early_trials ? 1 : 3, 8)) {
+    const bool draws_lengths = plan_.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty();
+    if (is_large && !is_survey && draws_lengths && trials_ >= program_odds.long_stalls_after &&
+        program_odds.long_stalls(random_))
+        add_in_turn(node, draft);
+    if (draft.deviations.size() != others) {
+        // The long stalls leave no time for others.
+    } else if (is_large && !is_survey && random_.chance(trials_ < early_trials ? 1 : 3, 8)) {
         add_at_accesses(table, draft);
     } else if (is_survey || random_.chance(1, 2)) {
         add_interleaving(table, purpose, draft);

@@ -9,6 +9,7 @@
 
 #include "delay_ladder.hpp"
 #include "interleaving.hpp"
+#include "inventory.hpp"
 #include "place_table.hpp"
 
 namespace partita::detail {
@@ -43,6 +44,7 @@ class stall_generator {
     void add_at_places(const place_table&, schedule&);
     void add_interleaving(const place_table&, trial_purpose, schedule&);
     void add_at_accesses(const place_table&, schedule&);
+    void add_in_turn(const std::string& node, schedule&);
     void add_at_exit(const place_table&, schedule&);
     void bound_delay(schedule&, std::size_t first);
     [[nodiscard]] duration draw_length(duration scale);
@@ -57,6 +59,9 @@ class stall_generator {
     std::uint64_t trials_ = 0;
     std::uint64_t surveys_ = 0;
     std::set<std::pair<std::string, std::string>> used_;  // nodes and places
+    // The calls, locks and atomic instructions of each thread, for add_in_turn().
+    fault_inventory exchanges_;
+    std::vector<place_visits> exchange_visits_;  // by point
     random_source random_;
 };
 

@@ -63,6 +63,12 @@ inline constexpr duration drawn_delay_max = std::chrono::seconds(20);
 /// of CPython do before they demand its lock. 0 if there is none. Runs a few trials.
 [[nodiscard]] duration time_slice_in(const application&, const schedule&, const traced_trial&);
 
+/// Whether a failure needs its delay only to wait for the disk: another thread syncs during one of
+/// its stalls, and the program holds with a much longer stall at the system call before that one,
+/// and at a sample of all others. Runs up to 30 trials.
+[[nodiscard]] bool is_race_with_disk(const application&, const schedule& failing,
+                                     const traced_trial&, runner&);
+
 /// Two operations whose order a stall changes, each as a stall just before it.
 struct changed_order {
     /// The stall, moved as late in its thread as the failure allows.

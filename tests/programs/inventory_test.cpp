@@ -1,0 +1,54 @@
+#include <gmock/gmock.h>
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "inventory.hpp"
+#include "site_names.hpp"
+
+namespace partita::detail::inventory_test {
+
+TEST(fault_inventory, each_point_has_a_turn_before_any_has_another) {
+    fault_inventory points;
+    random_source random(1);
+    for (std::uint32_t each = 1; each <= 20; ++each)
+        points.add({"kill", "requests", std::to_string(each)}, {.weight = each * each});
+    for (int round = 0; round < 3; ++round) {
+        std::set<std::size_t> chosen;
+        for (int turn = 0; turn < 20; ++turn) chosen.insert(points.take_turn(random).value());
+        EXPECT_EQ(chosen.size(), 20U);
+    }
+}
+
+TEST(fault_inventory, a_point_that_follows_a_fault_comes_first) {
+    fault_inventory points;
+    random_source random(1);
+    points.add({"kill", "requests", "usual"}, {.weight = 1'000});
+    const auto rare = points.add({"kill", "requests", "rare"}, {.follows_fault = true});
+    EXPECT_EQ(points.take_turn(random), rare);
+    points.return_turn(rare);
+    EXPECT_EQ(points.take_turn(random), rare);
+}
+
+TEST(fault_inventory, repeats_are_spread_over_the_occurrences) {
+    fault_inventory points;
+    random_source random(1);
+    points.add({"kill", "requests", "only"}, {});
+    std::set<std::size_t> fifths;
+    for (int turn = 0; turn < 8; ++turn)
+        fifths.insert(points.occurrence_of(points.take_turn(random).value(), 100) / 20);
+    EXPECT_EQ(fifths.size(), 5U);
+}
+
+TEST(site_names, numbers_and_random_words_are_left_out) {
+    EXPECT_EQ(pattern_of("db/000012.log"), "db/*.log");
+    EXPECT_EQ(pattern_of("segment12.idx"), "segment*.idx");
+    EXPECT_EQ(pattern_of("tmp-LyG3f8"), "tmp-*");
+    EXPECT_EQ(pattern_of("tmpkqzwxyab"), "tmp*");
+    EXPECT_EQ(pattern_of("GET /orders/3fa1"), "GET /orders/*");
+    EXPECT_EQ(pattern_of("POST /raft/AppendEntries"), "POST /raft/AppendEntries");
+    EXPECT_EQ(service_of("etcd-12"), "etcd");
+}
+
+}  // namespace partita::detail::inventory_test
