@@ -7,6 +7,7 @@
 
 #include <partita/text/assert.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "actors/actor_shapes.hpp"
 #include "given_lines.hpp"
@@ -129,15 +130,6 @@ constexpr std::array shapes_of_programs{
                   }}};
 // clang-format on
 
-bool has_disk_error(const schedule& lines) {
-    const auto is_error = [](const step& it) {
-        const auto* const fault = std::get_if<fault_step>(&it);
-        return fault != nullptr && is_disk_error(*fault);
-    };
-    return std::ranges::any_of(lines.steps, is_error) ||
-           std::ranges::any_of(lines.deviations, [](const auto& it) { return is_disk_error(it); });
-}
-
 /// Nothing if the workload consists of commands, which the shapes of actors draw or keep.
 std::optional<given_lines> given_lines_of(const search_setting& search) {
     if (!has_own_clients(search.app)) return std::nullopt;
@@ -237,7 +229,7 @@ class program_shapes final : public shape_table {
     /// Adds the given lines, and remembers the draft until its trial has run.
     [[nodiscard]] schedule completed(program_draft draft) {
         if (!user_lines_) return std::move(draft.schedule);
-        if (has_disk_exits_ && has_disk_error(draft.schedule))
+        if (has_disk_exits_ && injects_disk_errors(draft.schedule))
             draft.schedule.application.parameters.emplace(disk_exits_parameter, "restart");
         schedule lines = user_lines_->added_to(draft.schedule);
         running_.push_back(std::move(draft));

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <partita/trials/programs.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "actors/generate.hpp"
 #include "search_odds.hpp"

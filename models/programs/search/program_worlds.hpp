@@ -12,10 +12,6 @@
 
 namespace partita::detail {
 
-inline constexpr std::string_view disk_exits_parameter = "disk-exits";
-inline constexpr std::string_view first_start_parameter = "first-start";
-inline constexpr std::string_view late_seed_parameter = "late-seed";
-
 /// Why a search runs a trial without faults.
 enum class world_purpose : std::uint8_t {
     other_workload,
