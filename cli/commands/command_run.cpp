@@ -1,8 +1,8 @@
 #include <partita/text/duration.hpp>
 #include <partita/trials/scenario.hpp>
 
+#include <cli/options/default_need.hpp>
 #include <cli/options/files.hpp>
-#include <cli/options/processor_need.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/site_check.hpp>
 #include <cli/options/trial_options.hpp>
@@ -111,7 +111,7 @@ run_wrapper::wrapped_outcome wrapped_trial_of(const subject& target, const run_a
 std::optional<std::string> hint_for(const subject& target, const outcome& result,
                                     const run_arguments& args) {
     if (!args.wrapper || target.has_expectations() || args.debug.runs_here()) return std::nullopt;
-    return processor_need(target.app, target.base, result, [&](const schedule& variant) {
+    return default_need(target.app, target.base, result, [&](const schedule& variant) {
         const auto trial = [&] {
             return run_isolated(target.app, variant, isolation_of(args.workers));
         };

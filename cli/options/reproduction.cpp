@@ -5,8 +5,8 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/application_files.hpp>
+#include <cli/options/default_need.hpp>
 #include <cli/options/lost_checks.hpp>
-#include <cli/options/processor_need.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/stored_inputs.hpp>
@@ -86,7 +86,7 @@ counterexample for_corpus(const application& app, const counterexample& finding,
 std::string format_model_need(const application& app, const schedule& input,
                               const trial_report& report, const isolation_options& isolation) {
     if (report.verdict != verdict::violated || !report.violation) return "";
-    const auto need = processor_need(
+    const auto need = default_need(
         app, input, report, [&](const schedule& it) { return run_isolated(app, it, isolation); });
     std::string text = need ? wrapped(*need) : "";
     for (const auto& [name, value] : app.former_defaults) {

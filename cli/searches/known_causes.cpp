@@ -8,6 +8,7 @@
 #include <cli/report/failure.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
 
 namespace partita::cli {
 namespace {
@@ -27,13 +28,23 @@ bool is_about(const application& app, const counterexample& entry, const fs::pat
 
 /// Searches vary some parameters, and others only change what is printed.
 bool has_parameters_of(const subject& target, const counterexample& entry) {
-    constexpr std::array<std::string_view, 9> incidental{
-        processors_parameter, start_parameter, "loop-sites", "logs", "limits", "calls",
-        "search-path",        "first-command", "start-date"};
+    constexpr std::array<std::string_view, 11> incidental{processors_parameter,
+                                                          start_parameter,
+                                                          "loop-sites",
+                                                          "logs",
+                                                          "limits",
+                                                          "calls",
+                                                          "search-path",
+                                                          "first-command",
+                                                          "start-date",
+                                                          partita::detail::disk_exits_parameter,
+                                                          partita::detail::first_start_parameter};
     const auto stored = settings_of(target.app, entry.schedule.application);
     const settings current = target.config();
     const auto is_equal = [&](const parameter& it) {
-        return it.name == target.app.file_parameter ||
+        const bool is_varied = target.app.varied_values.contains(it.name) &&
+                               !target.base.application.parameters.contains(it.name);
+        return is_varied || it.name == target.app.file_parameter ||
                std::ranges::count(incidental, it.name) != 0 ||
                stored->value(it.name) == current.value(it.name);
     };

@@ -41,11 +41,15 @@ std::vector<step_form> all_step_forms() {
     return all;
 }
 
+bool is_client_name(std::string_view word) {
+    return word.starts_with('c') && is_node("n" + std::string(word.substr(1)));
+}
+
 /// Parses the arguments of one fault; `problem_` holds the first error.
 class word_reader {
    public:
-    word_reader(const window_form& form, std::span<const std::string> words, bool ends)
-        : form_(form), rest_(words), ends_(ends) {}
+    word_reader(const step_form& window, std::span<const std::string> words, bool ends)
+        : kind_(window.kind), form_(*window.form), rest_(words), ends_(ends) {}
 
     result<fault_arguments> read(std::string_view name) {
         fault_arguments arguments;
@@ -68,8 +72,11 @@ class word_reader {
                 out.node = node();
                 return;
             case fault_word::peer:
-                if (is_node(next())) out.peer = node();
-                return;
+                // Only the faults of programs affect the packets of clients.
+                if (!is_node(next()) && !(row_of(kind_).needs_program && is_client_name(next())))
+                    return;
+                out.peer = node_id(next());
+                return skip();
             case fault_word::time:
                 return take_time(out.time);
             case fault_word::bit:
@@ -77,7 +84,8 @@ class word_reader {
             case fault_word::groups:
                 return take_groups(out.groups);
             case fault_word::own:
-                if (ends_ && rest_.empty()) return;  // optional in an end step
+                // It is optional in an end step, and if its usage is in brackets.
+                if (rest_.empty() && (ends_ || form_.own->shown.starts_with('['))) return;
                 if (!form_.own->fits(next()))
                     return reject("expected " + std::string(form_.own->expected));
                 out.text = next();
@@ -134,6 +142,7 @@ class word_reader {
                                                          : ", found '" + std::string(next()) + "'");
     }
 
+    fault_kind kind_;
     const window_form& form_;
     std::span<const std::string> rest_;
     bool ends_;
@@ -242,7 +251,7 @@ bool fits_every_message(const fault_arguments&, const passing&) { return true; }
 std::vector<node_id> read_fault::nodes() const {
     std::vector<node_id> all;
     if (arguments.node != node_id{}) all.push_back(arguments.node);
-    if (arguments.peer) all.push_back(*arguments.peer);
+    if (arguments.peer && !is_client_name(arguments.peer->name())) all.push_back(*arguments.peer);
     for (const auto& group : arguments.groups) all.insert(all.end(), group.begin(), group.end());
     return all;
 }
@@ -276,7 +285,7 @@ result<read_fault> parse_fault(const fault_step& words, const std::vector<std::s
         arguments = arguments.subspan(1);
     }
     const auto read = [&](const step_form& window, bool ends) -> result<read_fault> {
-        auto values = word_reader(*window.form, arguments, ends).read(name);
+        auto values = word_reader(window, arguments, ends).read(name);
         if (!values) return tl::unexpected(values.error());
         return read_fault{name, window.kind, window.form, std::move(*values), ends, words};
     };

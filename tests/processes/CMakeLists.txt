@@ -36,6 +36,7 @@ endfunction()
 
 partita_add_process_tests(processes ${CMAKE_CURRENT_BINARY_DIR}/random_calls)
 partita_add_process_tests(replies)
+partita_add_process_tests(steps)
 partita_add_process_tests(operations)
 partita_add_process_tests(reviews)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)

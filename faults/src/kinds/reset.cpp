@@ -1,21 +1,38 @@
+#include <partita/runtime/reset_port.hpp>
+#include <partita/text/number.hpp>
+
 #include "programs.hpp"
 
 namespace partita {
 namespace {
 
-constexpr std::array reset_windows{window_form{
-    .name = "reset",
-    .ended_by = "reset",
-    .words = {fault_word::node, fault_word::peer, fault_word::none},
-    .own = nullptr,
-    .usual_time = {},
-    .about = "resets the oldest TCP connection of the node, or the oldest with that peer",
-    .effect = on_nodes{[](const fault_arguments& arguments, nemesis& injector) {
-                           injector.programs().reset_connection(arguments.node,
-                                                                arguments.peer.value_or(node_id{}));
-                       },
-                       [](const fault_arguments&, nemesis&) {}},
-    .weaker = nothing_weaker}};
+constexpr own_word rank_word{.shown = "[N|all]",
+                             .expected = "a peer, and then a number from 1 or all",
+                             .example = "2",
+                             .fits = [](std::string_view word) {
+                                 return word == "all" || parse_number(word).value_or(0) != 0;
+                             }};
+
+void reset_selected(const fault_arguments& arguments, nemesis& injector) {
+    program_faults& programs = injector.programs();
+    const node_id peer = arguments.peer.value_or(node_id{});
+    auto* const connections = dynamic_cast<reset_port*>(programs.machine_of(arguments.node));
+    if (arguments.text.empty() || connections == nullptr)
+        return programs.reset_connection(arguments.node, peer);
+    programs.count(fault_kind::reset);
+    connections->reset_connections(peer, parse_number(arguments.text));
+}
+
+constexpr std::array reset_windows{
+    window_form{.name = "reset",
+                .ended_by = "reset",
+                .words = {fault_word::node, fault_word::peer, fault_word::own},
+                .own = &rank_word,
+                .usual_time = {},
+                .about = "resets the node's oldest TCP connection, the Nth oldest or all; only "
+                         "those with PEER, which may be a client",
+                .effect = on_nodes{reset_selected, [](const fault_arguments&, nemesis&) {}},
+                .weaker = nothing_weaker}};
 
 constexpr std::array reset_sites{
     site_form{.verb = "reset",

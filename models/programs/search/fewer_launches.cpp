@@ -312,6 +312,7 @@ class launch_remover {
             std::ranges::find(sites, line.site.parts().ordinal(), &timed_site::ordinal);
         if (own == sites.end()) return entry;
         entry.time = own->time;
+        entry.command_time = std::min(own->time, duration{0});  // a first start precedes the steps
         for (const auto each : current_.steps_where(is_launch())) {
             if (each->first <= own->time) entry.command_time = each->first;
         }

@@ -19,6 +19,7 @@
 #include "failures/reductions.hpp"
 #include "fewer_launches.hpp"
 #include "stalls/nearby_stalls.hpp"
+#include "usual_parameters.hpp"
 
 namespace partita {
 namespace detail {
@@ -88,6 +89,7 @@ class program_reductions final : public reductions {
                     const parameter_names& fixed) const override {
         result = shrink(with_fewer_launches(app, start, result, trials, options), trials, options);
         result = with_fewer_stalls(result, trials, options, fixed);
+        restore_usual_parameters(app, result, trials, fixed);
         // The middle of its window would make a race look like a missed deadline.
         if (is_judged_by_delay(app) && stall_count(result.smallest) == fault_count(result.smallest))
             return;

@@ -118,7 +118,7 @@ class program_attachment final : public trial_attachment {
 
     void add_to_tally(outcome& result, time_point steps_start) {
         trial_tally& tally = result.tally;
-        if (timeline_) tally.timeline = timeline_->take(steps_start);
+        if (timeline_) tally.timeline = timeline_->take(steps_start, app_.prologue != nullptr);
         for (const output_mark& each : tally.timeline.lines)
             tally.behaviours.push_back(each.wording);
         for (const assertion_status& each : result.assertions) {

@@ -6,6 +6,7 @@
 #include <partita/faults/weaken.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/power_loss.hpp>
+#include <partita/trials/supervision.hpp>
 
 namespace partita {
 namespace {
@@ -41,6 +42,18 @@ power_loss_need power_loss_need_of(const schedule& failing, runner& trials) {
         role = power_loss_role::unknown;
     }
     return {role};
+}
+
+bool detail::injects_disk_errors(const schedule& input) {
+    const auto is_lasting = [](const step& it) {
+        const auto* const fault = std::get_if<fault_step>(&it);
+        return fault != nullptr && (fault->name == "full_disk" || fault->name == "failing_disk");
+    };
+    const auto is_single = [](const deviation& it) {
+        return it.action == "fill" || it.action == "fail";
+    };
+    return std::ranges::any_of(input.steps, is_lasting) ||
+           std::ranges::any_of(input.deviations, is_single);
 }
 
 std::vector<std::string> kill_lines(const schedule& input) {

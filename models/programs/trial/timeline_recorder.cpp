@@ -26,12 +26,11 @@ void timeline_recorder::on_line(node_id id, std::string_view line, bool is_workl
         timeline_.lines.push_back({id.name(), wording, world_.now().time_since_epoch()});
 }
 
-trial_timeline timeline_recorder::take(time_point start) {
-    const auto shift = [start](duration& time) {
-        time = std::max(time - start.time_since_epoch(), duration{0});
-    };
-    std::ranges::for_each(timeline_.site_times, shift);
-    std::ranges::for_each(timeline_.lines, shift, &output_mark::time);
+trial_timeline timeline_recorder::take(time_point start, bool has_setup) {
+    const duration offset = start.time_since_epoch();
+    for (duration& time : timeline_.site_times) time -= has_setup ? offset : std::min(time, offset);
+    for (output_mark& line : timeline_.lines) line.time -= std::min(line.time, offset);
+    if (traffic_ != nullptr) timeline_.request_names = traffic_->request_names();
     return std::move(timeline_);
 }
 

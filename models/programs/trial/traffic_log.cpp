@@ -6,10 +6,14 @@
 #include <partita/faults/nemesis.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/hash.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/trials/causes.hpp>
 
 namespace partita::detail {
 namespace {
+
+constexpr std::size_t logged_names_max = 1'024;
+constexpr std::size_t logged_name_bytes_max = 80;
 
 /// `GET /orders/17` and `GET /orders/18` run the same code, but two ports are two services.
 std::uint32_t request_digest_of(const request_part& part) {
@@ -35,6 +39,9 @@ event_id traffic_log::record(const trace_event& event) {
                                    .connection = reader_->last_connection()};
         if (traffic.request != 0 || traffic.connection != 0)
             packets_.insert(message_site(packet).value).value = traffic;
+        if (traffic.request != 0 && names_.size() < logged_names_max &&
+            !names_.contains(traffic.request))
+            names_[traffic.request] = without_controls(parts.front().name, logged_name_bytes_max);
     }
     return next_ == nullptr ? event_id{} : next_->record(event);
 }

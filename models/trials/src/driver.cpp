@@ -8,6 +8,7 @@
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "trial_judge.hpp"
 
@@ -83,7 +84,9 @@ void driver::guard(const std::function<void()>& body) {
 
 void driver::set_up() {
     if (!schedule_.application->prologue) return;
+    is_in_prologue_ = true;
     schedule_.application->prologue(*this, schedule_.settings);
+    is_in_prologue_ = false;
     if (trial_control* const simulation = control()) simulation->allow_deviations(true);
 }
 
@@ -167,7 +170,7 @@ bool driver::execute(const prepared_step& each) {
     if (std::holds_alternative<await_step>(each)) return finish_background(true);
     if (const auto* assertion = std::get_if<prepared_check>(&each)) {
         if (check({assertion->property, 1}, true)) return true;
-        output.failed_check = step_;
+        if (!is_in_prologue_) output.failed_check = step_;
         return false;
     }
     return run_command(std::get<prepared_command>(each));
@@ -180,6 +183,10 @@ bool driver::run_command(const prepared_command& command) {
     if (command.command.background) {
         background_.push_back(entry);
         return true;
+    }
+    if (command.definition->effect == command_effect::progress && control() != nullptr) {
+        if (const auto* const progress = command.definition->run.target<progress_command>())
+            progress->wait(*this, command.command, schedule_.settings);
     }
     auto record = venue_.finish(entry.handle);
     return !ended() && apply_response(entry, std::move(record));

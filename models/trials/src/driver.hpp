@@ -76,6 +76,7 @@ class driver final : private live_trial {
     std::vector<node_id> crashed_;
     std::vector<node_id> down_;
     bool disturbed_ = false;
+    bool is_in_prologue_ = false;
     bool has_run_epilogue_ = false;
     bool is_within_step_ = false;  // the steps of take() count as the current step of the schedule
     std::vector<open_command> background_;

@@ -58,6 +58,12 @@ result<prepared_step> prepare_fault(const prepared_schedule& base, read_fault fa
     for (const node_id id : fault.nodes()) {
         if (!has_node(base, id)) return unknown_node(base, id.name());
     }
+    if (const auto peer = fault.arguments.peer; peer && !has_node(base, *peer)) {
+        const auto& clients = base.application->outside_nodes;
+        if (!clients || std::ranges::count(clients(base.settings), *peer) == 0)
+            return fail(error_code::unknown_name, "unknown client '" + peer->name() + "'",
+                        peer->name());
+    }
     if (fault.kind == fault_kind::overlay_change) {
         if (!base.overlay)
             return fail(error_code::bad_input,

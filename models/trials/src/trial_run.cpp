@@ -5,9 +5,11 @@
 #include <optional>
 
 #include <partita/faults/cluster_boundary.hpp>
+#include <partita/runtime/space_probe.hpp>
 #include <partita/sim/progress.hpp>
 #include <partita/trials/gap_rule.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "behaviour.hpp"
 #include "command_bound.hpp"
@@ -57,7 +59,7 @@ class trial_run final : private venue, private trial_control {
     trial_run(const prepared_schedule& schedule, std::span<const decision> decisions,
               const trial_query& query, const run_options& config, workspace& space)
         : schedule_(schedule),
-          resources_{query.uses_cache ? space.cache() : nullptr},
+          resources_{{query.uses_cache ? space.cache() : nullptr}},
           driver_(schedule, *this, !schedule.decisions.empty() || !decisions.empty()),
           attachment_(schedule.system.attach({.schedule = schedule,
                                               .decisions = decisions,
@@ -84,9 +86,15 @@ class trial_run final : private venue, private trial_control {
                         : std::vector<node_id>{}),
           world_(world_configuration(query, config.detail), space),
           chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
-          gate_(chooser_, !schedule.application->prologue),
+          gate_(chooser_, !schedule.application->prologue, resources_.starting),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
         resources_.attach_failure = [this](auto it) { world_.attach_failure(std::move(it)); };
+        resources_.is_up = [this](node_id id) { return world_.find(id) != nullptr; };
+        resources_.has_disk_fault = [this](node_id id) {
+            disk_operation probe = space_probe();
+            nemesis_.at_disk(id, probe);
+            return probe.error.has_value();
+        };
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
@@ -226,6 +234,8 @@ class trial_run final : private venue, private trial_control {
         options.disk = [this](node_id id, disk_operation& request) {
             if (!boundary_.is_outside(id)) nemesis_.at_disk(id, request);
             if (request.unsynced && attachment_) attachment_->on_unsynced(id, request);
+            if (request.error && resources_.on_disk_error.contains(id) && resources_.is_up(id))
+                resources_.on_disk_error.at(id)();
         };
         return options;
     }
@@ -511,7 +521,7 @@ class trial_run final : private venue, private trial_control {
     }
 
     const prepared_schedule& schedule_;
-    trial_resources resources_;
+    supervised_resources resources_;
     driver driver_;                                 // fibers of world_ refer to its steps
     std::vector<std::unique_ptr<client>> clients_;  // fibers of world_ refer to these
     std::unique_ptr<trial_attachment> attachment_;  // may be null; nodes of world_ refer to it

@@ -6,11 +6,13 @@
 #include <utility>
 
 #include <partita/checkers/history_codec.hpp>
+#include <partita/runtime/node.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
 #include "command_group.hpp"
+#include "disk_errors.hpp"
 #include "workload/adapter_server.hpp"
 #include "workload/workload_clients.hpp"
 
@@ -21,7 +23,11 @@ constexpr std::chrono::seconds probe_time_max{10};
 // The pause between probes grows, because each of them starts a program.
 constexpr std::chrono::milliseconds probe_pause_min{100};
 constexpr std::chrono::milliseconds probe_pause_max{1'000};
+// From an exit at a disk error to the next start, and between the looks at a disk that still fails.
+constexpr std::chrono::seconds restart_pause{1};
 
+struct restart_timeout {};
+PARTITA_MESSAGE(restart_timeout)
 struct job_timeout {};
 PARTITA_MESSAGE(job_timeout)
 struct probe_timeout {};
@@ -58,8 +64,8 @@ void note_waits(context& self, program_status status) {
 /// Runs the set-up commands, then the program, then the probes. At most one job runs at a time.
 class cluster_actor final : public process_actor {
    public:
-    explicit cluster_actor(cluster_actor_options options)
-        : process_actor(options.host.program), options_(std::move(options)) {
+    cluster_actor(cluster_actor_options options, supervised_resources& resources)
+        : process_actor(options.host.program), options_(std::move(options)), resources_(resources) {
         const auto next = [this] { return next_job(); };
         const auto start = [this](context& self, const word_list& command, const job_options& job) {
             boot_once(self);
@@ -87,6 +93,12 @@ class cluster_actor final : public process_actor {
     }
 
     void on_start(context& self) override {
+        if (options_.tolerates_disk_exits) {
+            resources_.on_disk_error[self.node()] = [this, self]() mutable {
+                if (has_processes_ && !std::exchange(is_impaired_, true))
+                    self.note(disk_error_met{});
+            };
+        }
         if (options_.check) self.note(*options_.check);
         if (host().role == host_role::setup || host().role == host_role::checker) return;
         if (host().is_faulty && !options_.is_first_start) {
@@ -134,7 +146,13 @@ class cluster_actor final : public process_actor {
         } else if (type == message_type_of<job_timeout>) {
             has_timed_out_ = true;
             kill_job(self, job_);
+        } else if (type == message_type_of<restart_timeout>) {
+            restart_if_disk_works(self);
         } else {
+            // The packets of a long reply arrive together.
+            if (host().role == host_role::client && carries_data(type) &&
+                std::exchange(last_reply_, self.now()) != self.now())
+                ++resources_.replies;
             return process_actor::on_envelope(self, message);
         }
         return handling::handled;
@@ -159,14 +177,20 @@ class cluster_actor final : public process_actor {
         if (clients_) return;
         if (host().role == host_role::server) on_restart(self);
         boot_once(self);
+        has_processes_ = true;
         start_program(self);
     }
 
     void after_setup(context& self) {
         const bool is_server = host().role == host_role::server;
+        if (is_server && options_.is_first_start && options_.has_start_sites)
+            resources_.starting.insert(self.node());
         if (is_server || (host().role == host_role::client && !options_.waits_for_setup))
             start(self);
-        if (options_.is_first_start && !host().probes.empty()) begin_probes(self, setup_time_max);
+        // A power loss in the first start has also ended the probes.
+        const bool is_awaited =
+            options_.is_first_start || resources_.starting.contains(self.node());
+        if (is_awaited && !host().probes.empty()) begin_probes(self, setup_time_max);
     }
 
     // ---- jobs ----
@@ -228,7 +252,12 @@ class cluster_actor final : public process_actor {
         if (end.status != 0 || has_timed_out_) return handle_failure(self, end);
         if (++command_ < commands().size())
             return run_job(self, is_probing_ ? duration(probe_time_max) : setup_time_max);
-        if (is_probing_) return self.note(server_ready{});
+        if (is_probing_) {
+            // A handler runs on after a power loss, but the next incarnation must probe again.
+            if (resources_.starting.contains(self.node()) && !resources_.is_up(self.node())) return;
+            resources_.starting.erase(self.node());
+            return self.note(server_ready{});
+        }
         sync_disk(self);
         self.note(setup_done{});
         after_setup(self);
@@ -275,7 +304,8 @@ class cluster_actor final : public process_actor {
     void check_line(context& self, std::string_view line) {
         constexpr std::size_t quoted_bytes_max = 400;
         const auto matches = [&](const line_pattern& it) { return it.matches(line); };
-        if (!has_forbidden_line_ && std::ranges::any_of(host().forbidden_lines, matches)) {
+        if (!has_forbidden_line_ && !is_impaired_ &&
+            std::ranges::any_of(host().forbidden_lines, matches)) {
             has_forbidden_line_ = true;
             self.note(forbidden_line{without_controls(line, quoted_bytes_max)});
             attach_failure(self, failure_of_line());
@@ -297,14 +327,34 @@ class cluster_actor final : public process_actor {
     }
 
     void on_end(context& self, const program_end& end) override {
-        note_exit(self, end, end.status != 0 || host().role == host_role::server);
+        const bool is_server = host().role == host_role::server;
+        const bool is_excused = end_run(end);
+        if (is_excused && is_server) {
+            self.note(program_killed{end.description});
+            self.send_after(restart_pause, restart_timeout{});
+        } else {
+            note_exit(self, end, !is_excused && (end.status != 0 || is_server));
+        }
         if (server_) server_->on_end(self, end);
     }
 
     void on_killed(context& self, const program_end& end) override {
+        const bool is_failure = !end_run(end) && has_crashed(end);
         self.note(program_killed{end.description});
-        if (has_crashed(end) || host().is_faulty) note_exit(self, end, has_crashed(end));
+        if (is_failure || host().is_faulty) note_exit(self, end, is_failure);
         if (server_) server_->on_end(self, end);
+    }
+
+    /// Returns whether a disk error excuses this end.
+    bool end_run(const program_end& end) {
+        has_processes_ = false;
+        return std::exchange(is_impaired_, false) &&
+               is_deliberate_end(end.failure.signal, &end.failure);
+    }
+
+    void restart_if_disk_works(context& self) {
+        if (!resources_.has_disk_fault(self.node())) return start(self);
+        self.send_after(restart_pause, restart_timeout{});
     }
 
     void note_exit(context& self, const program_end& end, bool is_failure) {
@@ -317,6 +367,7 @@ class cluster_actor final : public process_actor {
     void on_restart(context& self) override {
         self.note(program_start{host().address.name});
         is_listening_ = false;
+        has_processes_ = true;
         if (server_) server_->on_start();
     }
 
@@ -326,12 +377,16 @@ class cluster_actor final : public process_actor {
     }
 
     cluster_actor_options options_;
+    supervised_resources& resources_;
     std::optional<command_group> group_;
     std::optional<workload_clients> clients_;
     std::optional<adapter_server> server_;
     std::optional<checker_verdict> checker_;  // of the last one that has started
     bool has_run_finals_ = false;
     bool has_forbidden_line_ = false;
+    bool has_processes_ = false;  // of the program, even if a fault is ending it
+    bool is_impaired_ = false;
+    std::optional<time_point> last_reply_;
     bool is_booted_ = false;
     bool is_listening_ = false;
     bool is_requested_ = false;  // start_client has arrived
@@ -349,8 +404,13 @@ class cluster_actor final : public process_actor {
 
 }  // namespace
 
-std::unique_ptr<behaviour> make_cluster_actor(cluster_actor_options options) {
-    return std::make_unique<cluster_actor>(std::move(options));
+supervised_resources& resources_of(const node& host) {
+    if (host.resources() == nullptr) throw bound_reached{"programs run only in the simulator"};
+    return static_cast<supervised_resources&>(*host.resources());
+}
+
+std::unique_ptr<behaviour> make_cluster_actor(const node& host, cluster_actor_options options) {
+    return std::make_unique<cluster_actor>(std::move(options), resources_of(host));
 }
 
 }  // namespace partita::detail

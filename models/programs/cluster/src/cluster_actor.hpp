@@ -5,6 +5,7 @@
 
 #include <partita/runtime/describe.hpp>
 #include <partita/trials/printed_history.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "cluster_file.hpp"
 
@@ -79,11 +80,17 @@ struct program_exit {
     std::string description;
 };
 PARTITA_MESSAGE(program_exit, is_failure, description)
-/// The program has ended after the fault `kill` or `stop`.
+/// The program has ended after the fault `kill` or `stop`, or at a disk error that may end it.
 struct program_killed {
     std::string description;
 };
 PARTITA_MESSAGE(program_killed, description)
+/// This run of the program is now impaired; see disk_errors.hpp.
+struct disk_error_met {};
+PARTITA_MESSAGE(disk_error_met)
+/// The trial stops the program because of that.
+struct impaired_stop {};
+PARTITA_MESSAGE(impaired_stop)
 /// What the threads of the program are doing.
 struct program_waits {
     std::string text;
@@ -127,8 +134,12 @@ struct cluster_actor_options {
     bool is_first_start = true;
     bool waits_for_setup = false;  ///< a client starts only at start_client
     bool logs = false;
-    bool prints_history = true;  ///< if it is a client
+    bool prints_history = true;         ///< if it is a client
+    bool tolerates_disk_exits = false;  ///< `disk-exits=restart`
+    bool has_start_sites = false;       ///< `first-start=on`, in a file with a set-up
 };
-[[nodiscard]] std::unique_ptr<behaviour> make_cluster_actor(cluster_actor_options);
+/// Throws bound_reached outside a simulated trial.
+[[nodiscard]] supervised_resources& resources_of(const node&);
+[[nodiscard]] std::unique_ptr<behaviour> make_cluster_actor(const node&, cluster_actor_options);
 
 }  // namespace partita::detail

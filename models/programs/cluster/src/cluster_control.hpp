@@ -53,6 +53,12 @@ std::vector<node_id> nodes_where(const cluster_layout& cluster, const auto& cond
     return nodes;
 }
 
+/// Each trial has a machine that no fault affects: a host, or else the one that runs the steps.
+inline supervised_resources& resources_of(live_trial& trial, const cluster_layout& cluster) {
+    const auto outside = nodes_where(cluster, [](const cluster_host& it) { return !it.is_node(); });
+    return resources_of(*trial.control()->find(outside.empty() ? node_id("c1") : outside.front()));
+}
+
 inline bool has_probes(const cluster_host& host) { return !host.probes.empty(); }
 
 /// The actors bound each command, so this bound is reached only if one of them is stuck.

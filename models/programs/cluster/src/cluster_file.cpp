@@ -4,6 +4,7 @@
 
 #include <partita/applications/program_nodes.hpp>
 #include <partita/text/assert.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
 #include "cluster_keywords.hpp"
@@ -123,6 +124,27 @@ const result<cluster_layout>& cluster_file::layout(const settings& parameters) c
         return with_checked_programs(std::move(it));
     });
     return layouts_.emplace(std::move(key), std::move(layout)).first->second;
+}
+
+result<void> cluster_file::check_varied_values(const settings& parameters) const {
+    const auto is_same_machine = [](const cluster_host& one, const cluster_host& other) {
+        return one.address.name == other.address.name && one.address.node == other.address.node &&
+               one.role == other.role;
+    };
+    for (const auto& [name, values] : varied_values()) {
+        for (const std::string& value : values) {
+            settings variant = parameters;
+            variant.set(name, value);
+            const result<cluster_layout>& other = layout(variant);
+            if (other && std::ranges::equal(other->hosts, usual_.hosts, is_same_machine)) continue;
+            const std::string problem =
+                other ? path_ + ": the machines cannot depend on a varied parameter"
+                      : other.error().message;
+            return fail(error_code::bad_input,
+                        problem + " (with the value " + shown(value) + " of " + name + ")");
+        }
+    }
+    return {};
 }
 
 result<cluster_layout> cluster_file::with_checked_programs(cluster_layout layout) const {

@@ -26,6 +26,10 @@ class cluster_file {
 
     /// Those of the `param` lines.
     [[nodiscard]] const std::vector<parameter>& parameters() const { return defaults_.parameters; }
+    /// See application::varied_values.
+    [[nodiscard]] const std::map<std::string, word_list>& varied_values() const {
+        return defaults_.varied_values;
+    }
     /// The value of the `children:` line.
     [[nodiscard]] const std::string& children() const { return defaults_.children; }
     /// The value of the `recovers:` line.
@@ -39,6 +43,8 @@ class cluster_file {
     /// The layout with these values, or an error if it is invalid or a program is missing. Each
     /// layout is built once, and each program is checked once. Thread-safe.
     [[nodiscard]] const result<cluster_layout>& layout(const settings&) const;
+    /// Checks the layout of each varied value, with these values of the other parameters.
+    [[nodiscard]] result<void> check_varied_values(const settings&) const;
 
    private:
     [[nodiscard]] result<cluster_layout> build(const word_list& values) const;

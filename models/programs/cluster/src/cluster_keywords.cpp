@@ -35,8 +35,32 @@ result<std::string> assigned_name(const std::string& word) {
 
 // ---- defaults ----------------------------------------------------------------------------------
 
+/// Adds it to the parameter that was declared last.
+result<void> add_varied_value(cluster_defaults& declarations, const std::string& value) {
+    constexpr std::size_t values_max = 64;
+    const parameter& last = declarations.parameters.back();
+    word_list& values = declarations.varied_values[last.name];
+    if (value.starts_with(last.name + "="))
+        return bad_input("found " + shown(value) + ", expected only a value after `or`");
+    if (value == last.usual || std::ranges::count(values, value) != 0)
+        return bad_input("the parameter " + last.name + " has the value " + shown(value) +
+                         " twice");
+    if (values.size() + 1 == values_max)
+        return bad_input("expected at most " + std::to_string(values_max) + " values of " +
+                         last.name);
+    values.push_back(value);
+    return {};
+}
+
 result<void> apply_param(layout_builder& builder, const cluster_line& line) {
-    for (const std::string& each : line.words) {
+    for (std::size_t index = 0; index < line.words.size(); ++index) {
+        const std::string& each = line.words[index];
+        if (each == "or" && index != 0) {
+            if (++index == line.words.size()) return bad_input("expected a value after `or`");
+            if (auto status = add_varied_value(builder.defaults, line.words[index]); !status)
+                return status;
+            continue;
+        }
         const auto name = assigned_name(each);
         if (!name) return tl::unexpected(name.error());
         if (std::ranges::count(builder.defaults.parameters, *name, &parameter::name) != 0)

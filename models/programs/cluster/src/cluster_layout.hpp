@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -89,7 +90,8 @@ struct cluster_layout {
 /// The parameters that a cluster file declares, and its defaults for those of every cluster.
 struct cluster_defaults {
     std::vector<parameter> parameters;
-    std::vector<std::size_t> parameter_lines;  ///< the line of each parameter
+    std::vector<std::size_t> parameter_lines;        ///< the line of each parameter
+    std::map<std::string, word_list> varied_values;  ///< see application::varied_values
     std::string children = "on";
     std::string recovers{usual_recovery_bound};
     std::string processors = "auto";

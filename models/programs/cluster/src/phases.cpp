@@ -1,16 +1,20 @@
 #include "phases.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 
 #include <partita/applications/processes.hpp>
 #include <partita/partita.hpp>
 #include <partita/processes/assertions.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
 
 #include "cluster_control.hpp"
+#include "disk_errors.hpp"
 #include "noted_failures.hpp"
+#include "recovery.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/workload_phases.hpp"
 
@@ -20,6 +24,26 @@ namespace {
 bool is_failed_exit(const trace& log, const traced_event& event) {
     const auto end = note_in<program_exit>(log, event);
     return end && end->is_failure;
+}
+
+/// As trial_control::run_until(). No step ends a fault of the first start, so this does.
+bool run_setup_until(live_trial& trial, const std::function<bool()>& is_over, duration time_max) {
+    constexpr std::chrono::milliseconds pause{100};
+    trial_control& control = *trial.control();
+    const time_point limit = later(control.now(), time_max);
+    std::size_t deviations_ended = 0;
+    const auto has_fault = [&] { return control.deviations_met() != deviations_ended; };
+    while (control.run_until([&] { return is_over() || has_fault(); }, limit - control.now())) {
+        const time_point end = later(control.now(), std::chrono::seconds(late_fault_seconds_max));
+        while (!is_over() && control.now() < std::min(end, limit))
+            trial.take("wait " + to_text(duration(pause)));
+        if (is_over() || control.now() >= limit) break;
+        deviations_ended = control.deviations_met();
+        control.allow_deviations(false);  // releases held packets
+        trial.take("fault resolve_all");
+        disk_supervisor(trial).restart_impaired();
+    }
+    return is_over();
 }
 
 /// Waits until each node has made a Note, and returns whether they have; an empty node_id stands
@@ -38,7 +62,7 @@ bool await_notes(live_trial& trial, std::vector<node_id> nodes, duration time_ma
         });
         return nodes.empty() || has_failed;
     };
-    const bool has_ended = trial.control()->run_until(is_over, time_max);
+    const bool has_ended = run_setup_until(trial, is_over, time_max);
     if (has_failed) throw bound_reached{setup_failed};
     return has_ended;
 }
@@ -79,14 +103,48 @@ void make_first_read(live_trial& trial, const cluster_layout& cluster) {
     refuse_bad_answers(trial.trace(), false);
 }
 
-}  // namespace
+/// No fault may reach the rest of the set-up, whose commands need not tolerate any.
+void end_first_start(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
+    // The servers have not started yet if there was nothing to wait for.
+    (void)await_notes<program_start>(trial, cluster.nodes_with(host_role::server), duration{0});
+    resources_of(trial, cluster).starting.clear();
+    if (trial.control()->deviations_met() == 0) return;
+    if (!recover_servers(trial, cluster, *recovery_bound(parameters.value("recovers"))))
+        throw bound_reached{setup_failed};
+    trial.take("wait 1s");                                             // as in await_connections()
+    (void)await_notes<server_ready>(trial, {node_id{}}, duration{0});  // throws after an exit
+}
 
-void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
+/// Ends the trial with a violation if a server has exited or has not become ready.
+void judge_first_start(live_trial& trial, const cluster_layout& cluster,
+                       const settings& parameters) {
+    resources_of(trial, cluster).starting.clear();
+    const trial_control& control = *trial.control();
+    if (control.has_property("exits")) trial.take("check exits");
+    if (!control.has_property("recovers") || parameters.is("recovers", "off")) return;
+    const auto starts = trial.trace().notes<program_start>();
+    for (const auto& job : trial.trace().notes<job_failure>()) {
+        // Until its program starts, the jobs of a machine are `setup` commands.
+        const auto start =
+            std::ranges::find_if(starts, [&](const auto& it) { return it.node == job.node; });
+        if (start == starts.end()) continue;
+        const recovery_failure failure{
+            "server is not ready",
+            start->value.name +
+                " was not ready after a fault in the first start: " + job.value.description};
+        act_on(trial, job.node, [failure](fiber_context& self) { self.note(failure); });
+    }
+    trial.take("wait 1ms");  // lets the fibers run
+    trial.take("check recovers");
+}
+
+void run_setup(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
     await_setup<setup_done>(trial, cluster, nodes_where(cluster, [](const cluster_host& it) {
                                 return it.role != host_role::setup && !it.setup.empty();
                             }));
     await_setup<server_ready>(trial, cluster, nodes_where(cluster, has_probes));
     if (cluster.workload) await_connections(trial, cluster);
+    if (parameters.is(first_start_parameter, "on")) end_first_start(trial, cluster, parameters);
     request<start_client>(trial, cluster.nodes_with(host_role::setup));
     await_setup<setup_done>(trial, cluster, cluster.nodes_with(host_role::setup));
     if (cluster.awaits_announcement) {
@@ -111,9 +169,23 @@ void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const sett
     request<start_client>(trial, cluster.nodes_with(host_role::client));
 }
 
+}  // namespace
+
+void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
+    try {
+        return run_setup(trial, cluster, parameters);
+    } catch (const bound_reached&) {
+        if (trial.control()->deviations_met() == 0) throw;
+    }
+    judge_first_start(trial, cluster, parameters);
+    throw bound_reached{setup_failed};
+}
+
 std::optional<std::string> setup_problem(const name_map& hosts, const trace& log,
                                          const violation& failure) {
     if (!log.notes<setup_end>().empty()) return std::nullopt;
+    // Within a set-up, only judge_first_start() checks these.
+    if (failure.property == "exits" || failure.property == "recovers") return std::nullopt;
     std::map<node_id, std::string> running;
     for (const traced_event& each : log.events()) {
         if (const auto job = note_in<job_failure>(log, each))

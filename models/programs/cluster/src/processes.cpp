@@ -17,7 +17,9 @@
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
 
+#include "client_progress.hpp"
 #include "cluster_actor.hpp"
 #include "cluster_control.hpp"
 #include "cluster_file.hpp"
@@ -48,6 +50,7 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
                     "expected a program after --, as in: explore -- ./my_test");
     const result<cluster_layout>& cluster = file.layout(parameters);
     if (!cluster) return tl::unexpected(cluster.error());
+    if (auto status = file.check_varied_values(parameters); !status) return status;
     const std::size_t count = cluster->node_count();
     if (count == parameters.number("nodes")) return {};
     return fail(error_code::bad_input, parameters.value("cluster") + " has " +
@@ -77,10 +80,13 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
             .is_first_start = here.incarnation() == 1,
             .waits_for_setup = cluster.has_setup,
             .logs = parameters.is("logs", "on"),
-            .prints_history = !cluster.is_one_program &&
-                              (each.tests.commands.empty() || !cluster.checks.empty())};
+            .prints_history =
+                !cluster.is_one_program && (each.tests.commands.empty() || !cluster.checks.empty()),
+            .tolerates_disk_exits =
+                !cluster.is_one_program && parameters.is(disk_exits_parameter, "restart"),
+            .has_start_sites = cluster.has_setup && parameters.is(first_start_parameter, "on")};
         apply_settings(parameters, options.host.program);
-        here.spawn_behaviour(cluster_actor_name, make_cluster_actor(std::move(options)));
+        here.spawn_behaviour(cluster_actor_name, make_cluster_actor(here, std::move(options)));
     }
 }
 
@@ -185,7 +191,15 @@ application cluster_application(const shared_file& file) {
             .options({{"cluster", "none", "the cluster file"},
                       {"logs", "off", "show what the programs print", {"off", "on"}},
                       {"children", file->children(), "check the property children", {"off", "on"}},
-                      {"recovers", file->recovers(), "time to recover after the faults, or off"}})
+                      {"recovers", file->recovers(), "time to recover after the faults, or off"},
+                      {std::string(disk_exits_parameter),
+                       "fail",
+                       "restart: a server may exit or need a restart after a disk error",
+                       {"fail", "restart"}},
+                      {std::string(first_start_parameter),
+                       "off",
+                       "allow deviations in the first start of each server, within the set-up",
+                       {"off", "on"}}})
             .command({.usage = "sleep SECONDS",
                       .about = "lets the clients work",
                       .run = pass_time,
@@ -193,6 +207,7 @@ application cluster_application(const shared_file& file) {
                       .on_node = false,
                       .effect = command_effect::time})
             .command(final_command(file))
+            .command(operations_command(file))
             .workload({"sleep 5"})
             .commands_most(3)
             .clients_most(1)
@@ -202,6 +217,9 @@ application cluster_application(const shared_file& file) {
             .tells<recovery_failure>([](const recovery_failure&) { return "does not recover"; })
             .tells<program_start>([](const program_start&) { return "starts"; })
             .tells<program_killed>([](const program_killed& it) { return it.description; })
+            .tells<disk_error_met>([](const disk_error_met&) { return "meets a disk error"; })
+            .tells<impaired_stop>(
+                [](const impaired_stop&) { return "is stopped because of its disk error"; })
             .tells<setup_start>([](const setup_start& it) { return "runs " + it.command; })
             .tells<command_start>([](const command_start& it) { return "runs " + it.name; })
             .tells<program_assertion>([](const program_assertion& it) {
@@ -238,6 +256,7 @@ application runnable_cluster(const shared_file& file) {
     application app = cluster_application(file);
     app.parameters.insert(app.parameters.end(), file->parameters().begin(),
                           file->parameters().end());
+    app.varied_values = file->varied_values();
     app.host_names = host_names_of(usual);
     if (const cluster_host* const host = usual.template_host()) add_template(app, host->tests);
     if (usual.workload) add_workload(app, *usual.workload);
@@ -300,7 +319,10 @@ application single_program() {
     app.workload.clear();
     app.commands.clear();
     app.file_parameter.clear();
-    std::erase_if(app.parameters, [](const parameter& it) { return it.name == "cluster"; });
+    std::erase_if(app.parameters, [](const parameter& it) {
+        return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
+               it.name == detail::first_start_parameter;
+    });
     std::erase_if(app.properties, [](const property& it) { return it.name == "history"; });
     return app;
 }

@@ -15,6 +15,7 @@
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_control.hpp"
+#include "disk_errors.hpp"
 #include "noted_failures.hpp"
 #include "program_assertions.hpp"
 #include "workload/cluster_workload.hpp"
@@ -23,8 +24,6 @@
 namespace partita::detail {
 namespace {
 
-/// How long the fault of a deviation may last once the steps have ended.
-constexpr int late_fault_seconds_max = 10;
 /// Delayed packets and late faults extend a wait to at most this multiple of the bound.
 constexpr int bounds_per_wait_max = 3;
 
@@ -78,6 +77,11 @@ class recovery {
         if (!is_decided_ && !has_given_up_) run_checkers();
     }
 
+    bool run_servers() {
+        end_faults();
+        return wait_for_healthy_servers();
+    }
+
    private:
     void run_clients() {
         if (trial_.is_disturbed()) {
@@ -92,14 +96,14 @@ class recovery {
         const std::vector<node_id> finals = cluster_.final_nodes();
         const cluster_workload* const workload = cluster_.workload.get();
         if (workload != nullptr) refuse_bad_answers(trial_.trace(), trial_.is_disturbed());
-        if (workload == nullptr && finals.empty() &&
+        if (workload == nullptr && finals.empty() && !supervisor_.has_impaired() &&
             std::ranges::none_of(cluster_.hosts, has_probes))
             return;
         control_.allow_deviations(false);
         if (trial_.is_disturbed()) {
             end_faults();
             trial_.settle();  // waits for delayed packets
-            if (!wait_for_servers()) return;
+            if (!wait_for_healthy_servers()) return;
             wait(wait_for_round_time(control_.now().time_since_epoch()));
         }
         if (workload != nullptr && !run_final_calls(*workload)) return;
@@ -204,6 +208,7 @@ class recovery {
         std::size_t deviations_ended = control_.deviations_met();
         int fault_seconds = 0;
         node_id deadlocked;
+        time_point last_restart = start;
         time_point last_progress = start;  // of a generated workload
         for (;;) {
             trial_.take("wait 1s");
@@ -237,8 +242,12 @@ class recovery {
                 deviations_ended = control_.deviations_met();
                 fault_seconds = 0;
             }
+            if (supervisor_.has_impaired(std::min(impaired_time_max, bound_ / 2))) {
+                supervisor_.restart_impaired();
+                last_restart = control_.now();
+            }
             const bool is_due =
-                control_.now() >= later(std::max(start, control_.last_fault()), bound_);
+                control_.now() >= later(std::max(last_restart, control_.last_fault()), bound_);
             if (!is_due && control_.now() < limit) continue;
             std::vector<node_id> written = running;
             std::erase_if(written, [this](node_id it) { return is_workload(it); });
@@ -302,6 +311,15 @@ class recovery {
     }
 
     // ---- servers ----
+
+    bool wait_for_healthy_servers() {
+        const bool restarts = supervisor_.has_impaired();
+        supervisor_.restart_impaired();
+        if (!wait_for_servers()) return false;
+        // Without a probe, nothing shows whether the server has opened its data.
+        if (restarts) wait(std::chrono::seconds(1));
+        return true;
+    }
 
     /// Waits until all servers run again and are ready. A server that has exited may keep the
     /// others from becoming ready, so then it does not wait: the properties judge the exit.
@@ -441,6 +459,7 @@ class recovery {
     const cluster_layout& cluster_;
     duration bound_;
     note_cursor exits_{trial_};
+    disk_supervisor supervisor_{trial_};
     std::string failed_exit_;  // describes the first one
     bool is_decided_ = false;
     bool has_given_up_ = false;
@@ -448,6 +467,10 @@ class recovery {
 };
 
 }  // namespace
+
+bool recover_servers(live_trial& trial, const cluster_layout& cluster, duration bound) {
+    return recovery(trial, cluster, bound).run_servers();
+}
 
 void finish_cluster(live_trial& trial, const cluster_layout& cluster, duration bound) {
     recovery(trial, cluster, bound).run();

@@ -9,6 +9,9 @@
 /// The part of a cluster's trial after the steps of its schedule.
 namespace partita::detail {
 
+/// How long the fault of a deviation may last before or after the steps.
+inline constexpr int late_fault_seconds_max = 10;
+
 /// A note: clients or servers did not finish their work within the bound. The trial ends there.
 struct recovery_failure {
     std::string kind;
@@ -21,5 +24,9 @@ PARTITA_MESSAGE(recovery_failure, kind, explanation, is_violation)
 /// Ends the faults and waits for the clients, then for the servers, then for the final clients.
 /// Each of the three may take `bound` after the last fault has ended.
 void finish_cluster(live_trial&, const cluster_layout&, duration bound);
+
+/// Ends the faults and waits only for the servers. Returns false if it has noted a
+/// recovery_failure. The caller must look for servers that have exited.
+[[nodiscard]] bool recover_servers(live_trial&, const cluster_layout&, duration bound);
 
 }  // namespace partita::detail

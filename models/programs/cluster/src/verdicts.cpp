@@ -14,6 +14,7 @@
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_actor.hpp"
+#include "disk_errors.hpp"
 #include "noted_failures.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
@@ -70,9 +71,13 @@ std::optional<finding> check_children(const name_map& hosts, const evidence& fac
                host_name(hosts, event.node) + " " + end + description_of(facts.trace, event, "") +
                "; if that is intended, as in a death test, pass --set children=off";
     };
-    auto crash = first_finding<child_crash>(facts.trace, [&](const auto& event, const auto& child) {
-        return finding{"child crashed", explain(event, child, "was killed by " + child.signal)};
-    });
+    auto crash = first_finding<child_crash>(
+        facts.trace, [&](const auto& event, const auto& child) -> std::optional<finding> {
+            if (is_deliberate_end(child.signal, facts.trace.failure_at(event)) &&
+                impaired_at(facts.trace, event.id.value).contains(event.node))
+                return std::nullopt;
+            return finding{"child crashed", explain(event, child, "was killed by " + child.signal)};
+        });
     if (crash) return crash;
     return first_finding<child_finding>(facts.trace, [&](const auto& event, const auto& child) {
         return finding{"child failed", explain(event, child, "failed")};
@@ -181,7 +186,7 @@ std::optional<violation> excuse_failure(const cluster_layout& cluster, const nam
     if (failure.property == output_property) return std::nullopt;
     const auto gap = first_gap(hosts, log, failure.event.value_or(UINT64_MAX));
     const auto problem = cluster.has_setup ? setup_problem(hosts, log, failure) : std::nullopt;
-    if (!problem) return after_gap(failure, gap);
+    if (!problem) return gap ? after_gap(failure, gap) : after_disk_error(cluster, log, failure);
     // A limit of Partita or the watchdog keeps its own kind.
     return violation{std::string(setup_property), failure.kind,
                      *problem + (gap ? ". Before that, " + *gap : "")};

@@ -14,6 +14,7 @@
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
+#include <partita/runtime/reset_port.hpp>
 #include <partita/text/assert.hpp>
 
 #include "../../protocol/crash_point_records.hpp"
@@ -41,7 +42,9 @@
 namespace partita {
 
 /// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
-class process_actor::session final : public machine_port, public inspected_machine {
+class process_actor::session final : public machine_port,
+                                     public reset_port,
+                                     public inspected_machine {
    public:
     session(process_actor& owner, program target)
         : owner_(owner), program_(std::move(target)), files_(detail::files_of(program_)) {}
@@ -204,8 +207,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         network_->alter_stream(action, packet, bytes);
         if (action == stream_action::reset) wake();
     }
-    void reset_connection(node_id peer) override {
-        network_->reset_connection(peer);
+    void reset_connection(node_id peer) override { reset_connections(peer, 1); }
+    void reset_connections(node_id peer, std::optional<std::uint64_t> rank) override {
+        network_->reset_connections(peer, rank);
         wake();
     }
     void clock_changed(std::int64_t rate) override {

@@ -491,16 +491,18 @@ void program_network::alter_stream(stream_action action, const envelope& message
         action, bytes == 0 ? size / 2 : std::min(bytes, size - 1)};
 }
 
-void program_network::reset_connection(node_id peer) {
-    const endpoint_map::value_type* oldest = nullptr;
+void program_network::reset_connections(node_id peer, std::optional<std::uint64_t> rank) {
+    std::vector<const endpoint_map::value_type*> open;
     for (const auto& each : endpoints_) {
         const auto& [key, end] = each;
         if (!end.connection.is_established() || end.connection.is_released()) continue;
         if (peer != node_id{} && key.peer_host != host_of(peer)) continue;
         if (std::ranges::find(resets_, key) != resets_.end()) continue;
-        if (oldest == nullptr || end.serial < oldest->second.serial) oldest = &each;
+        open.push_back(&each);
     }
-    if (oldest != nullptr) resets_.push_back(oldest->first);
+    std::ranges::stable_sort(open, {}, [](const auto* it) { return it->second.serial; });
+    if (rank && !open.empty()) open = {open[(*rank - 1) % open.size()]};
+    for (const auto* const each : open) resets_.push_back(each->first);
 }
 
 }  // namespace partita::detail

@@ -46,7 +46,7 @@ class program_network {
     // See machine_port. These may be called during any other call, and take effect in the next one.
     [[nodiscard]] bool fits(stream_action, const envelope&) const;
     void alter_stream(stream_action, const envelope&, std::uint64_t bytes);
-    void reset_connection(node_id peer);
+    void reset_connections(node_id peer, std::optional<std::uint64_t> rank);
 
    private:
     using route = protocol::route;

@@ -1,0 +1,33 @@
+#include <cli/options/default_need.hpp>
+
+#include <algorithm>
+
+#include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
+
+namespace partita::cli {
+
+std::optional<std::string> default_need(const application& app, const schedule& input,
+                                        const trial_report& report,
+                                        const std::function<outcome(const schedule&)>& run_trial) {
+    const auto holds_with = [&](std::string_view name, const std::string& value) {
+        schedule variant = input;
+        return report.verdict != verdict::holds &&
+               std::ranges::count(app.parameters, name, &parameter::name) != 0 &&
+               variant.application.parameters.emplace(name, value).second &&
+               run_trial(variant).verdict == verdict::holds;
+    };
+    // The author of a cluster file has chosen its machines.
+    if (!app.file && fault_count(input) == 0 && holds_with(processors_parameter, "4")) {
+        return "this failure depends on the default of one processor: the trial holds with --set " +
+               std::string(processors_parameter) + "=4";
+    }
+    if (partita::detail::injects_disk_errors(input) &&
+        holds_with(partita::detail::disk_exits_parameter, "restart")) {
+        return "the trial holds if a server may exit or need a restart after a disk error: --set " +
+               std::string(partita::detail::disk_exits_parameter) + "=restart";
+    }
+    return std::nullopt;
+}
+
+}  // namespace partita::cli

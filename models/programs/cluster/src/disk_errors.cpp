@@ -1,0 +1,75 @@
+#include "disk_errors.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <partita/runtime/machine_port.hpp>
+#include <partita/runtime/node.hpp>
+
+namespace partita::detail {
+namespace {
+
+void follow_impairment(impaired_machines& machines, const trace& log, const traced_event& event) {
+    if (note_in<disk_error_met>(log, event)) machines.emplace(event.node, event.at);
+    if (note_in<program_start>(log, event) || note_in<program_exit>(log, event))
+        machines.erase(event.node);
+}
+
+}  // namespace
+
+bool is_deliberate_end(const std::string& signal, const program_failure* failure) {
+    const auto is_defect = [](const std::string& it) {
+        return it == "SIGSEGV" || it == "SIGILL" || it == "SIGFPE";
+    };
+    if (is_defect(signal)) return false;
+    return failure == nullptr ||
+           (std::ranges::none_of(failure->child_signals, is_defect) &&
+            std::ranges::count(failure->errors, "sanitizer", &reported_error::format) == 0);
+}
+
+impaired_machines impaired_at(const trace& log, std::uint64_t event) {
+    impaired_machines machines;
+    for (const traced_event& each : log.events()) {
+        if (each.id.value >= event) break;
+        follow_impairment(machines, log, each);
+    }
+    return machines;
+}
+
+bool disk_supervisor::has_impaired(duration time) {
+    notes_.advance([this](const trace& log, const traced_event& event) {
+        follow_impairment(impaired_, log, event);
+    });
+    return std::ranges::any_of(
+        impaired_, [&](const auto& it) { return trial_.control()->now() - it.second >= time; });
+}
+
+void disk_supervisor::restart_impaired() {
+    constexpr duration grace = std::chrono::seconds(10);
+    if (!has_impaired()) return;
+    for (const auto& [id, since] : std::exchange(impaired_, {})) {
+        const node* const host = trial_.control()->find(id);
+        if (host == nullptr || !host->machine()->is_running()) continue;
+        act_on(trial_, id, [](fiber_context& self) { self.note(impaired_stop{}); });
+        host->machine()->control(program_action::stop, grace);
+        host->machine()->control(program_action::start, {});
+    }
+}
+
+std::optional<violation> after_disk_error(const cluster_layout& cluster, const trace& log,
+                                          const violation& failure) {
+    if (!failure.event || (failure.kind != "client failed" && failure.kind != "unexpected result"))
+        return std::nullopt;
+    if (failure.failure && !is_deliberate_end(failure.failure->signal, &*failure.failure))
+        return std::nullopt;
+    const impaired_machines impaired = impaired_at(log, *failure.event);
+    for (const cluster_host& each : cluster.hosts) {
+        if (each.role != host_role::server || !impaired.contains(each.address.node)) continue;
+        return violation{"bounds", failure.kind + " after a disk error",
+                         each.address.name + " had met a disk error, and was allowed to refuse " +
+                             "work (disk-exits=restart): " + failure.explanation};
+    }
+    return std::nullopt;
+}
+
+}  // namespace partita::detail

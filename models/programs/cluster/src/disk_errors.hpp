@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include <partita/schedules/chooser.hpp>
+#include <partita/sim/trace.hpp>
+#include <partita/trials/live_trial.hpp>
+
+#include "cluster_control.hpp"
+
+/// What `disk-exits=restart` means for a trial. A run of a program is *impaired* from its first
+/// disk error until the program starts again. Without that setting, no run is.
+namespace partita::detail {
+
+/// How long an impaired server may keep clients waiting before it is restarted.
+inline constexpr duration impaired_time_max = std::chrono::seconds(30);
+
+/// Whether a program could choose to end like this, as opposed to a bad access or the finding of a
+/// sanitizer. SIGBUS is how Linux reports a disk error in a mapped file.
+[[nodiscard]] bool is_deliberate_end(const std::string& signal, const program_failure*);
+
+/// The machines that are impaired at an event, with the time of their first error.
+using impaired_machines = std::map<node_id, time_point>;
+[[nodiscard]] impaired_machines impaired_at(const trace&, std::uint64_t event);
+
+/// Stands for the operator who restarts a server that has reported a disk error.
+class disk_supervisor {
+   public:
+    explicit disk_supervisor(live_trial& trial) : trial_(trial), notes_(trial) {}
+
+    /// Whether a machine has been impaired for at least this long.
+    [[nodiscard]] bool has_impaired(duration time = duration{0});
+    /// Stops their programs as the fault `stop` does. Servers then start again.
+    void restart_impaired();
+
+   private:
+    live_trial& trial_;
+    note_cursor notes_;
+    impaired_machines impaired_;
+};
+
+/// An impaired server may answer with errors that no other fault causes, and that the author of a
+/// client has never seen. Returns the reason if the failure may be no more than that.
+[[nodiscard]] std::optional<violation> after_disk_error(const cluster_layout&, const trace&,
+                                                        const violation&);
+
+}  // namespace partita::detail

@@ -1,0 +1,29 @@
+#include "usual_parameters.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <partita/trials/supervision.hpp>
+
+namespace partita::detail {
+
+void restore_usual_parameters(const application& app, shrink_outcome& result, runner& trials,
+                              const parameter_names& fixed) {
+    std::vector<std::string> names{std::string(first_start_parameter)};
+    // Otherwise a program whose fix is to exit at the error would still fail the replay.
+    if (!injects_disk_errors(result.smallest)) names.emplace_back(disk_exits_parameter);
+    for (const auto& [name, values] : app.varied_values) names.push_back(name);
+    for (const std::string& name : names) {
+        schedule candidate = result.smallest;
+        if (fixed.contains(name) || candidate.application.parameters.erase(name) == 0) continue;
+        trial_report report = trials.run_one({&candidate, {}, wanted::sites});
+        if (!report.violation || !result.report.violation || report.met != result.report.met ||
+            !same_failure(*report.violation, *result.report.violation))
+            continue;
+        result.smallest = std::move(candidate);
+        result.report = std::move(report);
+    }
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string_view>
+
+#include <partita/runtime/trial_resources.hpp>
+#include <partita/trials/application.hpp>
+
+/// How a simulated trial and the machines of a cluster follow each other; see docs/phases.md.
+namespace partita::detail {
+
+/// With `restart`, a program may exit or refuse work after a disk error.
+inline constexpr std::string_view disk_exits_parameter = "disk-exits";
+/// With `on`, the first start of each server has sites, although it belongs to the set-up.
+inline constexpr std::string_view first_start_parameter = "first-start";
+
+/// Whether a step or a deviation makes a disk full or lets it fail.
+[[nodiscard]] bool injects_disk_errors(const schedule&);
+
+/// The type of node::resources() in each simulated trial. None of this is a part of the trace.
+struct supervised_resources : trial_resources {
+    /// The nodes that have sites although the prologue is running.
+    std::set<node_id> starting{};
+    /// Called during each operation of the node's disk that a fault lets fail.
+    std::map<node_id, std::function<void()>> on_disk_error{};
+    /// Whether a lasting fault would let a write of the node fail now.
+    std::function<bool(node_id)> has_disk_fault{};
+    std::function<bool(node_id)> is_up{};
+    std::uint64_t replies = 0;  ///< that clients have received
+};
+
+/// The command_definition::run of a command with command_effect::progress. A fiber sees only its
+/// own node, so it merely checks the arguments. The response follows when `wait` has returned.
+struct progress_command {
+    std::function<response(const command&)> check;
+    /// Also gets the commands that `check` refuses. Must take no step.
+    std::function<void(live_trial&, const command&, const settings&)> wait;
+
+    response operator()(fiber_context&, const command& request) const { return check(request); }
+};
+
+}  // namespace partita::detail
