@@ -60,9 +60,6 @@ class StoreCase(ClusterCase):
     def kind(self, file: str, *words: str, code: int = 1) -> str:
         return str(self.report("run", file, *words, code=code)["violation"]["kind"])
 
-    def shrunk(self, *lines: str) -> str:
-        return self.text("shrink", write("a.schedule", *lines), code=0)
-
 
 class DiskExits(StoreCase):
     def test_an_exit_fails_by_default_with_a_hint(self) -> None:
@@ -72,7 +69,7 @@ class DiskExits(StoreCase):
 
     def test_a_server_starts_again_after_the_fault(self) -> None:
         for fault, reaction in (("full_disk", "sys.exit(3)"), ("failing_disk", "os.abort()")):
-            times = self.account(self.store(reaction, "never: PANIC"), RESTART, "operations 1",
+            times = self.account(self.store(reaction, "forbid: PANIC"), RESTART, "operations 1",
                                  f"fault {fault} db", "wait 3500ms", f"fault end {fault} db")
             self.assertEqual([int(it) for it in times["db starts"]], [0, 5])
 
@@ -126,13 +123,13 @@ class Operations(StoreCase):
 
     def test_it_waits_for_the_calls_of_a_workload(self) -> None:
         file = self.cluster("node db: sleep 999", "ready db: true", "workload: set",
-                            "op add: sh -c 'sleep 2; echo {value} >> set'", "op read: cat set")
+                            "op add: sh -c 'sleep 2; echo ${value} >> set'", "op read: cat set")
         calls = ["op add 1", "op add 2", "op add 3"]
         self.assertEqual(self.kill_time(file, *calls, "operations 2"), 4)
         self.assertEqual(self.kill_time(file, *calls, "operations all"), 6)
 
     def test_bad_arguments_are_refused(self) -> None:
-        for word in ("0", "some", "3 &"):
+        for word in ("0", "some"):
             self.assertIn("expected", self.text("run", self.store("pass"),
                                                 f"--with=operations {word}", code=2))
 
@@ -193,7 +190,7 @@ class VariedValues(ClusterCase):
     def test_bad_values_are_refused(self) -> None:
         for values, message in (("or", "expected a value after `or`"), ("or true", "twice"),
                                 ("or A=false", "expected only a value"),
-                                ("or absent", "with the value 'absent' of A")):
+                                ("or absent", 'with the value "absent" of A')):
             file = self.cluster(f"param A=true {values}", "client: ${A}")
             self.assertIn(message, self.text("run", file, code=2))
 

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/printed_history.hpp>
 #include <partita/trials/supervision.hpp>
@@ -27,7 +26,6 @@ constexpr duration whole_silence_max = std::chrono::minutes(2);
 constexpr duration progress_time_max = std::chrono::minutes(10);
 
 std::optional<std::uint64_t> awaited_operations(const command& request) {
-    if (request.background) return std::nullopt;
     if (request.arguments.front() == "all") return all_operations;
     return parse_number<std::uint64_t>(request.arguments.front(), 1, awaited_operations_max);
 }
@@ -134,10 +132,8 @@ class client_progress {
 command_definition operations_command(std::shared_ptr<const cluster_file> file) {
     const auto check = [](const command& request) {
         if (awaited_operations(request)) return response::ok();
-        throw bad_argument("'" + to_text(request) + "': expected " +
-                           (request.background
-                                ? "no &, because the step only waits"
-                                : "1 to " + std::to_string(awaited_operations_max) + ", or all"));
+        throw bad_argument("'operations " + request.arguments.front() + "': expected 1 to " +
+                           std::to_string(awaited_operations_max) + ", or all");
     };
     const auto wait = [file = std::move(file)](live_trial& trial, const command& request,
                                                const settings& parameters) {
