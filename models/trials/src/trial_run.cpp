@@ -16,6 +16,7 @@
 #include "joining.hpp"
 #include "recording_player.hpp"
 #include "repetition.hpp"
+#include "shared_beginning.hpp"
 #include "trial_attachment.hpp"
 #include "trial_judge.hpp"
 #include "trial_needs.hpp"
@@ -49,6 +50,14 @@ std::uint32_t overlapping_in(const history& commands) {
 bool acts_at_once(const read_fault& fault) {
     return !fault.ends && !lifts_faults(fault) && !fault.acts<on_messages>() &&
            !fault.acts<on_disk>();
+}
+
+sharing_phase first_sharing_phase(const prepared_schedule& schedule,
+                                  std::span<const decision> decisions, const trial_query& query) {
+    if (schedule.application->prologue) return sharing_phase::setup;
+    const bool is_usual =
+        schedule.decisions.empty() && decisions.empty() && query.contents != wanted::survey;
+    return is_usual ? sharing_phase::undisturbed : sharing_phase::other;
 }
 
 /// One trial: a world, its nemesis, and a driver that takes the steps one after the other.
@@ -113,6 +122,8 @@ class trial_run final : private venue, private trial_control {
             sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
         }
         if (attachment_) attachment_->connect();
+        if (attachment_ && attachment_->has_machines && query.uses_cache)
+            beginning_.begin(resources_.cache, first_sharing_phase(schedule, decisions, query));
         // Only a prologue or an epilogue closes the gate; other trials save a call per site.
         const bool has_phases = schedule.application->prologue || schedule.application->epilogue ||
                                 gate_.inner != &chooser_;
@@ -153,6 +164,7 @@ class trial_run final : private venue, private trial_control {
         report.unobservable = nemesis_.unobservable();
         report.named_holds = nemesis_.waits().named();
         if (meter_) fill_tally(report);
+        if (meter_) report.tally.unshared = beginning_.unshared();
         if (attachment_) attachment_->report(report, steps_start_);
         report.counters = {world_.trace().size(), world_.now().time_since_epoch()};
         report.virtual_time = report.counters.virtual_time;
@@ -348,6 +360,7 @@ class trial_run final : private venue, private trial_control {
 
     void allow_deviations(bool allowed) override {
         if (allowed && !std::exchange(has_begun_steps_, true)) steps_start_ = world_.now();
+        if (allowed) beginning_.end_setup();
         gate_.is_open = allowed;
         if (!allowed) nemesis_.waits().end_all();
         if (!allowed && attachment_) attachment_->end_deviations();
@@ -397,6 +410,7 @@ class trial_run final : private venue, private trial_control {
         begin_step();
         world_.deliver_released();
         if (attachment_ && !attachment_->admits(fault)) return {};
+        beginning_.disturb();
         last_fault_step_ = world_.now();
         if (acts_at_once(fault)) step_kinds_ |= kind_bit(fault.kind);
         return nemesis_.inject(fault);
@@ -528,6 +542,7 @@ class trial_run final : private venue, private trial_control {
     time_point steps_start_{};
     time_point last_fault_step_{};
     bool has_begun_steps_ = !schedule_.application->prologue;
+    shared_beginning beginning_;
     std::optional<std::string> bad_argument_;
     bool only_repeats_ = false;     // quiescent except for periodic timers
     std::uint64_t step_kinds_ = 0;  // the kind_bit() of each fault step that has acted at once

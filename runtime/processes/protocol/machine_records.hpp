@@ -98,10 +98,19 @@ struct start_ended {
     static constexpr record_kind kind = machine_record(8);
 };
 
-/// Data: the real descriptors that the snapshot needs, as int32_t.
+enum class fork_obstacle : std::uint8_t { none, private_view, old_linux };
+
+/// A real descriptor that a snapshot needs.
+struct frozen_file {
+    std::int64_t descriptor = 0;
+    std::uint64_t inode = 0;
+    std::uint64_t bytes = 0;  ///< of real memory; 0 unless the file is in memory
+};
+
+/// Data: a frozen_file for each descriptor.
 struct frozen {
     static constexpr record_kind kind = machine_record(24);
-    std::uint8_t is_snapshot = 0;  ///< 0: the guest kernel continues as before
+    fork_obstacle obstacle = fork_obstacle::none;  ///< with one, the guest kernel continues
     /// Real processes that share descriptors must have forks that do so too, which is possible only
     /// with the table of the snapshot.
     std::uint8_t shares_descriptors = 0;
@@ -116,6 +125,7 @@ struct forked_process {
 /// A snapshot's answer. Data: a forked_process for each real process.
 struct forked {
     static constexpr record_kind kind = machine_record(9);
+    std::uint64_t copied_bytes = 0;  ///< of shared memory, which the fork must copy
 };
 
 /// A real process is about to exit, and the simulator must reap it.

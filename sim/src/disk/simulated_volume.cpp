@@ -101,9 +101,15 @@ volume_listing simulated_volume::list() const {
 }
 
 void simulated_volume::read(inode_number file, const content_reader& reader) const {
+    read_blocks(file, [&](std::uint64_t offset, const detail::block_part& part) {
+        reader(offset, part.bytes);
+    });
+}
+
+void simulated_volume::read_blocks(inode_number file, const part_reader& reader) const {
     const sparse_content& content = state_of(file).content;
     for (const content_extent& each : content.extents({0, content.size()}))
-        reader(each.offset, each.bytes());
+        reader(each.offset, {each.bytes(), each.is_block ? each.buffer : nullptr});
 }
 
 // ---- labels ------------------------------------------------------------------------------------
@@ -217,6 +223,12 @@ disk_result<inode_number> simulated_volume::submit(const volume_request::any& re
     return recorded_ && watcher_ != nullptr ? record(request) : perform_any(request);
 }
 
+disk_result<inode_number> simulated_volume::submit_block(const volume_request::any& request,
+                                                         detail::shared_block block) {
+    block_ = std::move(block);
+    return submit(request);
+}
+
 simulated_volume::outcome simulated_volume::perform_any(const volume_request::any& request) {
     return std::visit([&](const auto& it) { return this->perform(it); }, request);
 }
@@ -328,7 +340,7 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::write&
     const byte_range range{offset, offset + bytes.size()};
     const change_header header = next_change(site, request.time);
     inode_state& file = inodes_.at(request.file).state;
-    file.content.write(offset, bytes);
+    file.content.write(offset, bytes, block_);
     file.touch(header);
     durable_.record(content_change{.header = header,
                                    .file = request.file,
@@ -447,7 +459,7 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::adopt&
 simulated_volume::outcome simulated_volume::perform(const volume_request::fill& request) {
     const byte_range range{request.offset, request.offset + request.bytes.size()};
     sparse_content& content = inodes_.at(request.file).state.content;
-    content.write(request.offset, request.bytes);
+    content.write(request.offset, request.bytes, block_);
     durable_.content_of(request.file).assign(range, content.extents(range));
     return 0;
 }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include <partita/runtime/block_volume.hpp>
 #include <partita/runtime/file_log.hpp>
 
 #include "durable_disk.hpp"
@@ -22,7 +23,9 @@ inline constexpr inode_number flat_directory = volume_root + 1;
 
 /// The files of a simulated node as its programs and actors see them. Each change passes a site,
 /// becomes visible, and is then left to the durable_disk.
-class simulated_volume final : public volume_port, public recorded_volume {
+class simulated_volume final : public volume_port,
+                               public recorded_volume,
+                               public detail::block_volume {
    public:
     /// The watcher must outlive this.
     simulated_volume(node_id, const disk_watcher&);
@@ -32,6 +35,10 @@ class simulated_volume final : public volume_port, public recorded_volume {
     [[nodiscard]] volume_listing list() const override;
     void read(inode_number file, const content_reader&) const override;
     disk_result<inode_number> submit(const volume_request::any&) override;
+
+    disk_result<inode_number> submit_block(const volume_request::any&,
+                                           detail::shared_block) override;
+    void read_blocks(inode_number file, const part_reader&) const override;
 
     void attach(file_recording&) override;
     [[nodiscard]] file_recording* recording() const override;
@@ -155,6 +162,7 @@ class simulated_volume final : public volume_port, public recorded_volume {
     const disk_watcher* watcher_;
     const clock_port* clock_ = nullptr;  // null unless mounted
     request_tap tap_;                    // may be null
+    detail::shared_block block_;         // of the last submit_block(); may be null
     std::string home_;                   // ends in `/`
     std::map<inode_number, visible_inode> inodes_;
     durable_disk durable_;

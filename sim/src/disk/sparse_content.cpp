@@ -1,6 +1,7 @@
 #include "sparse_content.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <partita/runtime/disk_operation.hpp>
@@ -11,6 +12,11 @@ namespace {
 /// A buffer is freed only when all of it is overwritten, so buffers must not be large.
 constexpr std::uint64_t buffer_bytes_max = 32 << 10;
 
+bool lies_in_block(std::string_view bytes, const detail::shared_block& block) {
+    return block && std::less_equal{}(block->data(), bytes.data()) &&
+           std::less_equal{}(bytes.data() + bytes.size(), block->data() + block->size());
+}
+
 }  // namespace
 
 content_extent content_extent::within(byte_range range) const {
@@ -18,7 +24,8 @@ content_extent content_extent::within(byte_range range) const {
     return {.offset = first,
             .buffer = buffer,
             .start = static_cast<std::uint32_t>(start + (first - offset)),
-            .length = static_cast<std::uint32_t>(std::min(end(), range.end) - first)};
+            .length = static_cast<std::uint32_t>(std::min(end(), range.end) - first),
+            .is_block = is_block};
 }
 
 std::size_t sparse_content::read(std::uint64_t offset, std::span<char> buffer) const {
@@ -48,7 +55,24 @@ std::vector<content_extent> sparse_content::extents(byte_range range) const {
     return parts;
 }
 
-void sparse_content::write(std::uint64_t offset, std::string_view bytes) {
+void sparse_content::write(std::uint64_t offset, std::string_view bytes,
+                           const detail::shared_block& block) {
+    const byte_range sectors{unit_ceiling(offset, sector_bytes),
+                             unit_start(offset + bytes.size(), sector_bytes)};
+    if (sectors.begin >= sectors.end || !lies_in_block(bytes, block))
+        return write_copy(offset, bytes);
+    write_copy(offset, bytes.substr(0, sectors.begin - offset));
+    bytes.remove_prefix(sectors.begin - offset);
+    const content_extent middle{.offset = sectors.begin,
+                                .buffer = std::const_pointer_cast<std::string>(block),
+                                .start = static_cast<std::uint32_t>(bytes.data() - block->data()),
+                                .length = static_cast<std::uint32_t>(sectors.end - sectors.begin),
+                                .is_block = true};
+    assign(sectors, {&middle, 1});
+    write_copy(sectors.end, bytes.substr(middle.length));
+}
+
+void sparse_content::write_copy(std::uint64_t offset, std::string_view bytes) {
     while (!bytes.empty()) {
         const std::string_view piece =
             bytes.substr(0, buffer_bytes_max - offset % buffer_bytes_max);
@@ -72,7 +96,7 @@ void sparse_content::write_piece(std::uint64_t offset, std::string_view bytes) {
 
     content_extent added{.offset = offset, .buffer = nullptr};
     const auto previous = offset % buffer_bytes_max == 0 ? extents_.end() : extents_.find(offset);
-    if (previous != extents_.end() &&
+    if (previous != extents_.end() && !previous->second.is_block &&
         previous->second.start + previous->second.length == previous->second.buffer->size()) {
         added.buffer = previous->second.buffer;
         added.start = static_cast<std::uint32_t>(added.buffer->size());

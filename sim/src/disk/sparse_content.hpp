@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include <partita/runtime/block_volume.hpp>
+
 namespace partita {
 
 [[nodiscard]] constexpr std::uint64_t unit_start(std::uint64_t offset, std::uint64_t unit) {
@@ -34,6 +36,7 @@ struct content_extent {
     std::shared_ptr<std::string> buffer;
     std::uint32_t start = 0;  ///< in the buffer
     std::uint32_t length = 0;
+    bool is_block = false;  ///< the buffer is a shared_block, and must not even grow
 
     [[nodiscard]] std::uint64_t end() const { return offset + length; }
     [[nodiscard]] std::string_view bytes() const { return {buffer->data() + start, length}; }
@@ -52,7 +55,8 @@ class sparse_content {
     /// The present content of a range, in ascending order and without its holes.
     [[nodiscard]] std::vector<content_extent> extents(byte_range) const;
 
-    void write(std::uint64_t offset, std::string_view bytes);
+    /// If the block contains the bytes, whole sectors refer to it and are not copied.
+    void write(std::uint64_t offset, std::string_view bytes, const detail::shared_block& = nullptr);
     void resize(std::uint64_t size);
     /// Turns a range into a hole.
     void erase(byte_range);
@@ -63,6 +67,7 @@ class sparse_content {
     /// By the end of each extent, so that upper_bound(offset) finds the first that reaches past it.
     using extent_map = std::map<std::uint64_t, content_extent>;
 
+    void write_copy(std::uint64_t offset, std::string_view bytes);
     /// Requires: the bytes do not cross a multiple of buffer_bytes_max.
     void write_piece(std::uint64_t offset, std::string_view bytes);
     /// Requires: its range is a hole.

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <set>
+#include <vector>
 
 #include "abi.hpp"
 
@@ -17,12 +18,15 @@ class real_file {
     static std::shared_ptr<real_file> in_memory(long bytes);
     real_file(const real_file&) = delete;
     real_file& operator=(const real_file&) = delete;
-    ~real_file() { release(); }
+    ~real_file();
 
-    /// The descriptor for reading. It is valid until the next call of for_writing().
+    /// The descriptor for reading. It is valid until the next change. Requires: the file is not in
+    /// memory, or for_mapping() has been called.
     long operator*() const { return descriptor_; }
-    /// The descriptor for writing and for shared mappings. Copies an inherited file in memory.
-    long for_writing();
+    /// The descriptor for mappings. Copies all of an inherited file in memory.
+    long for_mapping();
+    /// As pread(): it may read less, and returns a negative errno on failure.
+    long read(char* buffer, long bytes, long offset) const;
     [[nodiscard]] bool is_in_memory() const { return is_in_memory_; }
 
     // These require is_in_memory().
@@ -33,10 +37,16 @@ class real_file {
    private:
     void acquire(long descriptor);
     void release();
+    /// Returns a descriptor of this fork in which the range may be changed.
+    long for_change(long start, long end);
 
     long descriptor_ = -1;
     std::uint64_t generation_ = 0;
     bool is_in_memory_ = false;
+    bool was_mapped_ = false;
+    // A fork copies only the chunks of a large file that it changes. The others are in the base.
+    long base_ = -1;
+    std::vector<bool> is_in_base_;  // by chunk; those beyond its end are not
 };
 
 /// The descriptors of all real_file objects.

@@ -3,6 +3,8 @@
 
 #include "snapshots.hpp"
 
+#include <sys/stat.h>
+
 #include <climits>
 #include <span>
 
@@ -79,20 +81,45 @@ void begin_fork(long socket, bool shares_descriptors) {
     inherit_real_files();
     // Stores to shared memory need no system call, so its files are copied now.
     for_each_range_of_memory_file([](const mapping& range, real_file& file) {
-        if (range.is_shared()) file.for_writing();
+        if (range.is_shared()) file.for_mapping();
     });
     map_own_shared_memory();
+}
+
+protocol::fork_obstacle find_fork_obstacle() {
+    if (has_private_view()) return protocol::fork_obstacle::private_view;
+    if (has_other_carriers() && !can_close_ranges()) return protocol::fork_obstacle::old_linux;
+    return protocol::fork_obstacle::none;
+}
+
+protocol::frozen_file describe_real_file(long descriptor) {
+    constexpr long bytes_per_block = 512;
+    struct stat status {};
+    real(SYS_fstat, descriptor, &status);
+    const bool is_in_memory = status.st_nlink == 0;
+    return {descriptor, status.st_ino,
+            as<std::uint64_t>(is_in_memory ? status.st_blocks * bytes_per_block : 0)};
+}
+
+std::uint64_t shared_memory_bytes() {
+    std::set<long> descriptors;
+    std::uint64_t bytes = 0;
+    for_each_range_of_memory_file([&](const mapping&, const real_file& file) {
+        if (descriptors.insert(*file).second) bytes += describe_real_file(*file).bytes;
+    });
+    return bytes;
 }
 
 }  // namespace
 
 void become_snapshot() {
     const bool shares_descriptors = has_other_carriers();
-    const bool can_fork = !has_private_view() && (!shares_descriptors || can_close_ranges());
-    std::vector<std::int32_t> needed{as<std::int32_t>(simulator_socket())};
-    for (const long each : real_descriptors()) needed.push_back(as<std::int32_t>(each));
-    answer(protocol::frozen{can_fork, shares_descriptors}, needed);
-    while (can_fork) {
+    const protocol::fork_obstacle obstacle = find_fork_obstacle();
+    std::vector<protocol::frozen_file> needed{{.descriptor = simulator_socket()}};
+    for (const long each : real_descriptors()) needed.push_back(describe_real_file(each));
+    const std::uint64_t copied_bytes = shared_memory_bytes();
+    answer(protocol::frozen{obstacle, shares_descriptors}, needed);
+    while (obstacle == protocol::fork_obstacle::none) {
         const long socket = receive_socket();
         std::set<long> descriptors = descriptors_in(receive_record().data);
         descriptors.insert(socket);
@@ -100,7 +127,7 @@ void become_snapshot() {
         const auto forks = fork_all_carriers(map_own_shared_memory);
         if (forks.empty()) return begin_fork(socket, shares_descriptors);
         if (!shares_descriptors) real(SYS_close, socket);
-        answer(protocol::forked{}, forks);
+        answer(protocol::forked{copied_bytes}, forks);
     }
 }
 

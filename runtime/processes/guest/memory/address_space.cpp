@@ -25,8 +25,8 @@ long map_real(long address, const map_request& request) {
     if (file == nullptr)
         return real(SYS_mmap, address, request.bytes, request.protection, flags | MAP_ANONYMOUS,
                     -1);
-    return real(SYS_mmap, address, request.bytes, request.protection, flags,
-                is_shared ? file->for_writing() : **file, request.offset);
+    return real(SYS_mmap, address, request.bytes, request.protection, flags, file->for_mapping(),
+                request.offset);
 }
 
 }  // namespace

@@ -121,7 +121,7 @@ long open_content(inode& node) {
     std::list<inode*>& by_use = contents->by_use;
     if (node.content) {
         if (node.cache_position) by_use.splice(by_use.end(), by_use, *node.cache_position);
-        return **node.content;
+        return 0;
     }
     make_room_in_cache();
     if (node.is_own()) {
@@ -134,7 +134,7 @@ long open_content(inode& node) {
     }
     if (!node.is_own() || node.is_on_disk())
         node.cache_position = by_use.insert(by_use.end(), &node);
-    return **node.content;
+    return 0;
 }
 
 void pin_content(inode& node) {
@@ -161,13 +161,13 @@ void remove_user(inode& node) {
 
 long read_content(inode& node, io_buffer& buffer, long offset) {
     if (offset >= node.size || buffer.remaining() == 0) return 0;
-    const long descriptor = TRY(open_content(node));
+    TRY(open_content(node));
     count_own_progress();
     long total = 0;
     while (buffer.remaining() > 0 && offset + total < node.size) {
         const std::span<char> part = buffer.next();
         const long wanted = std::min(std::ssize(part), node.size - offset - total);
-        const long count = real(SYS_pread64, descriptor, part.data(), wanted, offset + total);
+        const long count = node.content->read(part.data(), wanted, offset + total);
         if (count <= 0) return total > 0 ? total : count;
         buffer.advance(as<std::size_t>(count));
         total += count;

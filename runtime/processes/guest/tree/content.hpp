@@ -11,7 +11,7 @@ namespace partita::guest::tree {
 /// The size limit of ext4 with blocks of 4 KiB.
 inline constexpr long file_bytes_max = (1L << 44) - page_bytes;
 
-/// Sets `content`, and returns its real descriptor for reading. It may be closed by the next call
+/// Sets `content`, and returns 0 or a negative errno. The content may be closed by the next call
 /// for another inode, unless the caller keeps a copy of `content`. Fails only for an image.
 long open_content(inode&);
 void drop_content(inode&);

@@ -57,6 +57,7 @@ result<std::shared_ptr<file_mapping>> map_content(open_file& file, bool is_share
     // A mapping of the machine's file would not show later changes.
     if (is_shared && node.writers > 0) TRY(adopt(node));
     TRY(open_content(node));
+    node.content->for_mapping();
     report_mapping(*file.entry);
     auto mapping = std::make_shared<content_mapping>(node, is_shared,
                                                      is_shared && file.is_writable() && !is_sealed);

@@ -14,7 +14,7 @@ namespace {
 
 static_assert(protocol::root_inode == volume_root);
 
-/// Passes records on in batches, so that a large file is never encoded as a whole.
+/// Passes records on in batches, so that a large tree is never encoded as a whole.
 class record_batches {
    public:
     explicit record_batches(const record_sink& sink) : sink_(sink) {}
@@ -165,7 +165,10 @@ volume_request::any disk_request_of(const protocol::record& record, job_id killa
 
 program_disk::program_disk(volume_port& volume, clock_port& real_clock, const program& target,
                            const std::string& home, std::function<bool()> is_killed)
-    : volume_(volume), sync_time_(target.sync_time), is_killed_(std::move(is_killed)) {
+    : volume_(volume),
+      blocks_(dynamic_cast<block_volume&>(volume)),
+      sync_time_(target.sync_time),
+      is_killed_(std::move(is_killed)) {
     volume_.mount(target.disk == disk_model::ext4 ? volume_rules::ext4 : volume_rules::posix,
                   real_clock, home);
 }
@@ -186,12 +189,9 @@ void program_disk::restore(const record_sink& sink) {
     records.flush();
 }
 
-std::optional<cut_write> program_disk::apply(const protocol::record& record, job_id killable_job,
+std::optional<cut_write> program_disk::apply(const protocol::record& record,
+                                             const shared_block& block, job_id killable_job,
                                              const record_sink& sink) {
-    if (record.is<protocol::load_file>()) {
-        load(record.as<protocol::load_file>().inode, sink);
-        return std::nullopt;
-    }
     if (record.is<protocol::check_space>()) {
         std::string reply;
         protocol::append_record(reply, protocol::reply{submit(volume_request::check_space{})});
@@ -199,10 +199,11 @@ std::optional<cut_write> program_disk::apply(const protocol::record& record, job
         return std::nullopt;
     }
     if (const auto notification = disk_notification_of(record)) {
-        submit(*notification);
+        submit(*notification, block);
         return std::nullopt;
     }
-    std::int64_t result = is_killed_() ? -EINTR : submit(disk_request_of(record, killable_job));
+    std::int64_t result =
+        is_killed_() ? -EINTR : submit(disk_request_of(record, killable_job), block);
     protocol::disk_time wait{volume_.take_delay().count()};
     if ((record.is<protocol::sync_inode>() || record.is<protocol::sync_disk>()) && result > 0) {
         wait.nanoseconds += sync_time_.count();
@@ -219,19 +220,10 @@ std::optional<cut_write> program_disk::apply(const protocol::record& record, job
 
 void program_disk::sync_all() { submit(volume_request::sync_all{.is_site = false}); }
 
-std::int64_t program_disk::submit(const volume_request::any& request) {
-    const disk_result<inode_number> result = volume_.submit(request);
+std::int64_t program_disk::submit(const volume_request::any& request, const shared_block& block) {
+    const disk_result<inode_number> result = blocks_.submit_block(request, block);
     if (result) return static_cast<std::int64_t>(*result);
     return result.error() == disk_error::full ? -ENOSPC : -EIO;
-}
-
-void program_disk::load(inode_number file, const record_sink& sink) {
-    record_batches records(sink);
-    volume_.read(file, [&](std::uint64_t offset, std::string_view bytes) {
-        records.add(protocol::file_content{file, offset}, bytes);
-    });
-    records.add(protocol::reply{});
-    records.flush();
 }
 
 }  // namespace partita::detail

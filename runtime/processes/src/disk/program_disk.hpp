@@ -8,6 +8,7 @@
 
 #include <partita/processes/cut_write.hpp>
 #include <partita/processes/process_actor.hpp>
+#include <partita/runtime/block_volume.hpp>
 #include <partita/runtime/volume_port.hpp>
 
 #include "../../protocol/records.hpp"
@@ -30,19 +31,24 @@ class program_disk {
     [[nodiscard]] bool is_blank() const { return volume_.is_blank(); }
     /// Emits the restore_* records of a boot.
     void restore(const record_sink&);
-    /// Handles any record of subject::disk. Emits file_content and the reply, if it has one.
-    /// `killable_job` is the one that the fault `kill` ends. Returns the write, if that has cut it.
-    std::optional<cut_write> apply(const protocol::record&, job_id killable_job,
-                                   const record_sink&);
+    /// Passes the content of a file, for load_file.
+    void load(inode_number file, const block_volume::part_reader& reader) const {
+        blocks_.read_blocks(file, reader);
+    }
+    /// Handles any other record of subject::disk, and emits the reply if it has one. The block is
+    /// null or contains its data. `killable_job` is the one that the fault `kill` ends. Returns the
+    /// write, if that has cut it.
+    std::optional<cut_write> apply(const protocol::record&, const shared_block&,
+                                   job_id killable_job, const record_sink&);
     /// Makes all changes durable. This is not a site.
     void sync_all();
 
    private:
     /// Returns the result for a reply.
-    std::int64_t submit(const volume_request::any&);
-    void load(inode_number file, const record_sink&);
+    std::int64_t submit(const volume_request::any&, const shared_block& = nullptr);
 
     volume_port& volume_;
+    block_volume& blocks_;  // the same object
     duration sync_time_;
     std::function<bool()> is_killed_;
 };

@@ -179,18 +179,21 @@ std::string_view guest_process::receive() {
 
 // ---- snapshots ----
 
-std::unique_ptr<guest_snapshot> guest_snapshot::take(std::unique_ptr<guest_process>& process) {
+std::unique_ptr<guest_snapshot> guest_snapshot::take(std::unique_ptr<guest_process>& process,
+                                                     protocol::fork_obstacle& obstacle) {
     process->write(encoded(protocol::freeze{}));
     const protocol::record answer = protocol::record_in(process->receive());
     if (!answer.is<protocol::frozen>()) lose_process();
-    if (answer.as<protocol::frozen>().is_snapshot == 0) return nullptr;
+    obstacle = answer.as<protocol::frozen>().obstacle;
+    if (obstacle != protocol::fork_obstacle::none) return nullptr;
     std::unique_ptr<guest_snapshot> snapshot(new guest_snapshot);
     snapshot->shares_descriptors_ = answer.as<protocol::frozen>().shares_descriptors != 0;
-    snapshot->descriptors_ = items_in<std::int32_t>(answer.data);
+    snapshot->files_ = items_in<protocol::frozen_file>(answer.data);
     snapshot->table_ = std::exchange(process->descriptors_, nullptr);
     if (!snapshot->table_) snapshot->table_ = std::make_shared<shared_descriptors>();
     snapshot->table_->is_in_use = false;
-    snapshot->table_->needed.insert(snapshot->descriptors_.begin(), snapshot->descriptors_.end());
+    for (const protocol::frozen_file& each : snapshot->files_)
+        snapshot->table_->needed.insert(static_cast<std::int32_t>(each.descriptor));
     process->processor_.reset();
     process->incoming_ = {};
     process->position_ = 0;
@@ -199,7 +202,8 @@ std::unique_ptr<guest_snapshot> guest_snapshot::take(std::unique_ptr<guest_proce
 }
 
 guest_snapshot::~guest_snapshot() {
-    for (const std::int32_t each : descriptors_) table_->needed.erase(table_->needed.find(each));
+    for (const protocol::frozen_file& each : files_)
+        table_->needed.erase(table_->needed.find(static_cast<std::int32_t>(each.descriptor)));
 }
 
 std::unique_ptr<guest_process> guest_snapshot::fork() {
@@ -217,9 +221,13 @@ std::unique_ptr<guest_process> guest_snapshot::fork() {
         constexpr timeval silence_max{1, 0};
         setsockopt(child->socket_, SOL_SOCKET, SO_RCVTIMEO, &silence_max, sizeof silence_max);
     }
+    const std::chrono::nanoseconds start = real_time();
     frozen_->write(encoded(protocol::fork_snapshot{}, needed));
     const protocol::record answer = protocol::record_in(frozen_->receive());
     if (!answer.is<protocol::forked>()) lose_process();
+    // The fork copies after this answer, about one byte in a nanosecond.
+    const std::chrono::nanoseconds copy_time(answer.as<protocol::forked>().copied_bytes);
+    fork_time_ = std::min(fork_time_, real_time() - start + copy_time);
     const bool is_first = processes_.empty();
     for (const protocol::forked_process& each : items_in<protocol::forked_process>(answer.data)) {
         if (child->group_ == 0) child->group_ = each.child;

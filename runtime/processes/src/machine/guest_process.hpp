@@ -1,12 +1,13 @@
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "../../protocol/records.hpp"
+#include "../../protocol/machine_records.hpp"
 #include "shared_processor.hpp"
 
 namespace partita::detail {
@@ -66,9 +67,10 @@ class guest_process {
 /// A node that has stopped, and can be forked any number of times.
 class guest_snapshot {
    public:
-    /// Takes the process, or returns null and leaves it as it was. Requires: its last record was
-    /// `idle` or `start_ended`.
-    [[nodiscard]] static std::unique_ptr<guest_snapshot> take(std::unique_ptr<guest_process>&);
+    /// Takes the process, or sets the obstacle, returns null and leaves it as it was. Requires: its
+    /// last record was `idle` or `start_ended`.
+    [[nodiscard]] static std::unique_ptr<guest_snapshot> take(std::unique_ptr<guest_process>&,
+                                                              protocol::fork_obstacle&);
     guest_snapshot(const guest_snapshot&) = delete;
     guest_snapshot& operator=(const guest_snapshot&) = delete;
     ~guest_snapshot();
@@ -76,18 +78,24 @@ class guest_snapshot {
     [[nodiscard]] bool can_fork() const { return !shares_descriptors_ || !table_->is_in_use; }
     /// The fork waits for the answer to that last record. Requires: can_fork().
     [[nodiscard]] std::unique_ptr<guest_process> fork();
-    /// An estimate of its real memory, known after the first fork.
+    [[nodiscard]] const std::vector<protocol::frozen_file>& files() const { return files_; }
+
+    // Estimates, known after the first fork.
+    /// Its real memory, without that of its files.
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
+    /// The real time until a fork can run.
+    [[nodiscard]] std::chrono::nanoseconds fork_time() const { return fork_time_; }
 
    private:
     guest_snapshot() = default;
 
     std::unique_ptr<guest_process> frozen_;
     std::shared_ptr<shared_descriptors> table_;
-    std::vector<std::int32_t> descriptors_;
+    std::vector<protocol::frozen_file> files_;
     bool shares_descriptors_ = false;
     std::vector<int> processes_;
     std::size_t bytes_ = 0;
+    std::chrono::nanoseconds fork_time_ = std::chrono::nanoseconds::max();
 };
 
 }  // namespace partita::detail

@@ -288,9 +288,13 @@ class process_actor::session final : public machine_port, public inspected_machi
 
     void start_kernel(context& self) {
         // A later start differs from trial to trial, in its time and its files.
-        const bool is_first = node_->incarnation() == 1 &&
-                              node_->real_clock().now() == time_point{} && disk_->is_blank();
-        process_.emplace(node_->resources() != nullptr ? node_->resources()->cache : nullptr);
+        const bool is_new = node_->incarnation() == 1 && disk_->is_blank();
+        const bool is_first = is_new && node_->real_clock().now() == time_point{};
+        const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
+        process_.emplace(
+            node_->resources() != nullptr ? node_->resources()->cache : nullptr,
+            host != program_.hosts.end() ? host->name : std::string(self.node().name()),
+            is_new && inspector_ == nullptr);
         std::string setup = detail::configuration_records(
                                 program_, files_, self.node(),
                                 {.is_first = is_first, .is_debugged = inspector_ != nullptr}) +
@@ -409,13 +413,25 @@ class process_actor::session final : public machine_port, public inspected_machi
         // This is no request, so it must not release the packets that one would.
         if (request.is<protocol::file_use>()) return log_->add_use(request, threads_->take_stack());
         network_->send_held(self);
+        if (request.is<protocol::load_file>())
+            return send_file(request.as<protocol::load_file>().inode);
         // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
-        const auto cut = disk_->apply(request, program_job_, [this](std::string_view records) {
-            send_requests();
-            process_->send_encoded(records);
-        });
+        const auto cut = disk_->apply(request, process_->last_block(), program_job_,
+                                      [this](std::string_view records) {
+                                          send_requests();
+                                          process_->send_encoded(records);
+                                      });
         if (log_) log_->end_request();
         if (cut) self.note(*cut);
+    }
+
+    void send_file(inode_number file) {
+        send_requests();
+        disk_->load(file, [&](std::uint64_t offset, detail::block_part part) {
+            process_->send_content({file, offset}, std::move(part));
+        });
+        process_->send(protocol::reply{});
+        if (log_) log_->end_request();
     }
 
     void apply_to_machine(context& self, const protocol::record& next) {

@@ -1,7 +1,11 @@
 #pragma once
 
-#include <partita/runtime/trial_resources.hpp>
+#include <string>
+#include <string_view>
 
+#include <partita/runtime/trial_sharing.hpp>
+
+#include "../../protocol/disk_records.hpp"
 #include "conversation_tree.hpp"
 
 namespace partita::detail {
@@ -10,8 +14,9 @@ namespace partita::detail {
 /// an earlier trial, the answers come from the trial's cache, and the machine has no real process.
 class conversation {
    public:
-    /// Without a cache, all answers come from a new process.
-    explicit conversation(trial_cache*);
+    /// Without a cache, all answers come from a new process. `is_new`: the machine has neither
+    /// crashed nor got files from elsewhere, so other trials probably begin in the same way.
+    conversation(trial_cache*, std::string host, bool is_new);
     conversation(const conversation&) = delete;
     conversation& operator=(const conversation&) = delete;
     ~conversation();
@@ -20,28 +25,55 @@ class conversation {
     template <protocol::record_body Body>
     void send(const Body& body) {
         end_exchange();
-        protocol::append_record(input_, body);
+        protocol::append_record(input_.bytes, body);
     }
+    /// Requires: none is a file_content.
     void send_encoded(std::string_view records);
+    void send_content(const protocol::file_content&, block_part);
+
     /// The record is valid until the next call of receive().
     [[nodiscard]] protocol::record receive();
+    /// Contains the data of that record, or is null.
+    [[nodiscard]] const shared_block& last_block() const { return last_block_; }
 
    private:
+    /// See trial_sharing::keep_setup.
+    [[nodiscard]] static std::string keep_setup(conversation_tree&);
+    /// Returns why later trials cannot continue from here, or nothing.
+    [[nodiscard]] std::string keep_own_setup();
+
+    [[nodiscard]] sharing_phase phase() const {
+        return is_new_ ? sharing_->phase : sharing_phase::other;
+    }
+    [[nodiscard]] bool has_room() const;
+    [[nodiscard]] bool wants_snapshot() const;
+    [[nodiscard]] block_part part_with(std::string_view bytes);
+    void limit_input();
     void begin_exchange();
     void end_exchange();
     void need_process();
-    void stop_recording();
+    strand::kept_snapshot& keep_snapshot();
+    [[noreturn]] void give_up_cache();
 
     trial_cache* cache_;
-    std::shared_ptr<conversation_tree> tree_;  // null without a cache
-    tree_position position_;                   // has no strand unless exchanges are recorded
-    std::unique_ptr<guest_process> process_;
+    std::string host_;
+    bool is_new_;
+    std::shared_ptr<trial_sharing> sharing_;   // null without a cache
+    std::shared_ptr<conversation_tree> tree_;  // the same
+    bool is_recorded_ = false;
+    tree_position position_;          // after the last exchange that is in the tree
+    std::size_t added_bytes_ = 0;     // to the tree, since the set-up
+    std::uint64_t setup_digest_ = 0;  // of its inputs
+    running_machine machine_;
+    bool is_after_start_ = false;  // the last record was start_ended
+    bool has_job_ended_ = false;   // since all threads last waited
 
     // The current exchange.
-    std::string input_;
+    record_list input_;
     bool has_begun_ = false;
-    std::size_t cached_offset_ = 0;  // in its output, while there is no process
-    std::string output_;
+    record_span cached_output_;  // the rest of it, while there is no process
+    record_list output_;
+    shared_block last_block_;
     exchange details_;
     std::chrono::nanoseconds start_{0};  // see real_time()
 };

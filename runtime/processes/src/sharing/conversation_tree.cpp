@@ -8,43 +8,19 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t record_bytes_max = 192 << 20;
-constexpr std::size_t strand_bytes_max = 64 << 20;
-constexpr std::size_t snapshots_max = 256;
-constexpr std::size_t snapshot_bytes_max = std::size_t{1} << 30;
-
-// Shares of these limits, in percent. Room is made between trials, so that a trial finds some.
-constexpr std::size_t whole = 100;
-constexpr std::size_t high_mark = 85;
-constexpr std::size_t low_mark = 70;
+/// Strands are pinned and discarded as a whole, so a long conversation has many.
+constexpr std::size_t full_strand_bytes = 1 << 20;
 
 /// A snapshot must save this much time. Less is enough where several trials have parted.
 constexpr std::chrono::nanoseconds saving_min = 15ms;
 constexpr std::chrono::nanoseconds junction_saving_min = 1ms;
-
-std::size_t hash_of(std::string_view input) { return std::hash<std::string_view>{}(input); }
-
-std::size_t bytes_of(const strand& place) {
-    return sizeof place + place.bytes.size() + place.exchanges.size() * sizeof(exchange);
-}
-
-const exchange& last_exchange(const tree_position& position) {
-    return position.place->exchanges[position.length - 1];
-}
+/// A fork costs about this many times the call itself, as it later copies pages and frees them.
+constexpr int fork_cost_factor = 6;
 
 bool is_junction(const tree_position& position) {
     const auto& branches = position.place->branches;
     const auto first = branches.lower_bound({position.length, 0});
     return first != branches.end() && first->first.first == position.length;
-}
-
-/// Parents precede their branches.
-std::vector<strand*> strands_from(strand& root) {
-    std::vector<strand*> all{&root};
-    for (std::size_t index = 0; index < all.size(); ++index) {
-        for (const auto& [key, branch] : all[index]->branches) all.push_back(branch.get());
-    }
-    return all;
 }
 
 /// The nearest snapshot, and the positions after each later exchange.
@@ -63,176 +39,159 @@ route route_to(tree_position position) {
             break;
         }
         way.steps.push_back(position);
-        if (--position.length == 0) position = {position.place->parent, position.place->key.first};
+        if (--position.length == 0) position = position.in_parent();
     }
     std::ranges::reverse(way.steps);
     return way;
+}
+
+bool repeats_output(guest_process& process, record_span output) {
+    for (shared_block block; !output.bytes.empty();) {
+        const protocol::record expected = output.take_first(block);
+        const protocol::record actual = protocol::record_in(process.receive());
+        if (actual.kind != expected.kind || actual.body != expected.body ||
+            actual.data != expected.data)
+            return false;
+    }
+    return true;
 }
 
 /// Sends several inputs at a time, which saves most switches between the two processes. They must
 /// fit into the socket's buffer, because the guest kernel does not read while it writes.
 bool repeat_exchanges(guest_process& process, std::span<const tree_position> steps) {
     constexpr std::size_t batch_bytes_max = 32 << 10;
+    const auto input_at = [&](std::size_t index) {
+        return steps[index].place->input(steps[index].length - 1);
+    };
     std::string inputs;
     while (!steps.empty()) {
         std::size_t count = 0;
         for (inputs.clear(); count < steps.size(); ++count) {
-            const std::string_view input = steps[count].place->input(steps[count].length - 1);
-            if (count > 0 && inputs.size() + input.size() > batch_bytes_max) break;
-            inputs += input;
+            const record_span input = input_at(count);
+            if (!input.parts.empty() || inputs.size() + input.bytes.size() > batch_bytes_max) break;
+            inputs += input.bytes;
         }
         process.write(inputs);
+        if (count == 0) input_at(count++).write_to(process);
         for (const tree_position& each : steps.first(count)) {
-            for (std::string_view rest = each.place->output(each.length - 1); !rest.empty();) {
-                const std::string_view record = process.receive();
-                if (!rest.starts_with(record)) return false;
-                rest.remove_prefix(record.size());
-            }
+            if (!repeats_output(process, each.place->output(each.length - 1))) return false;
         }
         steps = steps.subspan(count);
     }
     return true;
 }
 
+bool can_append_at(const tree_position& position) {
+    const strand& place = *position.place;
+    return place.parent != nullptr && position.length == place.exchanges.size() &&
+           !place.is_pinned && place.memory_bytes() + place.data_bytes < full_strand_bytes;
+}
+
+exchange::boundary append_to_strand(strand& place, const record_span& records) {
+    place.records.append(records);
+    for (const block_part& each : records.parts) place.data_bytes += each.bytes.size();
+    return {place.records.bytes.size(), place.records.parts.size()};
+}
+
+running_machine fork_of(guest_snapshot& snapshot) {
+    running_machine machine{.process = snapshot.fork()};
+    machine.fork_cost = snapshot.fork_time() * fork_cost_factor;
+    return machine;
+}
+
 }  // namespace
 
-std::string_view strand::input(std::size_t index) const {
-    const std::size_t begin = index == 0 ? 0 : exchanges[index - 1].output_end;
-    return std::string_view(bytes).substr(begin, exchanges[index].input_end - begin);
+bool running_machine::is_worth_snapshot() const {
+    return saving >= std::max(saving_min, fork_cost);
 }
 
-std::string_view strand::output(std::size_t index) const {
-    const exchange& entry = exchanges[index];
-    return std::string_view(bytes).substr(entry.input_end, entry.output_end - entry.input_end);
+std::size_t hash_of_input(const record_span& input) {
+    return std::hash<std::string_view>{}(input.bytes);
 }
 
-tree_position conversation_tree::open() {
-    ++open_;
+tree_position conversation_tree::open(conversation& added) {
+    // Not in close(), where the disks of the trial still refer to blocks.
+    if (open_.empty()) memory_.make_room();
+    open_.push_back(&added);
     ++clock_;
-    return {&root_, 0};
+    return {&memory_.root(), 0};
 }
 
-bool conversation_tree::follow(tree_position& position, std::string_view input) {
+bool conversation_tree::follow(tree_position& position, const record_span& input) {
     strand& place = *position.place;
     if (position.length < place.exchanges.size() && place.input(position.length) == input) {
         ++position.length;
         return true;
     }
-    const auto branch = place.branches.find({position.length, hash_of(input)});
-    if (branch == place.branches.end() || branch->second->input(0) != input) return false;
+    const auto [first, last] = place.branches.equal_range({position.length, hash_of_input(input)});
+    const auto branch =
+        std::find_if(first, last, [&](const auto& it) { return it.second->input(0) == input; });
+    if (branch == last) return false;
     position = {branch->second.get(), 1};
     position.place->last_use = clock_;
     return true;
 }
 
-bool conversation_tree::extend(tree_position& position, std::string_view input,
-                               std::string_view output, const exchange& details) {
-    const std::size_t bytes = input.size() + output.size() + sizeof(exchange);
-    if (record_bytes_ + bytes > record_bytes_max) return false;
-    if (position.place == &root_ || position.length < position.place->exchanges.size()) {
-        const strand::branch_key key{position.length, hash_of(input)};
-        std::unique_ptr<strand>& branch = position.place->branches[key];
-        if (branch) return false;
-        branch = std::make_unique<strand>();
-        branch->parent = position.place;
-        branch->key = key;
-        branch->last_use = clock_;
-        record_bytes_ += sizeof(strand);
-        position = {branch.get(), 0};
-    } else if (position.place->bytes.size() + bytes > strand_bytes_max) {
-        return false;
+void conversation_tree::extend(tree_position& position, const record_span& input,
+                               const record_span& output, const exchange& details) {
+    if (!can_append_at(position)) {
+        const strand::branch_key key{position.length, hash_of_input(input)};
+        strand& branch = *position.place->branches.emplace(key, std::make_unique<strand>())->second;
+        branch.parent = position.place;
+        branch.key = key;
+        branch.last_use = clock_;
+        memory_.add_records(branch.memory_bytes());
+        position = {&branch, 0};
     }
     strand& place = *position.place;
+    const std::size_t old_bytes = place.memory_bytes();
     exchange& added = place.exchanges.emplace_back(details);
-    added.input_end = place.bytes.append(input).size();
-    added.output_end = place.bytes.append(output).size();
-    record_bytes_ += bytes;
+    added.input_end = append_to_strand(place, input);
+    added.output_end = append_to_strand(place, output);
+    memory_.add_records(place.memory_bytes() - old_bytes);
     ++position.length;
-    return true;
 }
 
-std::unique_ptr<guest_process> conversation_tree::revive(const tree_position& position) {
+running_machine conversation_tree::revive(const tree_position& position) {
     const route way = route_to(position);
     if (way.start != nullptr) way.start->last_use = clock_;
-    std::unique_ptr<guest_process> process =
-        way.start != nullptr ? way.start->snapshot->fork() : guest_process::start();
+    running_machine machine = way.start != nullptr ? fork_of(*way.start->snapshot)
+                                                   : running_machine{guest_process::start()};
     const std::span steps(way.steps);
     std::size_t last_stop = steps.size();
-    while (last_stop > 0 && !last_exchange(steps[last_stop - 1]).can_freeze) --last_stop;
+    while (last_stop > 0 && !steps[last_stop - 1].last_exchange().can_freeze) --last_stop;
     std::size_t done = 0;
-    std::chrono::nanoseconds saving{0};
     for (std::size_t count = 1; count <= last_stop; ++count) {
         const tree_position& step = steps[count - 1];
-        saving += last_exchange(step).cost;
-        const bool is_crowded = count == last_stop && is_junction(position);
-        if (!last_exchange(step).can_freeze ||
-            saving < (is_crowded ? junction_saving_min : saving_min))
+        machine.saving += step.last_exchange().cost;
+        const bool is_crowded =
+            count == last_stop && is_junction(position) &&
+            machine.saving >= std::max(junction_saving_min, machine.fork_cost / fork_cost_factor);
+        if (!step.last_exchange().can_freeze || !(is_crowded || machine.is_worth_snapshot()) ||
+            !memory_.has_room_for_snapshot())
             continue;
-        if (!repeat_exchanges(*process, steps.first(count).subspan(done))) return nullptr;
-        keep_snapshot(step, process);
+        if (!repeat_exchanges(*machine.process, steps.first(count).subspan(done))) return {};
+        keep_snapshot(step, machine);
         done = count;
-        saving = {};
     }
-    return repeat_exchanges(*process, steps.subspan(done)) ? std::move(process) : nullptr;
+    if (!repeat_exchanges(*machine.process, steps.subspan(done))) return {};
+    return machine;
 }
 
-void conversation_tree::keep_snapshot(const tree_position& position,
-                                      std::unique_ptr<guest_process>& process) {
-    if (!are_snapshots_within(whole) || position.place->snapshots.contains(position.length)) return;
-    std::unique_ptr<guest_snapshot> snapshot = guest_snapshot::take(process);
-    if (snapshot) {
-        process = snapshot->fork();
-        ++snapshots_;
-        snapshot_bytes_ += snapshot->bytes();
-    }
-    position.place->snapshots[position.length] = {std::move(snapshot), clock_};
-}
-
-// ---- making room ----
-
-bool conversation_tree::are_snapshots_within(std::size_t percent) const {
-    return snapshots_ < snapshots_max * percent / whole &&
-           snapshot_bytes_ < snapshot_bytes_max / whole * percent;
-}
-
-void conversation_tree::forget(const strand::kept_snapshot& entry) {
-    if (!entry.snapshot) return;
-    --snapshots_;
-    snapshot_bytes_ -= entry.snapshot->bytes();
-}
-
-void conversation_tree::discard_snapshots(const std::vector<strand*>& strands) {
-    std::multimap<std::uint64_t, tree_position> by_use;
-    for (strand* const each : strands) {
-        for (const auto& [length, entry] : each->snapshots)
-            by_use.emplace(entry.last_use, tree_position{each, length});
-    }
-    for (const auto& [last_use, position] : by_use) {
-        if (are_snapshots_within(low_mark)) return;
-        forget(position.place->snapshots.at(position.length));
-        position.place->snapshots.erase(position.length);
-    }
-}
-
-void conversation_tree::discard_strands(std::vector<strand*> strands) {
-    // A strand counts as used when a branch is, and follows its branches in this order.
-    std::ranges::reverse(strands);
-    strands.pop_back();  // the root
-    for (const strand* const each : strands)
-        each->parent->last_use = std::max(each->parent->last_use, each->last_use);
-    std::ranges::stable_sort(strands, {}, &strand::last_use);
-    for (const strand* const each : strands) {
-        if (record_bytes_ < record_bytes_max / whole * low_mark) return;
-        record_bytes_ -= bytes_of(*each);
-        for (const auto& [length, entry] : each->snapshots) forget(entry);
-        each->parent->branches.erase(strand::branch_key(each->key));
-    }
-}
-
-void conversation_tree::close() {
-    if (--open_ != 0) return;
-    if (!are_snapshots_within(high_mark)) discard_snapshots(strands_from(root_));
-    if (record_bytes_ >= record_bytes_max / whole * high_mark) discard_strands(strands_from(root_));
+strand::kept_snapshot& conversation_tree::keep_snapshot(const tree_position& position,
+                                                        running_machine& machine) {
+    const auto [it, is_new] = position.place->snapshots.try_emplace(position.length);
+    strand::kept_snapshot& entry = it->second;
+    entry.last_use = clock_;
+    machine.saving = {};
+    if (!is_new) return entry;
+    std::unique_ptr<guest_snapshot> snapshot =
+        guest_snapshot::take(machine.process, entry.obstacle);
+    if (!snapshot) return entry;
+    machine = fork_of(*snapshot);
+    memory_.add_snapshot(*snapshot);
+    entry.snapshot = std::move(snapshot);
+    return entry;
 }
 
 }  // namespace partita::detail

@@ -1,83 +1,54 @@
 #pragma once
 
 #include <chrono>
-#include <map>
+#include <cstdint>
 #include <memory>
-#include <string>
-#include <string_view>
 #include <vector>
 
-#include "machine/guest_process.hpp"
+#include "tree_memory.hpp"
 
 namespace partita::detail {
 
-/// The records that the simulator sends at once, and all that the guest kernel answers until it
-/// waits again.
-struct exchange {
-    std::size_t input_end = 0;  ///< in strand::bytes; it begins where the previous one ends
-    std::size_t output_end = 0;
-    std::chrono::nanoseconds cost{0};  ///< in real time
-    bool can_freeze = false;           ///< after it
+class conversation;
+
+/// A real process, and what a snapshot of it would save.
+struct running_machine {
+    std::unique_ptr<guest_process> process;
+    std::chrono::nanoseconds saving{0};     ///< the cost of its exchanges since the last snapshot
+    std::chrono::nanoseconds fork_cost{0};  ///< of that snapshot
+
+    [[nodiscard]] bool is_worth_snapshot() const;
 };
 
-/// The exchanges that followed the first input in which a conversation differed from earlier ones.
-struct strand {
-    struct kept_snapshot {
-        std::unique_ptr<guest_snapshot> snapshot;  ///< null: the node cannot be forked there
-        std::uint64_t last_use = 0;
-    };
-    /// How many exchanges precede a branch, and a hash of its first input.
-    using branch_key = std::pair<std::size_t, std::size_t>;
-
-    strand* parent = nullptr;
-    branch_key key;  ///< in its parent
-    std::string bytes;
-    std::vector<exchange> exchanges;
-    std::map<branch_key, std::unique_ptr<strand>> branches;
-    std::map<std::size_t, kept_snapshot> snapshots;  ///< by the number of exchanges before them
-    std::uint64_t last_use = 0;
-
-    [[nodiscard]] std::string_view input(std::size_t index) const;
-    [[nodiscard]] std::string_view output(std::size_t index) const;
-};
-
-/// The state of a node after the first `length` exchanges of a strand.
-struct tree_position {
-    strand* place = nullptr;
-    std::size_t length = 0;
-};
+/// Ignores the data in blocks.
+[[nodiscard]] std::size_t hash_of_input(const record_span&);
 
 /// The conversations of the nodes in earlier trials. A guest kernel's answers are a function of
 /// what it has received, so a trial needs a real process only from its first new input on.
 class conversation_tree {
    public:
     /// Nothing is discarded between open() and the matching close().
-    [[nodiscard]] tree_position open();
-    void close();
+    [[nodiscard]] tree_position open(conversation&);
+    void close(conversation& ended) { std::erase(open_, &ended); }
+    [[nodiscard]] const std::vector<conversation*>& open_conversations() const { return open_; }
+    [[nodiscard]] tree_memory& memory() { return memory_; }
 
     /// Moves past the next exchange if an earlier conversation had this input there.
-    [[nodiscard]] bool follow(tree_position&, std::string_view input);
-    /// Adds an exchange and moves past it. Returns false if there is no room.
-    [[nodiscard]] bool extend(tree_position&, std::string_view input, std::string_view output,
-                              const exchange& details);
-    /// Returns a process in that state, and leaves snapshots along the way. Returns null if the
-    /// programs do not repeat their answers.
-    [[nodiscard]] std::unique_ptr<guest_process> revive(const tree_position&);
+    [[nodiscard]] bool follow(tree_position&, const record_span& input);
+    /// Adds an exchange and moves past it. The caller checks that there is room.
+    void extend(tree_position&, const record_span& input, const record_span& output,
+                const exchange& details);
+    /// Returns a machine in that state, and leaves snapshots along the way. It has no process if
+    /// the programs do not repeat their answers.
+    [[nodiscard]] running_machine revive(const tree_position&);
+    /// Replaces the process with a fork, if it can be forked and the position has no snapshot.
+    /// The caller checks that there is room. Requires: exchange::can_freeze.
+    strand::kept_snapshot& keep_snapshot(const tree_position&, running_machine&);
 
    private:
-    /// Replaces the process with a fork, if it can be forked and there is room.
-    void keep_snapshot(const tree_position&, std::unique_ptr<guest_process>&);
-    [[nodiscard]] bool are_snapshots_within(std::size_t percent) const;
-    void discard_snapshots(const std::vector<strand*>&);
-    void discard_strands(std::vector<strand*>);
-    void forget(const strand::kept_snapshot&);
-
-    strand root_;
+    tree_memory memory_;
     std::uint64_t clock_ = 0;  // counts conversations
-    std::size_t open_ = 0;
-    std::size_t record_bytes_ = 0;
-    std::size_t snapshots_ = 0;
-    std::size_t snapshot_bytes_ = 0;
+    std::vector<conversation*> open_;
 };
 
 }  // namespace partita::detail
