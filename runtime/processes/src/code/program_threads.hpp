@@ -1,18 +1,22 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 
+#include "../../protocol/records.hpp"
 #include "call_stack.hpp"
-#include "disk/program_disk.hpp"
 #include "instructions.hpp"
 
 namespace partita::detail {
+
+using record_sink = std::function<void(std::string_view encoded_records)>;
 
 /// Translates between the guest kernel's records about threads and the node's thread_site_port. It
 /// lasts for one boot.

@@ -8,32 +8,12 @@
 #include <utility>
 
 #include "../../protocol/disk_records.hpp"
+#include "sharing/conversation.hpp"
 
 namespace partita::detail {
 namespace {
 
 static_assert(protocol::root_inode == volume_root);
-
-/// Passes records on in batches, so that a large tree is never encoded as a whole.
-class record_batches {
-   public:
-    explicit record_batches(const record_sink& sink) : sink_(sink) {}
-
-    template <protocol::record_body Body>
-    void add(const Body& body, std::string_view data = {}) {
-        constexpr std::size_t batch_bytes = 128 << 10;
-        protocol::append_record(buffer_, body, data);
-        if (buffer_.size() >= batch_bytes) flush();
-    }
-    void flush() {
-        if (!buffer_.empty()) sink_(buffer_);
-        buffer_.clear();
-    }
-
-   private:
-    const record_sink& sink_;
-    std::string buffer_;
-};
 
 /// Converts between file_attributes and protocol::inode_attributes.
 template <typename Target, typename Source>
@@ -173,29 +153,34 @@ program_disk::program_disk(volume_port& volume, clock_port& real_clock, const pr
                   real_clock, home);
 }
 
-void program_disk::restore(const record_sink& sink) {
+void program_disk::restore(conversation& guest) {
     const volume_listing listing = volume_.list();
-    record_batches records(sink);
     for (const auto& [number, size, description] : listing.inodes) {
         const auto attributes = attributes_as<protocol::inode_attributes>(description.attributes);
-        records.add(protocol::restore_inode{number, size, attributes}, description.target);
+        guest.send(protocol::restore_inode{number, size, attributes}, description.target);
         if (!description.extended.empty())
-            records.add(protocol::restore_extended{number}, description.extended);
+            guest.send(protocol::restore_extended{number}, description.extended);
     }
     for (const auto& [place, inode] : listing.entries)
-        records.add(protocol::restore_entry{place.directory, inode}, place.name);
+        guest.send(protocol::restore_entry{place.directory, inode}, place.name);
     for (const std::string& origin : listing.origins)
-        records.add(protocol::restore_adoption{}, origin);
-    records.flush();
+        guest.send(protocol::restore_adoption{}, origin);
 }
 
-std::optional<cut_write> program_disk::apply(const protocol::record& record,
-                                             const shared_block& block, job_id killable_job,
-                                             const record_sink& sink) {
+std::optional<cut_write> program_disk::apply(const protocol::record& record, job_id killable_job,
+                                             conversation& guest,
+                                             const std::function<void()>& before_answer) {
+    const shared_block& block = guest.last_block();
+    if (record.is<protocol::load_file>()) {
+        const inode_number file = record.as<protocol::load_file>().inode;
+        before_answer();
+        load(file, guest);
+        return std::nullopt;
+    }
     if (record.is<protocol::check_space>()) {
-        std::string reply;
-        protocol::append_record(reply, protocol::reply{submit(volume_request::check_space{})});
-        sink(reply);
+        const protocol::reply answer{submit(volume_request::check_space{})};
+        before_answer();
+        guest.send(answer);
         return std::nullopt;
     }
     if (const auto notification = disk_notification_of(record)) {
@@ -210,10 +195,9 @@ std::optional<cut_write> program_disk::apply(const protocol::record& record,
         wait.sync = static_cast<std::uint64_t>(std::exchange(result, 0));
         if (wait.nanoseconds == 0) submit(volume_request::finish_sync{wait.sync});
     }
-    std::string reply;
-    if (wait.nanoseconds != 0) protocol::append_record(reply, wait);
-    protocol::append_record(reply, protocol::reply{result});
-    sink(reply);
+    before_answer();
+    if (wait.nanoseconds != 0) guest.send(wait);
+    guest.send(protocol::reply{result});
     if (!record.is<protocol::write_file>() || result <= 0) return std::nullopt;
     return cut_write{record.data.size() - static_cast<std::uint64_t>(result), record.data.size()};
 }
@@ -224,6 +208,13 @@ std::int64_t program_disk::submit(const volume_request::any& request, const shar
     const disk_result<inode_number> result = blocks_.submit_block(request, block);
     if (result) return static_cast<std::int64_t>(*result);
     return result.error() == disk_error::full ? -ENOSPC : -EIO;
+}
+
+void program_disk::load(inode_number file, conversation& guest) const {
+    blocks_.read_blocks(file, [&](std::uint64_t offset, block_part part) {
+        guest.send_content({file, offset}, std::move(part));
+    });
+    guest.send(protocol::reply{});
 }
 
 }  // namespace partita::detail

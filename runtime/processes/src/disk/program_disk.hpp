@@ -15,7 +15,7 @@
 
 namespace partita::detail {
 
-using record_sink = std::function<void(std::string_view encoded_records)>;
+class conversation;
 
 /// Translates between the guest kernel's disk records and the node's volume.
 class program_disk {
@@ -29,23 +29,20 @@ class program_disk {
     [[nodiscard]] const volume_port& volume() const { return volume_; }
     /// Whether nothing was ever stored.
     [[nodiscard]] bool is_blank() const { return volume_.is_blank(); }
-    /// Emits the restore_* records of a boot.
-    void restore(const record_sink&);
-    /// Passes the content of a file, for load_file.
-    void load(inode_number file, const block_volume::part_reader& reader) const {
-        blocks_.read_blocks(file, reader);
-    }
-    /// Handles any other record of subject::disk, and emits the reply if it has one. The block is
-    /// null or contains its data. `killable_job` is the one that the fault `kill` ends. Returns the
-    /// write, if that has cut it.
-    std::optional<cut_write> apply(const protocol::record&, const shared_block&,
-                                   job_id killable_job, const record_sink&);
+    /// Sends the restore_* records of a boot.
+    void restore(conversation&);
+    /// Handles the last record of the conversation, which has subject::disk. If it has an answer,
+    /// calls `before_answer` and sends that. `killable_job` is the one that the fault `kill` ends.
+    /// Returns the write, if that has cut it.
+    std::optional<cut_write> apply(const protocol::record&, job_id killable_job, conversation&,
+                                   const std::function<void()>& before_answer);
     /// Makes all changes durable. This is not a site.
     void sync_all();
 
    private:
     /// Returns the result for a reply.
     std::int64_t submit(const volume_request::any&, const shared_block& = nullptr);
+    void load(inode_number file, conversation&) const;
 
     volume_port& volume_;
     block_volume& blocks_;  // the same object

@@ -177,6 +177,18 @@ std::string job_record(const program& target, const machine_files& files,
     return record;
 }
 
+void append_job_input(std::string& records, job_id job, std::string_view bytes) {
+    for (std::size_t done = 0; done < bytes.size(); done += protocol::data_bytes_max) {
+        protocol::append_record(records, protocol::job_input{job},
+                                bytes.substr(done, protocol::data_bytes_max));
+    }
+}
+
+std::string name_of_host(const program& target, node_id self) {
+    const auto host = std::ranges::find(target.hosts, self, &network_host::node);
+    return host != target.hosts.end() ? host->name : std::string(self.name());
+}
+
 }  // namespace detail
 
 std::string original_path(const std::string& path) {

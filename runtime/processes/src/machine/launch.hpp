@@ -38,4 +38,10 @@ struct boot_mode {
                                      const std::vector<std::string>& command, job_id,
                                      bool is_program);
 
+/// Appends as many job_input records as the bytes need.
+void append_job_input(std::string& records, job_id, std::string_view bytes);
+
+/// The name of a node in the simulated network, or its id if it has none.
+[[nodiscard]] std::string name_of_host(const program&, node_id);
+
 }  // namespace partita::detail

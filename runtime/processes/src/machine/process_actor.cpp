@@ -261,10 +261,7 @@ class process_actor::session final : public machine_port, public inspected_machi
 
     void request_input(job_id job, std::string_view bytes) {
         if (log_) log_->add_job_input(job, bytes);
-        for (std::size_t done = 0; done < bytes.size(); done += protocol::data_bytes_max) {
-            protocol::append_record(requests_, protocol::job_input{job},
-                                    bytes.substr(done, protocol::data_bytes_max));
-        }
+        detail::append_job_input(requests_, job, bytes);
     }
 
     void request_signal(job_id job, std::uint16_t signal) {
@@ -290,11 +287,9 @@ class process_actor::session final : public machine_port, public inspected_machi
         // A later start differs from trial to trial, in its time and its files.
         const bool is_new = node_->incarnation() == 1 && disk_->is_blank();
         const bool is_first = is_new && node_->real_clock().now() == time_point{};
-        const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
-        process_.emplace(
-            node_->resources() != nullptr ? node_->resources()->cache : nullptr,
-            host != program_.hosts.end() ? host->name : std::string(self.node().name()),
-            is_new && inspector_ == nullptr);
+        process_.emplace(node_->resources() != nullptr ? node_->resources()->cache : nullptr,
+                         detail::name_of_host(program_, self.node()),
+                         is_new && inspector_ == nullptr);
         std::string setup = detail::configuration_records(
                                 program_, files_, self.node(),
                                 {.is_first = is_first, .is_debugged = inspector_ != nullptr}) +
@@ -311,7 +306,7 @@ class process_actor::session final : public machine_port, public inspected_machi
                 apply(self, next);
         } else {
             process_->send_encoded(setup);
-            disk_->restore([this](std::string_view records) { process_->send_encoded(records); });
+            disk_->restore(*process_);
         }
         process_->send(seeds_.later);
     }
@@ -413,25 +408,11 @@ class process_actor::session final : public machine_port, public inspected_machi
         // This is no request, so it must not release the packets that one would.
         if (request.is<protocol::file_use>()) return log_->add_use(request, threads_->take_stack());
         network_->send_held(self);
-        if (request.is<protocol::load_file>())
-            return send_file(request.as<protocol::load_file>().inode);
         // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
-        const auto cut = disk_->apply(request, process_->last_block(), program_job_,
-                                      [this](std::string_view records) {
-                                          send_requests();
-                                          process_->send_encoded(records);
-                                      });
+        const auto cut =
+            disk_->apply(request, program_job_, *process_, [this] { send_requests(); });
         if (log_) log_->end_request();
         if (cut) self.note(*cut);
-    }
-
-    void send_file(inode_number file) {
-        send_requests();
-        disk_->load(file, [&](std::uint64_t offset, detail::block_part part) {
-            process_->send_content({file, offset}, std::move(part));
-        });
-        process_->send(protocol::reply{});
-        if (log_) log_->end_request();
     }
 
     void apply_to_machine(context& self, const protocol::record& next) {
@@ -579,12 +560,6 @@ job_id process_actor::start_job(context& self, const std::vector<std::string>& c
 job_id process_actor::next_job() const { return session_->next_job(); }
 void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
 void process_actor::sync_disk(context&) { session_->sync_disk(); }
-
-void process_actor::print_line(context& self, std::string_view line) {
-    const trial_resources* const resources = detail::context_access::node_of(self).resources();
-    if (resources != nullptr && resources->output != nullptr)
-        resources->output->on_line(self.node(), line, true);
-}
 
 bool process_actor::is_program_running() const {
     return static_cast<const machine_port&>(*session_).is_running();

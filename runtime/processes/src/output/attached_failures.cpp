@@ -10,6 +10,12 @@
 
 namespace partita {
 
+void process_actor::print_line(context& self, std::string_view line) {
+    const trial_resources* const resources = detail::context_access::node_of(self).resources();
+    if (resources != nullptr && resources->output != nullptr)
+        resources->output->on_line(self.node(), line, true);
+}
+
 void attach_failure(context& self, std::shared_ptr<const program_failure> failure) {
     const trial_resources* const resources = detail::context_access::node_of(self).resources();
     if (resources != nullptr && resources->attach_failure)

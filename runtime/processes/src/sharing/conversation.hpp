@@ -22,12 +22,13 @@ class conversation {
     ~conversation();
 
     // These may buffer until the next receive(). Requires: the guest kernel waits for records.
+    // Only send_content() may send a file_content.
     template <protocol::record_body Body>
-    void send(const Body& body) {
+    void send(const Body& body, std::string_view data = {}) {
         end_exchange();
-        protocol::append_record(input_.bytes, body);
+        protocol::append_record(input_.bytes, body, data);
+        limit_input();
     }
-    /// Requires: none is a file_content.
     void send_encoded(std::string_view records);
     void send_content(const protocol::file_content&, block_part);
 

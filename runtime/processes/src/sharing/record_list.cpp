@@ -9,6 +9,8 @@
 namespace partita::detail {
 namespace {
 
+using weak_block = std::weak_ptr<const std::string>;
+
 void append_without_data(std::string& bytes, const protocol::record& record) {
     const protocol::record_header header{record.kind,
                                          static_cast<std::uint32_t>(record.body.size()),
@@ -25,7 +27,7 @@ bool have_equal_bytes(const block_part& left, const block_part& right) {
 
 struct block_pool::table {
     /// After a collision it lacks a block, which only costs memory.
-    std::unordered_map<std::size_t, std::weak_ptr<const std::string>> blocks_by_hash;
+    std::unordered_map<std::size_t, weak_block> blocks_by_hash;  // order: never iterated
     std::size_t bytes = 0;
 };
 
