@@ -205,7 +205,8 @@ struct process_runner::pool {
         }
         put_frame(slot.outgoing,
                   work_order{first_number_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
-                             options_.sentinel_every},
+                             options_.sentinel_every,
+                             detail::system_of(application_).budgets.shares_worker},
                   encoded_values{trials.bytes()});
         flush(slot);
     }
