@@ -22,6 +22,7 @@ from summary import Row, format_cell, format_totals, totals_of  # noqa: E402
 
 ACTOR_SEEDS = 20
 PROGRAM_SEEDS = 3
+CAMPAIGN_ACTOR_TRIALS = 100_000
 # For --quick: bugs that take few trials, and the share of searches that must find them.
 QUICK_BUGS = "erases-journal-first|trusts-sender|forgets-credits|kv-strong|lease-by-clock|payments"
 QUICK_SEEDS = 8
@@ -39,7 +40,8 @@ def parse_arguments() -> argparse.Namespace:
     add("--programs", action="store_true", help="only the bugs of programs")
     add("--only", type=pattern, default="", help="only the bugs whose name matches")
     add("--seeds", type=positive, help=f"default: {ACTOR_SEEDS}, for programs {PROGRAM_SEEDS}")
-    add("--trials", type=positive, default=10_000, help="per search of actors")
+    add("--first-seed", type=positive, default=1, help="the other seeds follow it")
+    add("--trials", type=positive, help="per search of actors; default: as `explore` decides")
     add("--budget", type=positive, default=180, help="seconds per search of programs")
     add("--jobs", type=positive, default=os.cpu_count(), help="searches at a time")
     add("--no-shrink", action="store_true", help="faster, but `needs` cannot be judged")
@@ -67,22 +69,24 @@ def chosen_entries(arguments: argparse.Namespace) -> list[Entry]:
 
 def seeds_of(entry: Entry, arguments: argparse.Namespace) -> range:
     usual = PROGRAM_SEEDS if entry.is_program else ACTOR_SEEDS
-    return range(1, 1 + (1 if entry.is_control else arguments.seeds or usual))
+    count = 1 if entry.is_control else arguments.seeds or usual
+    return range(arguments.first_seed, arguments.first_seed + count)
 
 
-def limit_of(entry: Entry, arguments: argparse.Namespace) -> tuple[str, str]:
+def limit_of(entry: Entry, arguments: argparse.Namespace) -> tuple[str, ...]:
     if entry.is_program:
         return "--budget", f"{arguments.budget}s"
-    return "--trials", str(arguments.trials)
+    return ("--trials", str(arguments.trials)) if arguments.trials else ()
 
 
 def print_campaign(entries: list[Entry], arguments: argparse.Namespace) -> None:
     """A campaign has no budget of real time, so a search of programs gets two trials a second."""
+    actor_trials = arguments.trials or CAMPAIGN_ACTOR_TRIALS
     for entry in entries:
         target = str(entry.directory / entry.subject) if entry.is_program else entry.target
-        trials = 2 * arguments.budget if entry.is_program else arguments.trials
+        trials = 2 * arguments.budget if entry.is_program else actor_trials
         words = ["explore", target, *entry.options, "--trials", str(trials),
-                 "--seeds", f"1..{seeds_of(entry, arguments)[-1]}"]
+                 "--seeds", f"{arguments.first_seed}..{seeds_of(entry, arguments)[-1]}"]
         print(f"{shlex.join(words)}  # {entry.name}")
 
 
@@ -101,7 +105,7 @@ def measure_bugs(entries: list[Entry], builds: list[Path], arguments: argparse.N
                 results = [futures[entry.name, it, build].result() for it in seeds]
                 rows[build].append(Row(entry, results))
             if not arguments.json:
-                cells = "".join(f"{format_cell(rows[build][-1]):44}" for build in builds)
+                cells = "".join(f"{format_cell(rows[build][-1]):48}" for build in builds)
                 print(f"{entry.name:22}{cells}".rstrip(), flush=True)
     finally:
         pool.shutdown(cancel_futures=True)
@@ -126,7 +130,7 @@ def measure_speed(entries: list[Entry], builds: list[Path], arguments: argparse.
     rates: dict[str, list[dict[str, float]]] = {}
     for entry in entries:
         results: dict[Path, list[Result]] = {build: [] for build in builds}
-        for seed in range(1, 1 + (arguments.seeds or 1)):
+        for seed in range(arguments.first_seed, arguments.first_seed + (arguments.seeds or 1)):
             for build in builds:
                 search = Search(build, entry, seed, limit_of(entry, arguments))
                 results[build].append(run(search, shrinks=False))

@@ -1,10 +1,11 @@
 """Runs one search of the benchmark, judges its result, and keeps that for a later run."""
 
 import json
+import os
 import subprocess
 import tempfile
 import time
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +21,7 @@ class Search:
     program: Path
     entry: Entry
     seed: int
-    limit: tuple[str, str]  # `--trials N` or `--budget DURATION`
+    limit: tuple[str, ...]  # `--trials N`, `--budget DURATION`, or nothing for the default
 
 
 @dataclass
@@ -34,12 +35,32 @@ class Result:
     schedule: str = ""
     shrink_seconds: float | None = None
     why_seconds: float | None = None
+    # Of the whole command and its workers, with the confirmation and any shrinking.
+    command_processor_seconds: float = 0
+    # Up to the first failure: the part of the above that `seconds` is of the command's real time.
+    processor_seconds: float = 0
+    shapes: dict[str, dict[str, int]] = field(default_factory=dict)  # `tested.shapes`
 
 
-def partita(search: Search, *arguments: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [str(search.program), *arguments], cwd=search.entry.directory, stdin=subprocess.DEVNULL,
-        capture_output=True, text=True, check=False)
+@dataclass(frozen=True)
+class Process:
+    returncode: int
+    stdout: str
+    stderr: str
+    processor_seconds: float
+
+
+def partita(search: Search, *arguments: str) -> Process:
+    """Uses wait4(), because getrusage() would include the searches of the other threads."""
+    with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
+        with subprocess.Popen([str(search.program), *arguments], cwd=search.entry.directory,
+                              stdin=subprocess.DEVNULL, stdout=output, stderr=errors) as child:
+            _, status, usage = os.wait4(child.pid, 0)
+            child.returncode = os.waitstatus_to_exitcode(status)
+        output.seek(0)
+        errors.seek(0)
+        return Process(child.returncode, output.read(), errors.read(),
+                       usage.ru_utime + usage.ru_stime)
 
 
 def operations_in(report: dict[str, Any]) -> int | None:
@@ -84,6 +105,9 @@ def explore(search: Search, corpus: Path, options: list[str]) -> Result:
     if report.get("nondeterminism"):
         return Result("error", violation="nondeterministic")
     result = judge(search, report, corpus)
+    result.command_processor_seconds = process.processor_seconds
+    result.processor_seconds = process.processor_seconds * result.seconds / seconds
+    result.shapes = report.get("tested", {}).get("shapes", {})
     if "--no-shrink" not in options and process.returncode == VIOLATED:
         # With the confirmation of the counterexample, which the user waits for too.
         result.shrink_seconds = seconds - result.seconds
@@ -108,7 +132,7 @@ def result_of(search: Search, store: Path, shrinks: bool) -> Result:
     """Runs the search, unless the store has its result for the same build and programs."""
     entry = search.entry
     shrinks = entry.skips_others or (shrinks and (entry.is_program or bool(entry.needs)))
-    identity = [asdict(entry), search.limit, shrinks,
+    identity = [asdict(entry), search.limit, shrinks, list(asdict(Result("none"))),
                 entry.is_program and digest_of(FOLDER / "programs")]
     file = result_file(store, search.program, f"{entry.name}-{search.seed}", identity)
     if file.exists():

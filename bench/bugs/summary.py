@@ -1,7 +1,7 @@
 """Turns the results of searches into the figures of the benchmark."""
 
 import statistics
-from collections import Counter
+from collections import defaultdict
 from dataclasses import asdict, dataclass
 
 from entries import Entry
@@ -46,6 +46,25 @@ def finds_of(bugs: list[Row]) -> Finds:
 
 
 @dataclass
+class Shape:
+    trials: int = 0
+    failing: int = 0  # trials, also those with another or a known failure
+    finds: int = 0  # searches that found their bug with it
+
+
+def shapes_of(rows: list[Row]) -> dict[str, Shape]:
+    """Those with most finds come first."""
+    shapes: defaultdict[str, Shape] = defaultdict(Shape)
+    for result in (each for row in rows for each in row.results):
+        for name, counts in result.shapes.items():
+            shapes[name].trials += counts["trials"]
+            shapes[name].failing += counts["finds"]
+        if result.outcome == "found" and result.shape:
+            shapes[result.shape].finds += 1
+    return dict(sorted(shapes.items(), key=lambda it: (-it[1].finds, it[0])))
+
+
+@dataclass
 class Totals(Finds):
     released: Finds  # a planted bug says less about a search than one that its authors missed
     planted: Finds
@@ -53,7 +72,7 @@ class Totals(Finds):
     errors: int
     median_shrink_seconds: float | None
     median_why_seconds: float | None
-    finds_by_shape: dict[str, int]
+    shapes: dict[str, dict[str, Shape]]  # of "actors" and of "programs", without the controls
 
     @property
     def share(self) -> float:
@@ -63,8 +82,7 @@ class Totals(Finds):
 def totals_of(rows: list[Row]) -> Totals:
     bugs = [row for row in rows if not row.entry.is_control]
     programs = [row for row in bugs if row.entry.is_program]
-    shapes = Counter(each.shape for row in bugs for each in row.results
-                     if each.outcome == "found" and each.shape)
+    actors = [row for row in bugs if not row.entry.is_program]
     return Totals(
         **asdict(finds_of(bugs)),
         released=finds_of([row for row in bugs if not row.entry.is_planted]),
@@ -73,7 +91,7 @@ def totals_of(rows: list[Row]) -> Totals:
         errors=sum(row.count("error") for row in rows),
         median_shrink_seconds=median_of(programs, "shrink_seconds"),
         median_why_seconds=median_of(programs, "why_seconds"),
-        finds_by_shape=dict(shapes.most_common()))
+        shapes={"actors": shapes_of(actors), "programs": shapes_of(programs)})
 
 
 def format_cell(row: Row) -> str:
@@ -82,9 +100,9 @@ def format_cell(row: Row) -> str:
         text += f" in {sum(each.trials for each in row.results):,} trials"
     else:
         text = f"{row.count('found'):2} of {len(row.results)}"
-        trials, seconds = row.median("trials"), row.median("seconds")
+        trials, seconds = row.median("trials"), row.median("processor_seconds")
         if trials is not None:
-            text += f" {trials:6,} trials {seconds:5.1f} s"
+            text += f" {trials:7,} trials {seconds:5.1f} s CPU"
         if row.count("other"):
             text += f" ({row.count('other')} other)"
     return text + (" ERROR" if row.count("error") else "")
@@ -100,7 +118,9 @@ def format_totals(totals: Totals) -> str:
     if totals.median_shrink_seconds is not None and totals.median_why_seconds is not None:
         text += (f"\n    median: shrunk in {totals.median_shrink_seconds:.1f} s, "
                  f"explained in {totals.median_why_seconds:.1f} s")
-    if totals.finds_by_shape:
-        shapes = ", ".join(f"{name} {count}" for name, count in totals.finds_by_shape.items())
-        text += f"\n    found by: {shapes}"
+    for system, shapes in totals.shapes.items():
+        if shapes:
+            text += f"\n    {'shapes of ' + system:24}{'trials':>12}{'failing':>9}{'finds':>7}"
+        for name, shape in shapes.items():
+            text += f"\n    {name:24}{shape.trials:12,}{shape.failing:9,}{shape.finds:7,}"
     return text

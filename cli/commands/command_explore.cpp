@@ -45,13 +45,19 @@ struct explore_arguments {
     bool json = false;
 };
 
+/// The counted work of a search of actors without limits: about 20 s of one core.
+constexpr std::uint64_t search_work_usual = 30'000'000;
+
 exploration search(const subject& target, const fault_plan& plan, const explore_arguments& args,
                    const search_extension::preparation& setup, findings& store) {
     explore_options options = args.options;
     options.seed = *args.seed;
     // The usual number would end a search of programs long before its budget.
-    if (args.trials || (args.budget && detail::system_of(target.app).budgets.search_time))
+    if (args.trials || detail::system_of(target.app).budgets.search_time) {
         options.trials_max = args.trials.value_or(UINT64_MAX);
+    } else {
+        options.work_max = args.budget || setup.budget ? UINT64_MAX : search_work_usual;
+    }
     if (target.has_schedule) options.base = target.base;
     options.has_usual_workload = target.has_usual_workload;
     // Store it before shrinking, which may take long.
@@ -84,6 +90,7 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
     options.base = setup.suspect;
     options.has_usual_workload = false;
     options.trials_max = 1;
+    options.work_max.reset();
     const exploration last = explore_isolated({.app = target.app,
                                                .reference = setup.suspect->application,
                                                .plan = plan,
@@ -339,6 +346,23 @@ std::string format_sensitive(const explore_report& report) {
     return text;
 }
 
+/// What has ended the search, unless that was a failure or --trials.
+std::string format_search_limit(const explore_report& report) {
+    const explore_arguments& args = report.args;
+    if (report.result.outcome.found && !args.keeps_going) return "";
+    if (report.out_of_time && args.budget)
+        return "until the budget of " + to_text(*args.budget) + " was used up (--budget)";
+    const bool has_work_limit =
+        !args.trials && !detail::system_of(report.target.app).budgets.search_time;
+    if (!has_work_limit || report.out_of_time || report.interrupted ||
+        report.trials < args.options.trials_max)
+        return "";
+    if (report.result.outcome.is_saturated)
+        return "until it was saturated; --trials searches for longer";
+    return args.budget ? ""
+                       : "until the default amount of work was done; --budget searches for longer";
+}
+
 std::string format_search(const explore_report& report) {
     std::string counts = counted(report.trials, "trial") + ", " +
                          counted(report.executions, "execution") + ", " + grouped(report.failing) +
@@ -346,11 +370,7 @@ std::string format_search(const explore_report& report) {
     if (report.inconclusive != 0) counts += ", " + grouped(report.inconclusive) + " inconclusive";
     if (report.known_failures)
         counts += ", " + grouped(*report.known_failures) + " with a known failure";
-    const std::string limit =
-        report.out_of_time && report.args.budget &&
-                (report.args.keeps_going || !report.result.outcome.found)
-            ? "until the budget of " + to_text(*report.args.budget) + " was used up (--budget)"
-            : "";
+    const std::string limit = format_search_limit(report);
     const fault_plan searched = searched_part_of(report.bounds.plan, report.result.outcome);
     std::vector<std::string> fault_lines = random_bound_lines(
         searched, report.bounds.lengths,
@@ -478,7 +498,7 @@ void add_explore(declaration& parser, session& invocation) {
     command.number(
         {"--seed", "S", "Seed that makes the search repeatable (default: random, and printed)"}, {},
         args.seed);
-    command.number({"--trials", "N", "At most N trials (default for actors: 10000)"},
+    command.number({"--trials", "N", "At most N trials (default for actors: about 20 s of work)"},
                    {1, UINT64_MAX}, args.trials);
     command.duration(
         {"--budget", "DURATION",

@@ -163,13 +163,6 @@ std::vector<std::string> idle_kinds(const fault_plan& plan, const explore_outcom
     return {"kinds that are on, but have not acted: " + joined(names_of(kinds))};
 }
 
-/// A search is saturated if its last tenth showed no new behaviour.
-bool is_saturated(const explore_outcome& result, const std::vector<std::string>& gaps) {
-    constexpr std::uint64_t least = 1'000;
-    return gaps.empty() && result.trials >= least &&
-           result.last_fresh <= result.trials - result.trials / 10;
-}
-
 }  // namespace
 
 fault_plan searched_part_of(fault_plan plan, const explore_outcome& result) {
@@ -242,9 +235,8 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     report.virtual_ms_max = result.most.time / std::chrono::milliseconds(1);
     report.clients_max = result.most.clients;
     report.not_tried = gaps_of(app, plan, result);
-    report.saturated = is_saturated(result, report.not_tried);
+    report.saturated = result.is_saturated;
     if (misses_workload(result)) report.not_tried.emplace_back("faults while a client was running");
-    // More trials would not change these, so they do not keep a search from being saturated.
     std::ranges::move(idle_kinds(plan, result), std::back_inserter(report.not_tried));
     std::ranges::move(faults_left_off(plan, target), std::back_inserter(report.not_tried));
     report.disturbed_trials = result.disturbed;

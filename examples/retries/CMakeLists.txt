@@ -11,4 +11,4 @@ target_link_libraries(retries PRIVATE partita::main)
 set_target_properties(retries PROPERTIES CXX_EXTENSIONS OFF)
 
 enable_testing()
-add_test(NAME retries.holds COMMAND retries explore retries --seed 1 --no-save)
+add_test(NAME retries.holds COMMAND retries explore retries --seed 1 --trials 10000 --no-save)

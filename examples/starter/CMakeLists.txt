@@ -16,5 +16,5 @@ target_link_libraries(starter PRIVATE partita::main)
 target_compile_options(starter PRIVATE -UNDEBUG)  # a failed assert is a violation
 
 enable_testing()
-add_test(NAME explore COMMAND starter explore starter --seed 1 --no-save)
+add_test(NAME explore COMMAND starter explore starter --seed 1 --trials 10000 --no-save)
 partita_add_regression(NAME regressions TARGET starter CORPUS regressions)

@@ -103,7 +103,23 @@ class random_search {
             outcome_.found.reset();
             outcome_.report.reset();
         }
-        return !outcome_.found && !is_over_ && outcome_.trials < options_.trials_max;
+        return !outcome_.found && !is_over_ && trials_left() != 0;
+    }
+
+    [[nodiscard]] std::uint64_t trials_left() const {
+        if (is_extended()) return UINT64_MAX;
+        return options_.trials_max - std::min(options_.trials_max, outcome_.trials);
+    }
+
+    /// Whether explore_options::work_max lifts the limit on trials.
+    [[nodiscard]] bool is_extended() const {
+        // Drawing a schedule and building its world take as long as this many events.
+        constexpr std::uint64_t work_per_trial = 100;
+        if (outcome_.work + work_per_trial * outcome_.trials >= options_.work_max.value_or(0))
+            return false;
+        explore_outcome interim;
+        source_.report(interim);
+        return !interim.is_saturated;
     }
 
     void amend(schedule& draft) const {
@@ -151,13 +167,12 @@ class random_search {
 
     void run_drawn_round() {
         constexpr std::uint64_t windows_per_round = 4;
-        const std::uint64_t trials_left = options_.trials_max - outcome_.trials;
         if (outcome_.work / outcome_.trials < expensive_work)
-            return run_round(std::min(trials_left, batch_trials), batch_trials);
+            return run_round(std::min(trials_left(), batch_trials), batch_trials);
         // Early feedback matters most. Later, a wider window keeps more workers busy.
         const std::uint64_t window =
             std::clamp(outcome_.trials / trials_per_window_place, window_min, batch_trials);
-        run_round(std::min(trials_left, windows_per_round * window), window);
+        run_round(std::min(trials_left(), windows_per_round * window), window);
     }
 
     /// Draws each trial once the one `window` places before it has ended.
@@ -262,7 +277,7 @@ class random_search {
     void show_progress() const {
         if (!progress_) return;
         progress status{outcome_.trials, options_.trials_max, 0, 0};
-        if (options_.trials_max == UINT64_MAX) status.trials_total.reset();
+        if (options_.trials_max == UINT64_MAX || options_.work_max) status.trials_total.reset();
         if (reports_effort_) {
             for (const function_outcomes& each : outcome_.operations)
                 status.operations += each.ok + each.failed + each.unknown;

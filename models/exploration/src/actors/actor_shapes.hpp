@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actor_points.hpp"
 #include "generate.hpp"
 #include "shapes.hpp"
 
@@ -25,8 +26,14 @@ class actor_shapes final : public shape_table {
     [[nodiscard]] schedule_generator& generator() { return generator_; }
 
    private:
+    [[nodiscard]] bool is_saturated() const;
+
     const schedule& undisturbed_;
     schedule_generator generator_;
+    std::optional<actor_points> points_;
+    std::uint64_t trials_ = 0;
+    std::uint64_t last_progress_ =
+        0;  // the last trial with new behaviour, or a new or newly tried point
 };
 
 }  // namespace partita::detail

@@ -109,19 +109,23 @@ bool schedule_generator::has_timeouts() const {
 void schedule_generator::begin_draw() {
     ++draws_;
     // Partitions are effective against protocols with elections.
-    const bool partitions_only = plan_.allows(fault_kind::partition) && random_.chance(1, 4);
-    kinds_ = partitions_only ? kind_list{fault_kind::partition}
-                             : draw_kinds(has_timeouts() && random_.chance(3, 4));
+    const bool partitions_only =
+        plan_.allows(fault_kind::partition) && happens(actor_odds.every_draw.partitions_only);
+    kinds_ = partitions_only
+                 ? kind_list{fault_kind::partition}
+                 : draw_kinds(has_timeouts() && happens(actor_odds.every_draw.lasting_kinds_only));
     focus_.clear();
     time_scale_ms_ = 0;
-    injects_late_ = random_.chance(1, 4);
+    injects_late_ = happens(actor_odds.every_draw.late_faults);
     in_use_ = commands_;
     // Among many commands, halves would rarely be just the two that matter.
     constexpr std::size_t commands_few = 4;
-    if (commands_.size() > commands_few && random_.chance(1, 4)) {
+    if (commands_.size() > commands_few && happens(actor_odds.every_draw.two_commands)) {
         in_use_ = {pick(commands_, random_), pick(commands_, random_)};
-    } else if (random_.chance(2, 3)) {
-        std::erase_if(in_use_, [this](const auto*) { return random_.chance(1, 2); });
+    } else if (happens(actor_odds.every_draw.some_commands)) {
+        std::erase_if(in_use_, [this](const auto*) {
+            return happens(actor_odds.every_draw.command_left_out);
+        });
     }
     if (in_use_.empty()) in_use_ = commands_;
     clients_ = draw_clients();
@@ -137,6 +141,29 @@ schedule schedule_generator::within_plan(schedule draft) const {
     if (!has_command && !application_.script)
         append(draft.steps, undisturbed(application_, reference_.parameters).steps);
     return draft;
+}
+
+bool schedule_generator::allows_faults_of(const schedule& draft) const {
+    schedule added{{}, {}, draft.deviations};
+    std::size_t matched = 0;  // steps of the base
+    for (const step& each : draft.steps) {
+        if (base_ != nullptr && matched < base_->steps.size() && each == base_->steps[matched]) {
+            ++matched;
+        } else if (std::holds_alternative<fault_step>(each)) {
+            added.steps.push_back(each);
+        }
+    }
+    if (base_ != nullptr) {
+        for (const deviation& each : base_->deviations) std::erase(added.deviations, each);
+    }
+    const std::size_t count = fault_count(added);
+    return fault_count(restrict_to_plan(application_, plan_, {}, std::move(added))) == count;
+}
+
+schedule schedule_generator::with_final_command(schedule draft) {
+    if (!draws_workloads() || !has_commands()) return draft;
+    draft.steps.emplace_back(*draw_command());
+    return within_plan(std::move(draft));
 }
 
 bool schedule_generator::has_base_faults() const {
@@ -168,7 +195,9 @@ bool schedule_generator::can_split() const { return system_.budgets.draws_splits
 
 std::size_t schedule_generator::draw_clients() {
     if (clients_max_ != 0) return clients_max_;
-    return overlap_violation_ || !random_.chance(1, 4) ? 1 : clients_default;
+    return overlap_violation_ || !happens(actor_odds.every_draw.undeclared_overlap)
+               ? 1
+               : clients_default;
 }
 
 void schedule_generator::tried_schedules::keep(tried_schedule entry, std::size_t limit) {
@@ -232,14 +261,14 @@ void schedule_generator::learn_wait_cost(duration wait_time, std::uint32_t event
 }
 
 schedule_generator::kind_list schedule_generator::draw_kinds(bool lasting_only) {
-    const bool some_only = random_.chance(2, 3);
+    const bool some_only = happens(actor_odds.every_draw.some_kinds);
     kind_list subset;
     kind_list allowed;
     for (const fault_kind kind : all_fault_kinds()) {
         if (!plan_.allows(kind) || (lasting_only && kind == fault_kind::order)) continue;
         if (kind == fault_kind::local_order) continue;  // see draw_local_wait()
         allowed.push_back(kind);
-        if (!some_only || random_.chance(1, 3)) subset.push_back(kind);
+        if (!some_only || happens(actor_odds.every_draw.kind_in_use)) subset.push_back(kind);
     }
     if (subset.empty() && !allowed.empty()) subset.push_back(pick(allowed, random_));
     return subset;
@@ -257,10 +286,10 @@ std::optional<command> schedule_generator::draw_command() {
         if (request.arguments.empty() || request.arguments.front() == focus_) break;
         request.arguments = draw_arguments(definition.arguments, random_);
     }
-    if (focus_.empty() && names_object(request) && random_.chance(3, 4))
+    if (focus_.empty() && names_object(request) && happens(actor_odds.every_draw.focus_on_object))
         focus_ = request.arguments.front();
     if (definition.on_node) request.node = pick(nodes_, random_).name();
-    request.background = clients_ > 1 && random_.chance(1, 2);
+    request.background = clients_ > 1 && happens(actor_odds.every_draw.background_command);
     return request;
 }
 
@@ -278,8 +307,9 @@ std::int64_t schedule_generator::time_scale_ms() {
     // The longest is rare: it is expensive for applications that are never idle.
     constexpr std::array<std::int64_t, 9> scales{3, 3, 30, 30, 300, 300, 3'000, 3'000, 15'000};
     const std::array measured{undisturbed_latency_ms_, latest_latency_ms_};
-    if (time_scale_ms_ == 0 || random_.chance(1, 8))
-        time_scale_ms_ = random_.chance(1, 2) ? pick(scales, random_) : pick(measured, random_);
+    if (time_scale_ms_ == 0 || happens(actor_odds.every_draw.new_time_scale))
+        time_scale_ms_ = happens(actor_odds.every_draw.fixed_time_scale) ? pick(scales, random_)
+                                                                         : pick(measured, random_);
     return time_scale_ms_;
 }
 
@@ -312,8 +342,8 @@ std::optional<fault_step> schedule_generator::draw_fault(const kind_list& kinds,
 /// (Burckhardt et al., ASPLOS 2010).
 void schedule_generator::vary_world(std::map<std::string, std::string>& parameters) {
     constexpr std::uint64_t seeds = 1'000'000;
-    const bool another_seed = random_.chance(1, 2);
-    const bool jitter = random_.chance(3, 4);
+    const bool another_seed = happens(actor_odds.every_draw.another_seed);
+    const bool jitter = happens(actor_odds.every_draw.jitter);
     if (another_seed) parameters.try_emplace("seed", std::to_string(1 + random_.below(seeds)));
     if (jitter) parameters.try_emplace("latency", std::string(jittering_latency));
 }
@@ -341,26 +371,26 @@ std::vector<step> schedule_generator::draw_scene(const kind_list& kinds) {
     const auto add_commands = [&](std::uint64_t count) {
         for (; count > 0; --count) {
             if (auto next = draw_command()) steps.emplace_back(std::move(*next));
-            if (random_.chance(1, 4)) steps.push_back(draw_wait());
+            if (happens(actor_odds.scene.wait_after_command)) steps.push_back(draw_wait());
         }
     };
-    const std::uint64_t roll = random_.below(10);
-    if (roll < 4) {
+    die_roll roll(random_, actor_odds.scene.faces);
+    if (roll.is_within(actor_odds.scene.command_faces)) {
         add_commands(1 + random_.below(3));
-    } else if (roll < 5) {
+    } else if (roll.is_within(actor_odds.scene.wait_faces)) {
         steps.push_back(draw_wait());
-    } else if (roll < 8) {
+    } else if (roll.is_within(actor_odds.scene.fault_faces)) {
         // Run commands during a fault, often on the faulty node, then query the nodes.
         add_commands(random_.below(3));
         std::string target;
         const command* const first = steps.empty() ? nullptr : std::get_if<command>(&steps.front());
-        if (first != nullptr && random_.chance(2, 3)) target = first->node;
+        if (first != nullptr && happens(actor_odds.scene.fault_at_command)) target = first->node;
         if (const auto fault = draw_fault(kinds, target)) {
-            if (random_.chance(1, 3)) steps.insert(steps.begin(), draw_wait());
+            if (happens(actor_odds.scene.wait_in_fault)) steps.insert(steps.begin(), draw_wait());
             steps.insert(steps.begin(), step{*fault});
             steps.emplace_back(ending_of(application_, *fault));
         }
-        auto next = random_.chance(1, 2) ? draw_command() : std::nullopt;
+        auto next = happens(actor_odds.scene.query_after_fault) ? draw_command() : std::nullopt;
         if (next) run_on_several_nodes(std::move(*next), steps);
     } else if (auto next = draw_command()) {
         run_on_several_nodes(std::move(*next), steps);
@@ -383,19 +413,19 @@ void schedule_generator::run_on_several_nodes(command request, std::vector<step>
 std::vector<step> schedule_generator::draw_act(const kind_list& kinds) {
     std::vector<step> act;
     std::vector<node_id> order = shuffled_nodes();
-    if (random_.chance(1, 4)) act.push_back(draw_wait());
+    if (happens(actor_odds.acts.first_wait)) act.push_back(draw_wait());
     for (const node_id each : order) {
-        if (!random_.chance(1, 2)) act.emplace_back(draw_command_at(each));
+        if (!happens(actor_odds.acts.idle_node)) act.emplace_back(draw_command_at(each));
     }
     act.push_back(draw_wait());
-    const auto fault = random_.chance(3, 4) ? draw_fault(kinds) : std::nullopt;
+    const auto fault = happens(actor_odds.acts.fault) ? draw_fault(kinds) : std::nullopt;
     if (!fault) return act;
     // A fault usually spans the whole act. A crash or a kill needs no duration and follows the
     // commands.
     std::size_t from = 0;
     std::size_t to = act.size();
     const bool is_instant = fault->name == "crash" || fault->name == "kill";
-    if (is_instant && random_.chance(2, 3)) {
+    if (is_instant && happens(actor_odds.acts.instant_crash)) {
         from = to = act.size() - random_.below(2);
     } else if (injects_late_) {
         from = random_.below(act.size() + 1);
@@ -412,7 +442,7 @@ schedule schedule_generator::draw_acts() {
     for (std::uint64_t left = 2 + random_.below(6); left > 0; --left) {
         append(draft.steps, draw_act(kinds_));
     }
-    if (random_.chance(1, 2)) run_on_several_nodes(*draw_command(), draft.steps);
+    if (happens(actor_odds.acts.final_query)) run_on_several_nodes(*draw_command(), draft.steps);
     return draft;
 }
 
@@ -433,7 +463,7 @@ schedule schedule_generator::draw_rotation() {
         const node_id previous = victim;
         while (victim == previous) victim = pick(nodes_, random_);
         if (kind == fault_kind::partition && plan_.allows(fault_kind::clock) &&
-            random_.chance(1, 2)) {
+            happens(actor_odds.rotation.clock_change)) {
             const fault_step skew = *draw_fault({fault_kind::clock}, victim.name());
             const auto add_command = [&](node_id target) {
                 draft.steps.emplace_back(draw_command_at(target));
@@ -473,10 +503,10 @@ schedule schedule_generator::draw_story() {
     const std::uint64_t length = 1 + random_.below(std::uint64_t{2} << random_.below(3));
     std::vector<fault_step> open;
     for (std::uint64_t index = 0; index < length; ++index) {
-        const std::uint64_t roll = random_.below(8);
-        if (roll < 6) {
+        die_roll roll(random_, actor_odds.story.faces);
+        if (roll.is_within(actor_odds.story.scene_faces)) {
             append(draft.steps, draw_scene(kinds));
-        } else if (roll < 7 || open.empty()) {
+        } else if (roll.is_within(actor_odds.story.fault_faces) || open.empty()) {
             const auto fault = draw_fault(kinds);
             if (!fault) continue;
             draft.steps.emplace_back(*fault);
@@ -487,7 +517,7 @@ schedule schedule_generator::draw_story() {
             open.erase(iterator_at(open, choice));
         }
     }
-    if (random_.chance(1, 2)) {
+    if (happens(actor_odds.story.final_scene)) {
         for (const fault_step& each : open) draft.steps.emplace_back(ending_of(application_, each));
         append(draft.steps, draw_scene(kinds));
     }

@@ -17,6 +17,8 @@
 #include <partita/trials/sampling.hpp>
 #include <partita/trials/system_kind.hpp>
 
+#include "actor_odds.hpp"
+
 namespace partita::detail {
 
 /// The `latency` of some random schedules. It reorders messages sent at about the same time.
@@ -28,6 +30,10 @@ inline constexpr std::string_view jittering_latency = "uniform:100us..2ms";
 /// it was sent.
 [[nodiscard]] std::vector<std::string_view> events_after(std::string_view message,
                                                          const label_list& sites);
+
+/// The action at the site. For a wait, draws what it waits for from `sites`, those of a trial.
+[[nodiscard]] deviation draw_deviation_at(std::string_view site, site_action,
+                                          const label_list& sites, random_source&);
 
 /// Whether the first argument names an object, such as a key. A number or a duration counts
 /// as a value, and repeating it would hide which command wrote it.
@@ -120,6 +126,15 @@ class schedule_generator {
     [[nodiscard]] schedule draw_around_base();
     [[nodiscard]] schedule draw_other_world(schedule);
 
+    /// Appends a command, which may observe what a fault has done, unless the workload is fixed.
+    [[nodiscard]] schedule with_final_command(schedule);
+
+    /// What the plan allows at sites, except for local waits.
+    [[nodiscard]] const std::vector<site_action>& actions() const { return actions_; }
+    [[nodiscard]] bool may_affect(const site_parts&) const;
+    /// Whether the plan allows all faults that the schedule has in addition to the base.
+    [[nodiscard]] bool allows_faults_of(const schedule&) const;
+
     /// Returns true if the trial showed new behaviour.
     bool learn_behaviours(const trial_report&);
     void learn(const schedule&, const trial_report&, bool is_fresh);
@@ -153,6 +168,7 @@ class schedule_generator {
     using kind_list = std::vector<fault_kind>;
     /// This many trials with overlapping clients must hold before faults are added to them.
     static constexpr std::uint64_t overlaps_tested = 64;
+    [[nodiscard]] bool happens(actor_odds_table::ratio event) { return event.draw(random_); }
     void learn_overlap(const trial_report&);
     void learn_wait_cost(duration wait_time, std::uint32_t events);
     [[nodiscard]] std::size_t draw_clients();
@@ -187,7 +203,6 @@ class schedule_generator {
     [[nodiscard]] step draw_wait();
     [[nodiscard]] step draw_wait(std::int64_t min_ms, std::int64_t max_ms);
     [[nodiscard]] std::vector<node_id> shuffled_nodes();
-    [[nodiscard]] bool may_affect(const site_parts&) const;
     [[nodiscard]] std::vector<step> draw_scene(const kind_list&);
     void run_on_several_nodes(command, std::vector<step>& steps);
     [[nodiscard]] std::optional<fault_step> draw_fault(const kind_list&,

@@ -57,6 +57,19 @@ std::vector<std::string_view> events_after(std::string_view message, const label
     return events;
 }
 
+deviation draw_deviation_at(std::string_view site, site_action action, const label_list& sites,
+                            random_source& random) {
+    if (action.form->argument == fault_word::event) {
+        const auto event =
+            draw_label(events_after(site, sites), random, [](const site_parts&) { return true; });
+        const bool is_quiet = !event || actor_odds.every_draw.held_until_quiet.draw(random);
+        action.arguments.text = is_quiet ? "quiet" : std::string(*event);
+    }
+    if (action.form->waits() && action.form->argument == fault_word::bit)
+        action.arguments.bit = 1 + random.below(std::uint64_t{1} << random.below(4));
+    return {std::string(action.form->verb), site_label(site), words_of(action)};
+}
+
 duration longest_wait(const schedule& input) {
     duration longest{0};
     for (const step& each : input.steps) {
@@ -72,7 +85,7 @@ schedule schedule_generator::draw_concurrent() {
     const std::vector<node_id> nodes = shuffled_nodes();
     std::vector<const command_definition*> commands = commands_;
     random_.shuffle(commands);
-    const std::size_t count = clients_ > 2 && random_.chance(1, 3) ? 3 : 2;
+    const std::size_t count = clients_ > 2 && happens(actor_odds.no_faults.third_client) ? 3 : 2;
     for (std::size_t each = 0; each < count; ++each) {
         in_use_ = {commands[each % commands.size()]};
         result.steps.emplace_back(draw_command_at(nodes[each % nodes.size()]));
@@ -91,7 +104,8 @@ schedule schedule_generator::draw_split() {
     for (int left = 3; left > 0; --left)
         result.steps.emplace_back(draw_command_at(nodes[random_.below(half)]));
     result.steps.push_back(draw_wait(2 * undisturbed_latency_ms_, 4 * undisturbed_latency_ms_));
-    if (random_.chance(1, 2)) result.steps.emplace_back(draw_command_at(nodes.back()));
+    if (happens(actor_odds.split.command_at_majority))
+        result.steps.emplace_back(draw_command_at(nodes.back()));
     result.steps.emplace_back(end(split));
     return result;
 }
@@ -129,14 +143,16 @@ schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {
     constexpr std::size_t later_max = 4;
     schedule result = origin.schedule;
     for (const std::vector<std::string_view>& labels : broadcasts_in(origin)) {
-        if (!random_.chance(labels.size() > 1 ? 10 : 1, 12)) continue;
+        const auto& chances = actor_odds.broadcasts;
+        if (!happens(labels.size() > 1 ? chances.faulty_broadcast : chances.faulty_message))
+            continue;
         const std::string_view label = pick(labels, random_);
         std::vector<std::string_view> later = events_after(label, origin.sites);
         std::erase_if(later, [this](std::string_view it) { return !is_application_message(it); });
         later.resize(std::min(later.size(), later_max));
         const bool overtaken = plan_.reverses(fault_kind::reordering);
         if (!later.empty() && (overtaken || plan_.reverses(fault_kind::order)) &&
-            random_.chance(1, 2)) {
+            happens(actor_odds.broadcasts.late_not_lost)) {
             result.deviations.push_back({overtaken ? "reorder" : "hold", site_label(label),
                                          words_in("until " + std::string(pick(later, random_)))});
         } else if (plan_.allows(fault_kind::omission)) {
@@ -153,17 +169,19 @@ schedule schedule_generator::draw_broadcast_faults() {
 /// Draws a workload without faults, as a base for draw_between_events(). It sometimes includes a
 /// long wait, to reach behaviour that starts only after hours.
 schedule schedule_generator::draw_fault_free() {
-    if (clients_ > 1 && random_.chance(1, 4)) return draw_concurrent();
-    if (nodes_.size() > 1 && random_.chance(1, 3)) return draw_observed();
-    schedule draft = random_.chance(1, 2) ? draw_empty() : schedule{reference_, {}, {}};
-    if (random_.chance(1, 4)) draft.steps = undisturbed(application_, reference_.parameters).steps;
+    if (clients_ > 1 && happens(actor_odds.no_faults.concurrent)) return draw_concurrent();
+    if (nodes_.size() > 1 && happens(actor_odds.no_faults.observed)) return draw_observed();
+    schedule draft =
+        happens(actor_odds.no_faults.another_world) ? draw_empty() : schedule{reference_, {}, {}};
+    if (happens(actor_odds.no_faults.usual_workload))
+        draft.steps = undisturbed(application_, reference_.parameters).steps;
     for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
         draft.steps.emplace_back(*draw_command());
-        if (random_.chance(1, 4)) draft.steps.push_back(draw_wait());
+        if (happens(actor_odds.no_faults.wait_after_command)) draft.steps.push_back(draw_wait());
     }
-    if (long_wait_ >= long_wait && random_.chance(1, 4)) {
+    if (long_wait_ >= long_wait && happens(actor_odds.no_faults.very_long_wait)) {
         duration time = long_wait_;
-        while (time / 10 >= long_wait && random_.chance(1, 2)) time /= 10;
+        while (time / 10 >= long_wait && happens(actor_odds.no_faults.tenth_of_wait)) time /= 10;
         const std::size_t index = random_.below(draft.steps.size() + 1);
         // Finish the open commands first: none may take that long.
         draft.steps.insert(iterator_at(draft.steps, index), {await_step{}, wait_step{time}});
@@ -173,14 +191,16 @@ schedule schedule_generator::draw_fault_free() {
 
 /// Adds a few deviations at events of an earlier trial, which may already have faults.
 schedule schedule_generator::draw_between_events() {
-    const bool extends = !novel_.all.empty() && random_.chance(1, 4);
+    const bool extends = !novel_.all.empty() && happens(actor_odds.between_events.novel_origin);
     const tried_schedule& origin = pick(extends ? novel_.all : fault_free_.all, random_);
     schedule draft = origin.schedule;
     // Prefer crashes, kills and late messages, which apply to every node.
     const kind_list kinds = allowed_of({fault_kind::crash, fault_kind::writeback, fault_kind::order,
                                         fault_kind::reordering, fault_kind::kill});
     for (std::uint64_t left = 1 + random_.below(1 + random_.below(4)); left > 0; --left)
-        add_deviation(kinds.empty() || random_.chance(1, 4) ? draw_kinds() : kinds, origin, draft);
+        add_deviation(
+            kinds.empty() || happens(actor_odds.between_events.any_kind) ? draw_kinds() : kinds,
+            origin, draft);
     return draft;
 }
 
@@ -199,7 +219,7 @@ schedule schedule_generator::draw_after_crash() {
     }
     if (crash_site.empty()) return draft;  // its label was thinned out
     const std::string_view node = site_parts(crash_site).node();
-    const bool is_at_peer = nodes_.size() > 1 && random_.chance(1, 2);
+    const bool is_at_peer = nodes_.size() > 1 && happens(actor_odds.after_a_crash.at_peer);
     // The node's own sites begin with its recovery, however long it was down.
     label_list later;
     std::uint64_t room = std::uint64_t{4} << random_.below(reach_bits_max);
@@ -211,20 +231,20 @@ schedule schedule_generator::draw_after_crash() {
         }
         has_crashed = has_crashed || label == crash_site;
     }
-    const bool is_second_crash = kinds_.empty() || random_.chance(2, 3);
+    const bool is_second_crash = kinds_.empty() || happens(actor_odds.after_a_crash.second_crash);
     add_deviation(is_second_crash ? fault_kind::crash : pick(kinds_, random_), later, origin,
                   draft);
-    if (has_commands() && random_.chance(1, 4)) draft.steps.emplace_back(*draw_command());
+    if (has_commands() && happens(actor_odds.after_a_crash.final_command))
+        draft.steps.emplace_back(*draw_command());
     return draft;
 }
 
 /// Random latencies, delays and pauses reach most orders of local events too. A plan that has them
 /// therefore spends its first trials on those.
 bool schedule_generator::is_turn_of_local_waits() const {
-    constexpr std::uint64_t draws_before = 2'048;
     const bool has_substitutes = plan_.allows(fault_kind::delay) || plan_.allows(fault_kind::pause);
     return plan_.allows(fault_kind::local_order) && has_tried() &&
-           (!has_substitutes || draws_ > draws_before);
+           (!has_substitutes || draws_ > actor_odds.local_wait.draws_before);
 }
 
 /// Lets a few later events overtake a local event of an earlier trial without deviations.
@@ -249,22 +269,26 @@ schedule schedule_generator::draw_local_wait() {
 /// base is replaced with an `await` during restrict_to_plan().
 schedule schedule_generator::draw_around_base() {
     const tried_schedule& origin =
-        pick(novel_.all.empty() || random_.chance(1, 2) ? recent_.all : novel_.all, random_);
+        pick(novel_.all.empty() || happens(actor_odds.around_the_schedule.undisturbed_origin)
+                 ? recent_.all
+                 : novel_.all,
+             random_);
     schedule result = origin.schedule;
     result.steps.assign(base_->steps.size(), await_step{});
     time_scale_ms_ = 0;
-    if (random_.chance(1, 4)) {
+    if (happens(actor_odds.around_the_schedule.faulty_broadcasts)) {
         result.application = reference_;
         result.deviations = draw_network_faults(recent_.all.front()).deviations;
     } else {
         const kind_list kinds = draw_kinds();
-        if (random_.chance(1, 4)) vary_world(result.application.parameters);
+        if (happens(actor_odds.around_the_schedule.another_world))
+            vary_world(result.application.parameters);
         for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
-            if (random_.chance(2, 3)) {
+            if (happens(actor_odds.around_the_schedule.at_site)) {
                 add_deviation(kinds, origin, result);
             } else {
                 add_lasting_fault(kinds, result);
-                if (random_.chance(1, 2)) insert(result, draw_wait());
+                if (happens(actor_odds.around_the_schedule.wait)) insert(result, draw_wait());
             }
         }
     }
@@ -299,25 +323,16 @@ void schedule_generator::add_deviation(fault_kind kind, const label_list& sites,
         if (each.kind == kind) actions.push_back(&each);
     }
     if (actions.empty()) return;
-    site_action action = *pick(actions, random_);
+    const site_action& action = *pick(actions, random_);
     const auto site = draw_label(sites, random_, [&](const site_parts& label) {
         return is_site_of(action.form->place, label) && may_affect(label) &&
                system_.faults->is_worth_drawing(action, label, nodes_);
     });
-    if (!site) return;
-    if (action.form->argument == fault_word::event) {
-        const auto event = draw_label(events_after(*site, origin.sites), random_,
-                                      [](const site_parts&) { return true; });
-        action.arguments.text = event && !random_.chance(1, 8) ? std::string(*event) : "quiet";
-    }
-    if (action.form->place == site_place::arriving && action.form->argument == fault_word::bit)
-        action.arguments.bit = 1 + random_.below(std::uint64_t{1} << random_.below(4));
-    draft.deviations.push_back(
-        {std::string(action.form->verb), site_label(*site), words_of(action)});
+    if (site) draft.deviations.push_back(draw_deviation_at(*site, action, origin.sites, random_));
 }
 
 schedule schedule_generator::draw_variation() {
-    const bool is_novel = !novel_.all.empty() && random_.chance(1, 2);
+    const bool is_novel = !novel_.all.empty() && happens(actor_odds.variation.novel_origin);
     const std::vector<tried_schedule>& choice = is_novel ? novel_.all : recent_.all;
     // Take the smaller of two: with many faults the application makes little progress.
     const tried_schedule& one = pick(choice, random_);
@@ -327,7 +342,7 @@ schedule schedule_generator::draw_variation() {
     focus_ = first_object(draft);
     for (std::uint64_t count = 1 + random_.below(1 + random_.below(4)); count > 0; --count)
         vary(kinds_, origin, draft);
-    if (!commands_.empty() && random_.chance(1, 2))
+    if (!commands_.empty() && happens(actor_odds.variation.final_query))
         run_on_several_nodes(*draw_command(), draft.steps);
     return draft;
 }
@@ -347,27 +362,28 @@ void schedule_generator::add_lasting_fault(const kind_list& kinds, schedule& dra
 
 void schedule_generator::vary(const kind_list& kinds, const tried_schedule& origin,
                               schedule& draft) {
-    const std::uint64_t roll = random_.below(12);
-    if (roll < 3) {
-        const bool at_end = !commands_.empty() && random_.chance(1, 2);
+    die_roll roll(random_, actor_odds.variation.faces);
+    if (roll.is_within(actor_odds.variation.scene_faces)) {
+        const bool at_end = !commands_.empty() && happens(actor_odds.variation.act_at_end);
         const std::vector<step> scene = at_end ? draw_act(kinds) : draw_scene(kinds);
         const std::size_t size = draft.steps.size();
         const std::size_t index = at_end ? size : random_.below(size + 1);
         draft.steps.insert(iterator_at(draft.steps, index), scene.begin(), scene.end());
-    } else if (roll < 4) {
+    } else if (roll.is_within(actor_odds.variation.lasting_fault_faces)) {
         add_lasting_fault(kinds, draft);
-    } else if (roll < 6) {
+    } else if (roll.is_within(actor_odds.variation.deviation_faces)) {
         add_deviation(kinds, origin, draft);
-    } else if (roll < 7) {
+    } else if (roll.is_within(actor_odds.variation.wait_faces)) {
         insert(draft, draw_wait());
-    } else if (roll < 9 && !draft.deviations.empty()) {
+    } else if (roll.is_within(actor_odds.variation.removed_deviation_faces) &&
+               !draft.deviations.empty()) {
         draft.deviations.erase(
             iterator_at(draft.deviations, random_.below(draft.deviations.size())));
     } else if (!draft.steps.empty()) {
         const std::size_t index = random_.below(draft.steps.size());
         step entry = std::move(draft.steps[index]);
         draft.steps.erase(iterator_at(draft.steps, index));
-        if (random_.chance(1, 2)) insert(draft, std::move(entry));
+        if (happens(actor_odds.variation.moved_not_removed)) insert(draft, std::move(entry));
     }
 }
 

@@ -43,15 +43,15 @@ schedule schedule_generator::draw_quorums() {
         request.background = false;
         return step{std::move(request)};
     };
-    if (random_.chance(1, 4)) draft.steps.emplace_back(*draw_command());
+    if (happens(actor_odds.quorums.earlier_command)) draft.steps.emplace_back(*draw_command());
     const node_id first = pick(nodes_, random_);
     const command change = *draw_command();
     if (names_object(change)) focus_ = change.arguments.front();
     std::vector<step> steps{command_at(change, first)};
-    const bool is_alone = random_.chance(1, 2);
+    const bool is_alone = happens(actor_odds.quorums.coordinator_alone);
     const node_id victim = is_alone ? first : draw_node_except(first);
     // The other replicas may also seem to be more than they are.
-    if (!is_alone && random_.chance(2, 3)) {
+    if (!is_alone && happens(actor_odds.quorums.faulty_replies)) {
         const kind_list kinds = allowed_of({fault_kind::duplication, fault_kind::late_copy,
                                             fault_kind::delay, fault_kind::reordering});
         if (const auto fault = draw_fault(kinds, draw_node_except(victim).name()))
@@ -61,12 +61,15 @@ schedule schedule_generator::draw_quorums() {
     if (in_use_.size() > 1)
         std::erase_if(in_use_, [&](const auto* it) { return it->name == change.name; });
     const command query = *draw_command();
-    node_id target = random_.chance(2, 3) ? victim : pick(nodes_, random_);
+    node_id target = happens(actor_odds.quorums.query_at_victim) ? victim : pick(nodes_, random_);
     for (std::uint64_t left = 2 + random_.below(3); left > 0; --left) {
         const node_id next = draw_node_except(target);
-        const node_id absent =
-            target == victim || random_.chance(1, 3) ? draw_node_except(target) : victim;
-        add_during(random_.chance(3, 4) ? std::optional(isolation(absent, nodes_)) : std::nullopt,
+        const node_id absent = target == victim || happens(actor_odds.quorums.another_absentee)
+                                   ? draw_node_except(target)
+                                   : victim;
+        add_during(happens(actor_odds.quorums.cut_during_query)
+                       ? std::optional(isolation(absent, nodes_))
+                       : std::nullopt,
                    {command_at(query, target)}, draft);
         target = next;
     }
@@ -103,13 +106,15 @@ schedule schedule_generator::draw_one_object() {
     draft.steps = {draw_next(), draw_pause()};
     for (std::uint64_t parts = 1 + random_.below(3); parts > 0; --parts) {
         std::vector<step> steps;
-        (random_.chance(1, 2) ? steps : draft.steps).push_back(draw_next());
+        (happens(actor_odds.one_object.command_in_fault) ? steps : draft.steps)
+            .push_back(draw_next());
         steps.push_back(draw_pause());
         steps.push_back(draw_next());
-        add_during(can_cut() && random_.chance(3, 4) ? draw_cut_around(pick(nodes_, random_))
-                                                     : draw_fault(kinds_),
+        add_during(can_cut() && happens(actor_odds.one_object.partition)
+                       ? draw_cut_around(pick(nodes_, random_))
+                       : draw_fault(kinds_),
                    std::move(steps), draft);
-        if (random_.chance(1, 2)) draft.steps.push_back(draw_pause());
+        if (happens(actor_odds.one_object.final_pause)) draft.steps.push_back(draw_pause());
     }
     return draft;
 }
@@ -131,7 +136,7 @@ void schedule_generator::learn_leader(const schedule& input, const trial_report&
 schedule schedule_generator::draw_first_leader() {
     schedule draft = draw_empty();
     // Some systems elect a leader only when there is work.
-    if (random_.chance(1, 2)) {
+    if (happens(actor_odds.at_the_leader.first_command)) {
         draft.steps.emplace_back(*draw_command());
         std::get<command>(draft.steps.back()).background = false;
     }
@@ -143,14 +148,14 @@ schedule schedule_generator::draw_first_leader() {
 /// Appends an act to an earlier trial, whose leader is known. Repeating this gives long series of
 /// leaders.
 schedule schedule_generator::draw_at_leader() {
-    if (led_.empty() || random_.chance(1, 16)) return draw_first_leader();
+    if (led_.empty() || happens(actor_odds.at_the_leader.new_series)) return draw_first_leader();
     // Most bugs need few leaders.
     const std::size_t leaders_max = random_.below(led_.size() + 1);
     const tried_schedules& series = led_[std::min(random_.below(led_.size()), leaders_max)];
     const tried_schedule& origin = pick((series.all.empty() ? led_.front() : series).all, random_);
     schedule draft = origin.schedule;
     // A series that keeps to one command leaves more of its effects to conflict.
-    if (random_.chance(2, 3)) {
+    if (happens(actor_odds.at_the_leader.one_command)) {
         in_use_ = {pick(commands_, random_)};
         if (fault_count(draft) != 0) use_only_last_command_of(draft);
     }
@@ -164,8 +169,8 @@ std::optional<fault_step> schedule_generator::draw_slowness(node_id victim) {
         return draw_fault(allowed_of({fault_kind::delay}), victim.name());
     const std::chrono::milliseconds delay(
         random_.between(undisturbed_latency_ms_ / 8, undisturbed_latency_ms_ / 2));
-    return random_.chance(1, 2) ? egress_delay(victim.name(), {}, delay)
-                                : ingress_delay(victim.name(), {}, delay);
+    return happens(actor_odds.at_the_leader.slow_egress) ? egress_delay(victim.name(), {}, delay)
+                                                         : ingress_delay(victim.name(), {}, delay);
 }
 
 /// In a large cluster, other nodes may be cut off with it.
@@ -182,22 +187,27 @@ void schedule_generator::add_act_at(node_id leader, schedule& draft) {
     constexpr std::array<std::uint64_t, 8> command_counts{0, 1, 1, 1, 1, 1, 2, 3};
     const std::int64_t scale = has_timeouts() ? undisturbed_latency_ms_ : time_scale_ms();
     // A node that returns can cause another election.
-    if (random_.chance(1, 6)) return draft.steps.push_back(draw_wait(2 * scale, 3 * scale));
-    const bool was_slow = random_.chance(1, 4);
+    if (happens(actor_odds.at_the_leader.only_wait))
+        return draft.steps.push_back(draw_wait(2 * scale, 3 * scale));
+    const bool was_slow = happens(actor_odds.at_the_leader.slowness);
     if (was_slow) {
-        const node_id slow = random_.chance(1, 2) ? leader : draw_node_except(leader);
+        const node_id slow =
+            happens(actor_odds.at_the_leader.slow_leader) ? leader : draw_node_except(leader);
         const auto wait = draw_wait(scale / 4, scale);
         add_during(draw_slowness(slow), {wait}, draft);
-    } else if (random_.chance(1, 8)) {
+    } else if (happens(actor_odds.at_the_leader.first_wait)) {
         draft.steps.push_back(draw_wait(0, scale / 2));
     }
-    const node_id victim = random_.chance(3, 4) ? leader : draw_node_except(leader);
+    const node_id victim =
+        happens(actor_odds.at_the_leader.faulty_leader) ? leader : draw_node_except(leader);
     // A mute leader still accepts commands from everywhere.
-    const bool is_mute = plan_.allows(fault_kind::omission) && random_.chance(was_slow ? 3 : 1, 4);
+    const bool is_mute = plan_.allows(fault_kind::omission) &&
+                         happens(was_slow ? actor_odds.at_the_leader.mute_after_slowness
+                                          : actor_odds.at_the_leader.mute);
     std::optional<fault_step> fault;
     if (is_mute) {
         fault = send_omission(victim.name());
-    } else if (plan_.allows(fault_kind::partition) && random_.chance(7, 8)) {
+    } else if (plan_.allows(fault_kind::partition) && happens(actor_odds.at_the_leader.partition)) {
         fault = draw_cut_around(victim);
     } else {
         fault = draw_fault(kinds_, victim.name());
@@ -205,7 +215,9 @@ void schedule_generator::add_act_at(node_id leader, schedule& draft) {
     // Another node falls behind, and need not be replaced.
     const bool is_leader = victim == leader;
     // The other nodes may notice the failure only through a command.
-    const bool is_everywhere = random_.chance(is_mute && !was_slow ? 6 : 1, 8);
+    const bool is_everywhere =
+        happens(is_mute && !was_slow ? actor_odds.at_the_leader.everywhere_if_mute
+                                     : actor_odds.at_the_leader.everywhere);
     std::vector<step> act;
     for (auto left = is_leader && !is_everywhere ? pick(command_counts, random_)
                                                  : 2 + random_.below(3);
@@ -242,7 +254,7 @@ schedule schedule_generator::draw_half_done() {
     const std::size_t early = std::min(broadcasts.size(), std::size_t{2} << random_.below(3));
     std::vector<std::string_view>& labels = broadcasts[random_.below(early)];
     random_.shuffle(labels);
-    if (labels.size() > 1 && random_.chance(1, 3)) labels.pop_back();
+    if (labels.size() > 1 && happens(actor_odds.half_done.one_arrives)) labels.pop_back();
     for (const std::string_view each : labels)
         draft.deviations.push_back({"omit", site_label(each), {}});
     return draft;
