@@ -46,7 +46,7 @@ struct explore_arguments {
 };
 
 /// The counted work of a search of actors without limits: about 20 s of one core.
-constexpr std::uint64_t search_work_usual = 30'000'000;
+constexpr std::uint64_t search_work_usual = 12'000'000;
 
 exploration search(const subject& target, const fault_plan& plan, const explore_arguments& args,
                    const search_extension::preparation& setup, findings& store) {

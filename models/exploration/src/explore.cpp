@@ -114,7 +114,7 @@ class random_search {
     /// Whether explore_options::work_max lifts the limit on trials.
     [[nodiscard]] bool is_extended() const {
         // Drawing a schedule and building its world take as long as this many events.
-        constexpr std::uint64_t work_per_trial = 100;
+        constexpr std::uint64_t work_per_trial = 40;
         if (outcome_.work + work_per_trial * outcome_.trials >= options_.work_max.value_or(0))
             return false;
         explore_outcome interim;

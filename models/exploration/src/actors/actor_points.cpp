@@ -1,6 +1,7 @@
 #include "actor_points.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -55,7 +56,8 @@ bool actor_points::learn(const schedule& input, const trial_report& report, bool
         std::make_shared<examined_trial>(examined_trial{.schedule = input,
                                                         .sites = report.sites,
                                                         .occurrences = {},
-                                                        .trace_hash = report.trace_hash});
+                                                        .trace_hash = report.trace_hash,
+                                                        .time = report.tally.time});
     trial->occurrences = sites_.classify(input, trial->sites);
     classes_.resize(sites_.size());
     const std::size_t old_size = points_.size();
@@ -178,6 +180,7 @@ std::optional<schedule> actor_points::with_fault(const examined_trial& origin,
 }
 
 schedule actor_points::draw() {
+    if (next_draw_) return std::exchange(next_draw_, std::nullopt).value();
     const auto& chances = actor_odds.fault_point;
     std::optional<fault_inventory::point_id> turn;
     if (!inventory_.has_new_points() && chances.repeat_of_crash.draw(random_)) {
@@ -207,17 +210,30 @@ schedule actor_points::draw_at(fault_inventory::point_id id) {
         const std::string_view label = labels[inventory_.occurrence_of(id, labels.size())];
         const site_action& action = *pick(state.candidates.at(point.kind).actions, random_);
         if (auto draft = with_fault(origin, label, action))
-            return derived_from(origin, std::move(*draft));
+            return completed(id, origin, std::move(*draft));
     }
     schedule draft = point.first_origin->schedule;
     draft.deviations.push_back(point.first_fault);
-    return derived_from(*point.first_origin, std::move(draft));
+    return completed(id, *point.first_origin, std::move(draft));
 }
 
-/// Completes a draft. Its origin may be older than the trials that effective_faults() remembers.
-schedule actor_points::derived_from(const examined_trial& origin, schedule draft) {
-    trace_hashes_.insert(additive_digest(origin.schedule)).value = origin.trace_hash;
-    return canonical(std::move(draft));
+/// Ensures that effective_faults() can compare the draft with a trial without its new fault.
+schedule actor_points::completed(fault_inventory::point_id id, const examined_trial& origin,
+                                 schedule draft) {
+    draft = canonical(std::move(draft));
+    if (inventory_.is_tried(id) || inventory_.turns_of(id) % 2 != 0) {
+        trace_hashes_.insert(additive_digest(origin.schedule)).value = origin.trace_hash;
+        return draft;
+    }
+    // The last turn had no effect. A partition or a custom fault cannot begin after the last step,
+    // so this turn waits for the work that follows it: first without the fault, and then with it.
+    const wait_step rest{std::chrono::ceil<std::chrono::milliseconds>(
+        std::min<duration>(origin.time, long_wait / 2))};
+    draft.steps.emplace_back(rest);
+    next_draw_ = std::move(draft);
+    schedule longer = origin.schedule;
+    longer.steps.emplace_back(rest);
+    return longer;
 }
 
 }  // namespace partita::detail

@@ -36,6 +36,7 @@ class actor_points {
         label_list sites;
         std::vector<actor_sites::occurrence> occurrences;  ///< refers to `sites`
         std::uint64_t trace_hash = 0;
+        duration time{0};  ///< virtual
     };
     using trial_pointer = std::shared_ptr<const examined_trial>;
 
@@ -66,7 +67,8 @@ class actor_points {
     [[nodiscard]] std::optional<schedule> with_fault(const examined_trial&, std::string_view label,
                                                      const site_action&);
     [[nodiscard]] schedule draw_at(fault_inventory::point_id);
-    [[nodiscard]] schedule derived_from(const examined_trial&, schedule);
+    [[nodiscard]] schedule completed(fault_inventory::point_id, const examined_trial& origin,
+                                     schedule);
 
     schedule_generator& generator_;
     std::vector<site_action> actions_;
@@ -76,6 +78,7 @@ class actor_points {
     std::vector<class_state> classes_;          // by class
     std::vector<point_state> points_;           // by point
     digest_table<std::uint64_t> trace_hashes_;  // of recent trials, by the digest of the schedule
+    std::optional<schedule> next_draw_;
     random_source random_;
 };
 
