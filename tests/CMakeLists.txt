@@ -149,6 +149,13 @@ if(TARGET partita_program)
                      --jobs 1 --program $<TARGET_FILE:partita_program>
                      --results ${CMAKE_CURRENT_BINARY_DIR}/bugs)
     set_tests_properties(bugs.most_quick_searches_find_their_bug PROPERTIES LABELS bugs TIMEOUT 600)
+    foreach(class Inventory Limits)
+        add_test(NAME actor_searches.${class}
+                 COMMAND Python3::Interpreter -B
+                         ${CMAKE_CURRENT_SOURCE_DIR}/cli/check_actor_searches.py
+                         $<TARGET_FILE:partita_program> ${class})
+        set_tests_properties(actor_searches.${class} PROPERTIES LABELS bugs TIMEOUT 600)
+    endforeach()
     # Fails if a short search blames a correct program.
     add_test(NAME alarms.quick_searches_raise_no_false_alarm
              COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/bench/alarms/main.py --quick

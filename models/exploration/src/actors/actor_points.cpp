@@ -15,7 +15,7 @@ std::uint64_t deviation_digest(const deviation& line) {
     return mix_bits(line.site.id().value ^ action_id_of(line.action, line.arguments).value);
 }
 
-/// The deviations are summands, so that subtracting one gives the digest of the schedule without it.
+/// The deviations are summands, so subtracting one gives the digest of the schedule without it.
 std::uint64_t additive_digest(const schedule& input) {
     site_hasher words;
     for (const auto& [name, value] : input.application.parameters)

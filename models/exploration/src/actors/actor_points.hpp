@@ -16,7 +16,7 @@
 namespace partita::detail {
 
 /// The inventory of a search of actors. It keeps a few trials that have reached each class of site,
-/// and adds one fault to one of them. The output depends only on the seed and the sequence of calls.
+/// and adds a fault to one of them. The output depends only on the seed and the sequence of calls.
 class actor_points {
    public:
     /// The generator must outlive this.

@@ -73,8 +73,8 @@ actor_shapes::actor_shapes(const search_setting& search)
                  {.seed = search.options.seed,
                   .commands_max = search.options.commands_max,
                   .base = search.options.base ? &*search.options.base : nullptr}) {
-    // The labels of packets and system calls do not show their classes.
-    if (!search.app.runs_programs) points_.emplace(search, generator_);
+    // Types that every workload has, such as those of packets, do not make classes of site.
+    if (system_of(search.app).wording.message_types.empty()) points_.emplace(search, generator_);
 }
 
 std::vector<std::string_view> actor_shapes::names() const {

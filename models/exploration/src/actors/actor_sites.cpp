@@ -38,7 +38,7 @@ actor_sites::description describe_actor_site(const site_parts& site, actor_sites
     if (is_site_of(site_place::leaving, site)) {
         text.sort = "message types";
         text.event = site.type();
-    } else if (is_site_of(site_place::disk, site)) {
+    } else if (is_site_of(site_place::disk, site) || site.verb() == "sync") {
         text.sort = "kinds of disk operation";
         text.event = with_stars_for_numbers(site.place());
     } else if (event.names_message()) {

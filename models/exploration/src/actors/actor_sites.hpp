@@ -38,7 +38,7 @@ class actor_sites {
         std::size_t class_id = 0;  ///< counts from 0
     };
 
-    /// The result refers to `sites`, which are those of a trial of the schedule. The class of a site
+    /// The result refers to `sites`, which are from a trial of the schedule. The class of a site
     /// depends only on what precedes it, so a fault at the site does not change it.
     [[nodiscard]] std::vector<occurrence> classify(const schedule&, const label_list& sites);
     [[nodiscard]] const description& class_at(std::size_t id) const { return classes_.at(id); }
