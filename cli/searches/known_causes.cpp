@@ -28,7 +28,7 @@ bool is_about(const application& app, const counterexample& entry, const fs::pat
 
 /// Searches vary some parameters, and others only change what is printed.
 bool has_parameters_of(const subject& target, const counterexample& entry) {
-    constexpr std::array<std::string_view, 11> incidental{processors_parameter,
+    constexpr std::array<std::string_view, 12> incidental{processors_parameter,
                                                           start_parameter,
                                                           "loop-sites",
                                                           "logs",
@@ -38,7 +38,8 @@ bool has_parameters_of(const subject& target, const counterexample& entry) {
                                                           "first-command",
                                                           "start-date",
                                                           partita::detail::disk_exits_parameter,
-                                                          partita::detail::first_start_parameter};
+                                                          partita::detail::first_start_parameter,
+                                                          partita::detail::late_seed_parameter};
     const auto stored = settings_of(target.app, entry.schedule.application);
     const settings current = target.config();
     const auto is_equal = [&](const parameter& it) {

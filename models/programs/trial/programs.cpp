@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/placement.hpp>
 #include <partita/faults/weaken.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/power_loss.hpp>
@@ -47,11 +48,9 @@ power_loss_need power_loss_need_of(const schedule& failing, runner& trials) {
 bool detail::injects_disk_errors(const schedule& input) {
     const auto is_lasting = [](const step& it) {
         const auto* const fault = std::get_if<fault_step>(&it);
-        return fault != nullptr && (fault->name == "full_disk" || fault->name == "failing_disk");
+        return fault != nullptr && is_disk_error(*fault);
     };
-    const auto is_single = [](const deviation& it) {
-        return it.action == "fill" || it.action == "fail";
-    };
+    const auto is_single = [](const deviation& it) { return is_disk_error(it); };
     return std::ranges::any_of(input.steps, is_lasting) ||
            std::ranges::any_of(input.deviations, is_single);
 }

@@ -141,6 +141,7 @@ class cluster_actor final : public process_actor {
             note_waits(self, job != 0 ? inspect_job(self, job) : inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
             sync_disk(self);
+            apply_late_seed();
         } else if (type == message_type_of<probe_timeout>) {
             run_job(self, probe_time_max);
         } else if (type == message_type_of<job_timeout>) {
@@ -165,7 +166,15 @@ class cluster_actor final : public process_actor {
     }
 
     void boot_once(context& self) {
-        if (!std::exchange(is_booted_, true)) boot(self);
+        if (std::exchange(is_booted_, true)) return;
+        boot(self);
+        const bool is_in_setup =
+            options_.is_first_start && (host().role == host_role::server || !host().setup.empty());
+        if (!is_in_setup) apply_late_seed();
+    }
+
+    void apply_late_seed() {
+        if (options_.late_seed != 0) reseed(options_.late_seed);
     }
 
     void start_finals(context& self) {

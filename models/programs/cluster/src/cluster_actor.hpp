@@ -137,6 +137,7 @@ struct cluster_actor_options {
     bool prints_history = true;         ///< if it is a client
     bool tolerates_disk_exits = false;  ///< `disk-exits=restart`
     bool has_start_sites = false;       ///< `first-start=on`, in a file with a set-up
+    std::uint64_t late_seed = 0;        ///< `late-seed`, in such a file
 };
 /// Throws bound_reached outside a simulated trial.
 [[nodiscard]] supervised_resources& resources_of(const node&);

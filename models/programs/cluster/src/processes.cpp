@@ -13,6 +13,7 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
@@ -44,6 +45,11 @@ using shared_file = std::shared_ptr<const cluster_file>;
 result<void> check_cluster(const cluster_file& file, const settings& parameters) {
     if (const auto bound = recovery_bound(parameters.value("recovers")); !bound)
         return tl::unexpected(bound.error());
+    if (!file.is_one_program() && !parse_number(parameters.value(late_seed_parameter))) {
+        return fail(error_code::bad_input, "late-seed: found " +
+                                               shown(parameters.value(late_seed_parameter)) +
+                                               ", expected a number");
+    }
     if (auto status = check_program_settings(parameters); !status) return status;
     if (file.is_one_program() && parameters.is("command", "none"))
         return fail(error_code::bad_input,
@@ -84,7 +90,8 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
                 !cluster.is_one_program && (each.tests.commands.empty() || !cluster.checks.empty()),
             .tolerates_disk_exits =
                 !cluster.is_one_program && parameters.is(disk_exits_parameter, "restart"),
-            .has_start_sites = cluster.has_setup && parameters.is(first_start_parameter, "on")};
+            .has_start_sites = cluster.has_setup && parameters.is(first_start_parameter, "on"),
+            .late_seed = cluster.has_setup ? parameters.number(late_seed_parameter) : 0};
         apply_settings(parameters, options.host.program);
         here.spawn_behaviour(cluster_actor_name, make_cluster_actor(here, std::move(options)));
     }
@@ -199,7 +206,9 @@ application cluster_application(const shared_file& file) {
                       {std::string(first_start_parameter),
                        "off",
                        "allow deviations in the first start of each server, within the set-up",
-                       {"off", "on"}}})
+                       {"off", "on"}},
+                      {std::string(late_seed_parameter), "0",
+                       "changes the random bytes that programs get after the set-up"}})
             .command({.usage = "sleep SECONDS",
                       .about = "lets the clients work",
                       .run = pass_time,
@@ -321,7 +330,7 @@ application single_program() {
     app.file_parameter.clear();
     std::erase_if(app.parameters, [](const parameter& it) {
         return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
-               it.name == detail::first_start_parameter;
+               it.name == detail::first_start_parameter || it.name == detail::late_seed_parameter;
     });
     std::erase_if(app.properties, [](const property& it) { return it.name == "history"; });
     return app;

@@ -121,6 +121,11 @@ class process_actor::session final : public machine_port,
         run(self);
     }
 
+    void reseed(std::uint64_t seed) {
+        seeds_.later.random = mix_bits(seeds_.later.random + seed);
+        if (process_) protocol::append_record(requests_, seeds_.later);
+    }
+
     void sync_disk() {
         if (disk_) disk_->sync_all();
     }
@@ -563,6 +568,8 @@ job_id process_actor::start_job(context& self, const std::vector<std::string>& c
 
 job_id process_actor::next_job() const { return session_->next_job(); }
 void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
+void process_actor::reseed(std::uint64_t seed) { session_->reseed(seed); }
+
 void process_actor::sync_disk(context&) { session_->sync_disk(); }
 
 bool process_actor::is_program_running() const {

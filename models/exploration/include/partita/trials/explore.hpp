@@ -37,7 +37,7 @@ struct explore_options {
     /// does without `base`.
     bool has_usual_workload = false;
     /// If set, the search continues after `trials_max` trials, until it is saturated or has done
-    /// this much work; see trial_report::work.
+    /// this much work: trial_report::work, and a fixed amount for each trial.
     std::optional<std::uint64_t> work_max{};
     /// Whether a failure that needs a fault in the very first start of a server counts as any
     /// other. Otherwise it is only listed in explore_outcome::first_start_failures.

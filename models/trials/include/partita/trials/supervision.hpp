@@ -16,6 +16,8 @@ namespace partita::detail {
 inline constexpr std::string_view disk_exits_parameter = "disk-exits";
 /// With `on`, the first start of each server has sites, although it belongs to the set-up.
 inline constexpr std::string_view first_start_parameter = "first-start";
+/// Any value but 0 changes the random bytes that programs get after the set-up.
+inline constexpr std::string_view late_seed_parameter = "late-seed";
 
 /// Whether a step or a deviation makes a disk full or lets it fail.
 [[nodiscard]] bool injects_disk_errors(const schedule&);

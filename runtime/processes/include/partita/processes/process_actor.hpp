@@ -209,6 +209,8 @@ class process_actor : public behaviour {
     void kill_job(context&, job_id);
     /// Makes all changes to files durable. This is not a site.
     void sync_disk(context&);
+    /// Changes the random bytes that the programs of a booted machine get from now on.
+    void reseed(std::uint64_t);
     /// Appends to the program's standard input. Has no effect unless the program is running.
     void write_input(context&, std::string_view bytes);
     /// The same for a job that has no job_options::input.
