@@ -7,6 +7,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/code_report.hpp>
 #include <cli/searches/coverage.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/extension.hpp>
@@ -29,6 +30,7 @@ struct explore_arguments {
     trial_options trial;
     plan_options plan;
     worker_options workers;
+    code_options code;
     std::optional<std::uint64_t> seed;
     explore_options options;
     std::optional<std::uint64_t> trials;
@@ -230,6 +232,7 @@ struct explore_report {
         occurrences_of(target.app, result.outcome.occurred, result.outcome.assertions);
     std::optional<std::vector<assertion_report>> assertions =
         assertion_reports(result.outcome.assertions);
+    std::optional<code_report> coverage = code_report_of(result.code, args.code);
     double seconds = result.seconds;
     double trials_per_second = static_cast<double>(trials) / std::max(seconds, 1e-6);
     std::optional<std::string> not_controlled = uncontrolled_in(target.app);
@@ -243,7 +246,7 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
                         out_of_time, shrink_seconds, assertions, reason, sensitive_to_time,
-                        delay_max_us)
+                        delay_max_us, coverage)
 
 std::string workload_of(const subject& target, const explore_outcome& outcome,
                         std::size_t commands_max) {
@@ -376,7 +379,7 @@ std::string format_report(const explore_report& report) {
     const extension_report extension = report.extension.group.value_or(extension_report{});
     std::string text = format_result(report) + format_bugs(report) + format_sensitive(report);
     for (const std::string& each : extension.notes) text += wrapped("note: " + each);
-    return text + "\n" + format_search(report) +
+    return text + "\n" + format_search(report) + format_code(report.coverage) +
            (extension.statistics ? extension.statistics->text : "");
 }
 
@@ -409,6 +412,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
     check_delay_max(target.app, args.delay_max);
+    start_coverage(target.app, args.code);
     if (!args.budget && !args.trials)
         args.budget = detail::system_of(target.app).budgets.search_time;
     if (args.options.commands_max != 0 && (args.trial.file || !args.trial.lines.empty()))
@@ -462,6 +466,7 @@ int explore_with(const session& invocation, explore_arguments args) {
         }
     }
     store.warn_if_unsaved();
+    finish_coverage(report.coverage, args.code);
     if (args.html) write_finding(report, store);
     if (leak) return exit_code::nondeterministic;
     return interruptions::came() != 0 ? exit_code::inconclusive : exit_code_of(report.verdict);
@@ -469,7 +474,7 @@ int explore_with(const session& invocation, explore_arguments args) {
 
 }  // namespace
 
-void add_explore(declaration& parser, session& invocation) {
+void add_explore(declaration& parser, session& invocation, detail::code_mapper mapper) {
     declaration command = parser.sub("explore", "Try random workloads and faults",
                                      "lampson-2pc --kinds omission --seed 1 --trials 10000");
     auto& args = command.runs<explore_arguments>(invocation, explore_with);
@@ -500,6 +505,7 @@ void add_explore(declaration& parser, session& invocation) {
     declare(command, args.workers, true);
     declare_progress(command, args.progress);
     declare_corpus(command, args.corpus);
+    declare(command, args.code, mapper);
     declare_html(command, args.html);
     command.toggle("--json", "Print JSON", args.json);
 }

@@ -5,6 +5,7 @@
 #include <cli/commands/run_wrapper.hpp>
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
+#include <partita/runtime/code_coverage.hpp>
 
 namespace partita::cli {
 
@@ -13,6 +14,7 @@ struct optional_parts {
     std::vector<void (*)(declaration&, session&)> commands;
     discovery_parser discovery = nullptr;
     run_wrapper_maker run_wrapper = nullptr;
+    detail::code_mapper code_mapper = nullptr;  ///< for `explore --coverage`
 };
 
 /// Runs the words after the name of the program, such as `explore raft`. Throws failure.

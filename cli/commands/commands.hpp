@@ -2,6 +2,7 @@
 
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
+#include <partita/runtime/code_coverage.hpp>
 
 /// The sub-commands, one per file (command_NAME.cpp). Each declares itself and, if selected, stores
 /// its action in the session.
@@ -14,7 +15,7 @@ void log_programs(const session&, stored_schedule&);
 
 void add_list(declaration&, session&);
 void add_faults(declaration&, session&);
-void add_explore(declaration&, session&);
+void add_explore(declaration&, session&, detail::code_mapper);
 void add_exhaust(declaration&, session&);
 void add_replay(declaration&, session&);
 void add_why(declaration&, session&);

@@ -44,7 +44,7 @@ constexpr std::array option_groups{
     help_group{"Execution", "--jobs --watchdog --part --resume --here --until --twice"},
     help_group{"Results",
                "--corpus --no-save --save-most --rewrite --live --files --trace --all --no-color "
-               "--progress --print "
+               "--progress --print --coverage --coverage-of --lcov "
                "--log-stderr --log-net-send --log-net-recv --html --json --metrics --health"},
     help_group{"Peers", "--name --listen --advertise --overlay --join --discover --first"},
     help_group{"Security", "--cluster --secret-file --tls-cert --tls-key --tls-ca"},

@@ -3,6 +3,7 @@
 #include <partita/applications/maelstrom.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/cli/program.hpp>
+#include <partita/processes/code_map.hpp>
 
 #include "program_commands.hpp"
 
@@ -25,5 +26,6 @@ int main(int argc, char** argv) {
     parts.commands.push_back(partita::cli::add_doctor);
     parts.commands.push_back(partita::cli::add_debug);
     parts.run_wrapper = partita::cli::make_program_wrapper;
+    parts.code_mapper = partita::detail::map_code;
     return partita::cli::run_command_line(argc, argv, std::move(applications), parts);
 }

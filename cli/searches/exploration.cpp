@@ -62,8 +62,12 @@ class isolated_search {
         };
         set_deadline();
         progress_bar bar(request_.progress);
-        result_.outcome = explore(request_.app, request_.reference, request_.plan, options,
-                                  counted_, [&](const progress& status) { bar.show(status); });
+        code_counter covered(counted_, result_.code);
+        result_.outcome = explore(request_.app, request_.reference, request_.plan, options, covered,
+                                  [&](const progress& status) {
+                                      covered.count_as(status.trials);
+                                      bar.show(status);
+                                  });
         trials_.set_deadline(real_clock::time_point::max());
         note_deadline();
         // The deadline can come between a failure and the end of its batch.

@@ -10,6 +10,7 @@
 #include <partita/trials/explore.hpp>
 
 #include <cli/report/progress_bar.hpp>
+#include <cli/searches/code_counter.hpp>
 #include <cli/searches/known_causes.hpp>
 #include <cli/searches/power_loss.hpp>
 #include <cli/searches/sensitivity.hpp>
@@ -39,6 +40,7 @@ struct exploration {
     std::vector<bug_group> groups{};
     std::uint64_t known_failures = 0;  ///< had one of the `known` causes
     bool is_out_of_time = false;
+    code_counts code{};                   ///< only after start_coverage()
     std::optional<duration> delay_min{};  ///< of `smallest`
     std::vector<sensitive_failure> sensitive_to_time{};
     duration delay_max{};  ///< the threshold at the end of the search

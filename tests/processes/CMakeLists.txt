@@ -54,6 +54,7 @@ foreach(name assertions certificates cluster debugger disks failures faults inpu
              regressions sanitizers searches services sockets tested threads tree)
     partita_add_process_tests(${name})
 endforeach()
+partita_add_process_tests(coverage)
 partita_add_process_tests(crash_points)
 partita_add_process_tests(crash_states)
 partita_add_process_tests(crash_test)

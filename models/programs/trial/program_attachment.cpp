@@ -7,6 +7,7 @@
 #include <partita/text/assert.hpp>
 #include <partita/trials/place_listing.hpp>
 
+#include "code_recorder.hpp"
 #include "fault_suspension.hpp"
 #include "fault_times.hpp"
 #include "program_records.hpp"
@@ -40,6 +41,7 @@ class program_attachment final : public trial_attachment {
         if (parts.schedule.names_requests) requests_.emplace(app_, parts.options.listener);
         listener = requests_ ? &*requests_ : parts.options.listener;
         has_machines = app_.runs_programs;
+        if (recorded_coverage && contents_ >= wanted::tally) code_.emplace();
         if (has_machines && contents_ >= wanted::tally && app_.read_requests)
             listener = &traffic_.emplace(app_.read_requests(), listener);
     }
@@ -126,6 +128,7 @@ class program_attachment final : public trial_attachment {
                 tally.behaviours.push_back(
                     static_cast<std::uint32_t>(name_hash(each.name) + (each.was_true ? 1 : 0)));
         }
+        if (code_) tally.code = code_->take();
         if (threads_ && contents_ == wanted::survey) tally.places = threads_->survey();
         if (tally.has_met_workload && faults_ && app_.workload_time) {
             const auto workload = app_.workload_time(parts_.world.trace());
@@ -144,6 +147,7 @@ class program_attachment final : public trial_attachment {
     std::optional<timeline_recorder> timeline_;  // only for the tally of machines
     std::optional<fault_times> faults_;          // the same
     std::optional<program_records> records_;     // only for a full trace
+    std::optional<code_recorder> code_;          // only for a tally with coverage
     suspension_of_faults suspension_;
 };
 

@@ -189,4 +189,34 @@ struct thread_crashed {
     std::int32_t signal = 0;
 };
 
+// ---- coverage ----
+
+/// Makes the guest kernel ask about each file that any job executes.
+struct watch_coverage {
+    static constexpr record_kind kind = thread_record(32);
+};
+
+/// To the simulator. Data: the path of an executable file. Reply: its number, from 1.
+struct describe_coverage {
+    static constexpr record_kind kind = thread_record(33);
+    std::int64_t file_bytes = 0;  ///< 0: it is no file of the real machine
+};
+
+/// Precedes that reply. Data: offsets of instructions in the file, as ascending uint32_t.
+struct coverage_points {
+    static constexpr record_kind kind = thread_record(34);
+};
+
+/// To the simulator: the machine executes one of these instructions for the first time.
+struct point_entered {
+    static constexpr record_kind kind = thread_record(35);
+    std::uint32_t file = 0;
+    std::uint32_t offset = 0;
+};
+
+/// These records must not count as work, on which the decisions of a search depend.
+inline bool is_of_coverage(const record& next) {
+    return next.is<point_entered>() || next.is<describe_coverage>();
+}
+
 }  // namespace partita::protocol

@@ -17,6 +17,7 @@
 #include "../memory/memory_use.hpp"
 #include "../proc/waits.hpp"
 #include "../sites/breakpoints.hpp"
+#include "../sites/coverage.hpp"
 #include "../sites/debugger.hpp"
 #include "../sites/loops.hpp"
 #include "../sites/visits.hpp"
@@ -229,6 +230,7 @@ constinit volatile bool has_missed_tick = false;
         if (is_halt_requested()) halt_with_waits();
     }
     thread& next = this_thread();
+    plant_coverage();
     plant_breakpoints(next);
     auto registers = next.registers;
     if (next.stop.address != 0) leave_breakpoint(next, registers.data());
@@ -278,7 +280,7 @@ void recover_from_fault(ucontext_t& context) {
 
 /// Returns false if the thread continues at once, with the registers in the context.
 bool needs_scheduler(thread& self, const siginfo_t& details, ucontext_t& context) {
-    if (handle_probe_step(details, context)) return false;
+    if (handle_coverage(details, context) || handle_probe_step(details, context)) return false;
     const trap_outcome outcome = handle_breakpoint(self, details, context);
     if (outcome == trap_outcome::of_program) {
         enter_kernel(self, details, context);

@@ -59,7 +59,7 @@ void start_ticks(long interval);
 /// Call just before this real process exits.
 void announce_carrier_end();
 
-// ---- for snapshots ----
+// ---- for snapshots and coverage ----
 
 /// Writes an encoded record ahead of the buffered ones.
 void write_at_once(std::string_view record);

@@ -37,6 +37,7 @@ address_space::address_space() : identity_(new_memory_object()) {}
 
 address_space::address_space(const address_space& parent)
     : stubs(parent.stubs),
+      covered(parent.covered),
       touched_bytes(parent.touched_bytes),
       inherited_bytes(parent.touched_bytes),
       arguments(parent.arguments),
@@ -132,6 +133,7 @@ void address_space::remember(long address, const mapping& range) {
     ranges_.emplace(address, range);
     total_bytes_ += range.end - address;
     if (has(range.protection, PROT_EXEC)) breakpoint_version = 0;
+    if (has(range.protection, PROT_EXEC) && range.source) covered.has_new_code = true;
     merge_at(range.end);
     merge_at(address);
 }
@@ -222,6 +224,7 @@ long address_space::protect(long address, long bytes, int protection) {
     for (auto it = first; it != last; ++it) {
         mapping& range = it->second;
         range.protection = protection;
+        if (has(protection, PROT_EXEC) && range.source) covered.has_new_code = true;
         if (has(protection, PROT_WRITE) && range.is_shared() && range.source->file)
             range.source->file->allow_stores();
     }

@@ -8,6 +8,7 @@
 
 #include "../files/file_tree.hpp"
 #include "call_stubs.hpp"
+#include "covered_memory.hpp"
 #include "layout.hpp"
 
 namespace partita::guest {
@@ -91,6 +92,7 @@ class address_space {
     std::uint64_t breakpoint_version = 0;
 
     call_stubs stubs;
+    covered_memory covered;
     /// The last measurement of memory_use.hpp, and how much of it a fork has inherited.
     long touched_bytes = 0;
     long inherited_bytes = 0;

@@ -7,6 +7,7 @@
 #include "../host/machine.hpp"
 #include "../memory/address_space.hpp"
 #include "../tasks/scheduler.hpp"
+#include "coverage.hpp"
 #include "loops.hpp"
 #include "visits.hpp"
 
@@ -32,7 +33,6 @@ class watched_code {
 
 namespace {
 
-constexpr std::uint8_t breakpoint_byte = 0xcc;
 constexpr std::uint8_t lock_prefix = 0xf0;
 
 struct breakpoint_state {
@@ -61,19 +61,6 @@ constinit long pending_stall = 0;
 std::uint32_t word_at(long address) {
     std::uint32_t word = 0;
     return copy_from_user(&word, address, sizeof word) == 0 ? word : 0;
-}
-
-int byte_at(long address) {
-    std::uint8_t byte = 0;
-    return copy_from_user(&byte, address, 1) == 0 ? byte : -1;
-}
-
-/// The range then stays writable in the real process, which saves two real calls for each visit.
-void write_code(long address, std::uint8_t byte) {
-    if (copy_to_user(address, &byte, 1) == 0) return;
-    const auto& [start, range] = *this_process().memory->find(address);
-    real(SYS_mprotect, start, range.end - start, range.protection | PROT_WRITE);
-    (void)copy_to_user(address, &byte, 1);
 }
 
 /// Whether these are the first bytes of `lock cmpxchg` or `lock xadd`. Generated code has no table

@@ -12,6 +12,7 @@
 #include "../memory/address_space.hpp"
 #include "../tasks/scheduler.hpp"
 #include "breakpoints.hpp"
+#include "coverage.hpp"
 #include "loops.hpp"
 #include "position.hpp"
 
@@ -182,6 +183,7 @@ bool record_step(const ucontext_t& context) {
     if (notices_step(registers[REG_RIP]) ||
         copy_from_user(code.data(), registers[REG_RIP], code.size()) != 0)
         return false;
+    code[0] = as<std::uint8_t>(byte_at(registers[REG_RIP]));
     const bool has_repeat_prefix = code[0] == 0xf2 || code[0] == 0xf3;
     const std::uint8_t operation = code[(code[1] & 0xf0) == 0x40 ? 2 : 1];
     // A string instruction takes a step for each element, and cannot be a site.
@@ -232,6 +234,7 @@ bool notices_step(long address) {
     if (address >= kernel_address || this_process().memory->stubs.contains(address) ||
         copy_from_user(code.data(), address, code.size()) != 0)
         return true;
+    code[0] = as<std::uint8_t>(byte_at(address));
     const bool is_system_call = code[0] == 0x0f && code[1] == 0x05;
     const bool pushes_flags = code[0] == 0x9c;
     return is_system_call || pushes_flags;

@@ -7,6 +7,7 @@
 #include "../host/link.hpp"
 #include "../tasks/scheduler.hpp"
 #include "breakpoints.hpp"
+#include "coverage.hpp"
 #include "position.hpp"
 
 namespace partita::guest {
@@ -30,6 +31,7 @@ constinit shared_state<visit_state> visits;
 void receive_thread_record(const protocol::record& next) {
     watch_settings& settings = visits->settings;
     if (next.is<protocol::code_points>()) return receive_code_points(next.data);
+    if (next.is<protocol::watch_coverage>()) return start_coverage();
     ++settings.version;
     if (next.is<protocol::watch_threads>()) {
         settings.is_active = true;

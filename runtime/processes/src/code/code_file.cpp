@@ -170,7 +170,7 @@ void code_file::read_sections() {
     std::size_t names = 0;
     std::size_t count = 0;
     if (elf_getshdrstrndx(elf_, &names) != 0 || elf_getshdrnum(elf_, &count) != 0) return;
-    std::string_view go_table;
+    std::optional<elf_section> go_section;
     std::uint64_t go_text = 0;
     for (std::size_t index = 1; index < count; ++index) {
         const auto section = section_at(elf_, index);
@@ -181,10 +181,18 @@ void code_file::read_sections() {
         if (type == SHT_RELA) add_imports(*section, imports_);
         if (name == ".eh_frame") add_unwind_entries(*section, functions_);
         if (name == ".text") go_text = section->header.sh_addr;
-        if (name.ends_with(".gopclntab")) go_table = section->bytes();
+        if (name.ends_with(".gopclntab")) go_section = section;
+        if (name == ".go.buildinfo") go_build_information_ = section->bytes();
     }
-    is_go_ = !go_table.empty();
-    std::ranges::move(go_functions(go_table, go_text), std::back_inserter(functions_));
+    if (!go_section) return;
+    is_go_ = true;
+    std::vector<std::string_view> data;
+    for (const segment& each : segments_) {
+        if (each.is_writable) data.push_back(bytes_at(each.address));
+    }
+    go_ = go_table(go_section->bytes(), go_section->header.sh_addr, data, go_text);
+    for (const go_table::function& each : go_.functions())
+        functions_.push_back({each.start, each.end, function_word(each.name)});
 }
 
 /// Of several entries for one address, keeps the one with the plainest name.

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "go_table.hpp"
 #include "machine/machine_files.hpp"
 
 struct Elf;
@@ -37,6 +38,9 @@ class code_file {
     /// Without its directory.
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] Elf* elf() const { return elf_; }
+    /// Both are empty for other languages.
+    [[nodiscard]] const go_table& go() const { return go_; }
+    [[nodiscard]] std::string_view go_build_information() const { return go_build_information_; }
     /// Whether it is below /usr/lib or /lib.
     [[nodiscard]] bool is_of_system() const { return is_of_system_; }
     /// Whether it is a part of the C or C++ library, or the runtime of a sanitizer.
@@ -47,6 +51,7 @@ class code_file {
 
     /// Sorted, and without overlaps.
     [[nodiscard]] const std::vector<function>& functions() const { return functions_; }
+    [[nodiscard]] bool defines(std::string_view name) const { return by_name_.contains(name); }
     /// Returns null if no function is known there.
     [[nodiscard]] const function* function_at(std::uint64_t address) const;
     /// The symbol whose address the loader writes into this slot; empty if there is none.
@@ -99,6 +104,8 @@ class code_file {
     std::vector<function> functions_;
     std::map<std::string_view, const function*, std::less<>> by_name_;
     std::map<std::uint64_t, std::string_view> imports_;
+    go_table go_;
+    std::string_view go_build_information_;
     bool is_go_ = false;
     mutable std::string build_name_;  // a cache
 };
@@ -109,10 +116,6 @@ class code_file {
 [[nodiscard]] std::optional<std::pair<std::string_view, std::uint64_t>> split_place(
     std::string_view);
 
-/// The functions of a program of Go 1.18 or later, from its section `.gopclntab`, which even a
-/// stripped one has.
-[[nodiscard]] std::vector<code_file::function> go_functions(std::string_view table,
-                                                            std::uint64_t text_address);
 /// Turns a symbol into one word of a schedule: `shop::sell` for `_ZN4shop4sellEi`.
 [[nodiscard]] std::string function_word(std::string_view symbol);
 

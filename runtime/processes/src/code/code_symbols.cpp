@@ -12,15 +12,6 @@
 namespace partita::detail {
 namespace {
 
-/// Returns 0 beyond the end.
-template <typename Number>
-Number number_at(std::string_view bytes, std::uint64_t offset) {
-    Number value = 0;
-    if (offset <= bytes.size() && sizeof value <= bytes.size() - offset)
-        std::memcpy(&value, bytes.data() + offset, sizeof value);
-    return value;
-}
-
 /// Removes the types of the result, the template arguments and the parameters.
 std::string without_types(std::string_view name) {
     constexpr std::string_view operator_word = "operator";
@@ -100,32 +91,6 @@ std::optional<std::pair<std::string_view, std::uint64_t>> split_place(std::strin
         std::from_chars(place.data() + position + mark.size(), end, offset, base);
     if (error != std::errc{} || rest != end) return std::nullopt;
     return std::pair(place.substr(0, position), offset);
-}
-
-// The layout is that of pcHeader, functab and _func in Go's runtime/symtab.go.
-std::vector<code_file::function> go_functions(std::string_view table, std::uint64_t text_address) {
-    constexpr std::uint32_t go_1_18 = 0xfffffff0;
-    constexpr std::uint32_t go_1_20 = 0xfffffff1;
-    constexpr std::uint64_t word = sizeof(std::uint64_t);
-    const auto version = number_at<std::uint32_t>(table, 0);
-    if (version != go_1_18 && version != go_1_20) return {};
-    const auto count = std::min(number_at<std::uint64_t>(table, word), table.size() / word);
-    // A position-independent executable may leave it to the loader. Without C code, it is `.text`.
-    const auto start = number_at<std::uint64_t>(table, 3 * word);
-    const std::uint64_t text = start != 0 ? start : text_address;
-    const auto names = number_at<std::uint64_t>(table, 4 * word);
-    const auto entries = number_at<std::uint64_t>(table, 8 * word);
-    std::vector<code_file::function> functions;
-    if (text == 0) return functions;
-    for (std::uint64_t entry = entries; entry < entries + count * word; entry += word) {
-        const std::uint64_t details = entries + number_at<std::uint32_t>(table, entry + word / 2);
-        const std::string_view name = table.substr(
-            std::min(names + number_at<std::uint32_t>(table, details + word / 2), table.size()));
-        functions.push_back({text + number_at<std::uint32_t>(table, entry),
-                             text + number_at<std::uint32_t>(table, entry + word),
-                             function_word(name.substr(0, name.find('\0')))});
-    }
-    return functions;
 }
 
 }  // namespace partita::detail

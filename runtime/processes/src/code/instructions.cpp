@@ -262,4 +262,36 @@ std::optional<instruction_site> site_at(const code_file& file, std::uint64_t add
     return site;
 }
 
+void add_control_flow(const code_file& file, const code_file::function& owner, control_flow& flow) {
+    const std::size_t old_instructions = flow.instructions.size();
+    // What follows a jump or a return without being a direct target is a case of a switch or a
+    // handler of exceptions. In a function that can have neither, it may be data.
+    std::vector<std::uint64_t> detached;
+    bool has_hidden_targets = false;
+    bool is_detached = false;
+    flow.blocks.push_back(owner.start);
+    const bool is_code = for_each_instruction(file, owner, [&](const instruction& next, bool) {
+        const ZydisDecodedInstruction& decoded = next.decoded;
+        if (decoded.mnemonic == ZYDIS_MNEMONIC_INT3) return;
+        flow.instructions.push_back(next.address);
+        if (decoded.mnemonic == ZYDIS_MNEMONIC_NOP) return;
+        if (is_detached) detached.push_back(next.address);
+        const ZydisInstructionCategory category = decoded.meta.category;
+        const bool is_call = category == ZYDIS_CATEGORY_CALL;
+        const bool is_jump = category == ZYDIS_CATEGORY_UNCOND_BR;
+        const bool is_direct = decoded.raw.imm[0].is_relative != 0;
+        is_detached = is_jump || category == ZYDIS_CATEGORY_RET;
+        has_hidden_targets = has_hidden_targets || is_call || (is_jump && !is_direct);
+        if (!is_direct) return;
+        const std::uint64_t end = next.address + decoded.length;
+        const std::uint64_t target = end + static_cast<std::uint64_t>(decoded.raw.imm[0].value.s);
+        if (!is_call) flow.blocks.push_back(target);
+        if (category == ZYDIS_CATEGORY_COND_BR) flow.blocks.push_back(end);
+        if (target < owner.start || target >= owner.end)
+            flow.calls.push_back({target, owner.start});
+    });
+    if (has_hidden_targets) flow.blocks.insert(flow.blocks.end(), detached.begin(), detached.end());
+    if (!is_code) flow.instructions.resize(old_instructions);
+}
+
 }  // namespace partita::detail

@@ -8,7 +8,7 @@
 #include "../../protocol/thread_records.hpp"
 #include "code_file.hpp"
 
-/// Finds the instructions at which a stall can matter.
+/// Finds the instructions at which a stall can matter, and those that begin a block.
 namespace partita::detail {
 
 struct instruction_site {
@@ -24,5 +24,18 @@ struct instruction_site {
 
 /// Returns nothing unless an instruction begins at the address and can have a breakpoint.
 [[nodiscard]] std::optional<instruction_site> site_at(const code_file&, std::uint64_t address);
+
+struct control_flow {
+    struct call {
+        std::uint64_t target = 0;
+        std::uint64_t caller = 0;  ///< the start of its function
+    };
+    std::vector<std::uint64_t> instructions;  ///< that can have a breakpoint
+    /// Where basic blocks begin. Unordered, with repetitions, and with targets in other functions.
+    std::vector<std::uint64_t> blocks;
+    std::vector<call> calls;  ///< including jumps to other functions
+};
+/// Appends no instruction if the function cannot be decoded.
+void add_control_flow(const code_file&, const code_file::function&, control_flow&);
 
 }  // namespace partita::detail

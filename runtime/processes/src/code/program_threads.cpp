@@ -89,6 +89,7 @@ program_threads::program_threads(const program& target, const machine_files& mac
     : program_(target), machine_(machine), node_(id), sites_(sites) {}
 
 void program_threads::take_records(std::string& records) {
+    coverage_.take_records(records);
     if (!std::exchange(has_sent_loops_, true) && !program_.loops.empty())
         protocol::append_record(records, protocol::watch_loops{});
     if (const auto watch = sites_ == nullptr ? std::nullopt : sites_->watch(node_)) {
@@ -271,6 +272,10 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
                             const record_sink& sink) {
     if (next.is<protocol::point_visit>()) {
         visit(next.as<protocol::point_visit>(), sink);
+    } else if (next.is<protocol::point_entered>()) {
+        coverage_.add(next.as<protocol::point_entered>());
+    } else if (next.is<protocol::describe_coverage>()) {
+        sink(coverage_.describe(next, machine_));
     } else if (next.is<protocol::describe_code>()) {
         describe_code(next, sink);
     } else if (next.is<protocol::code_range>()) {

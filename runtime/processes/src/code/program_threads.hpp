@@ -11,6 +11,7 @@
 #include "call_stack.hpp"
 #include "disk/program_disk.hpp"
 #include "instructions.hpp"
+#include "machine_coverage.hpp"
 
 namespace partita::detail {
 
@@ -63,6 +64,7 @@ class program_threads {
     thread_stall stall_;        // the last one
     std::vector<thread_wait> waits_;
     std::optional<crash_backtrace> crash_;
+    machine_coverage coverage_;
 };
 
 }  // namespace partita::detail

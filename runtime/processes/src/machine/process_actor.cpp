@@ -317,6 +317,7 @@ class process_actor::session final : public machine_port, public inspected_machi
         // A program that opens a file of the real machine usually loads code.
         constexpr std::uint64_t file_work = 256;
         const protocol::record next = watched_ ? watched_->receive() : process_->receive();
+        if (protocol::is_of_coverage(next)) return next;
         if (trial_resources* const resources = node_->resources()) {
             resources->work += next.is<protocol::input_used>() ? file_work : record_work;
             if (next.is<protocol::idle>()) resources->work += next.as<protocol::idle>().calls;
