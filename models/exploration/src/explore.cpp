@@ -140,8 +140,7 @@ class random_search {
     void run_survey(detail::drawn_trial survey) {
         constexpr std::uint64_t trials_next_to_survey = 16;
         const std::uint64_t count = source_.has_drawn() ? 1 + trials_next_to_survey : 1;
-        run_round(std::min(count, options_.trials_max - outcome_.trials), trials_next_to_survey,
-                  std::move(survey));
+        run_round(std::min(count, trials_left()), trials_next_to_survey, std::move(survey));
     }
 
     /// A survey puts breakpoints into programs, and a program may notice them. So a survey that

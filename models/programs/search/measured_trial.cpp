@@ -116,7 +116,7 @@ class moment_reader {
         if (name == timeline_.request_names.end()) return "data";
         // An unknown protocol is named by its port, and two ports are two services.
         const bool needs_number = packet.request != (wording_of(name->second) | 1U);
-        return needs_number ? name->second : pattern_of(name->second);
+        return needs_number ? "data (" + name->second + ")" : pattern_of(name->second);
     }
 
     /// A connection that is refused is no work, so the first data begins it, with its connection.

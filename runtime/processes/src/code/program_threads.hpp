@@ -13,6 +13,7 @@
 #include "../../protocol/records.hpp"
 #include "call_stack.hpp"
 #include "instructions.hpp"
+#include "machine_coverage.hpp"
 
 namespace partita::detail {
 
@@ -67,6 +68,7 @@ class program_threads {
     thread_stall stall_;        // the last one
     std::vector<thread_wait> waits_;
     std::optional<crash_backtrace> crash_;
+    machine_coverage coverage_;
 };
 
 }  // namespace partita::detail
