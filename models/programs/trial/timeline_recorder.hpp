@@ -21,7 +21,8 @@ class timeline_recorder final : public chooser, public output_observer {
     action_id choose(const site&, std::span<const action_id> alternatives) override;
     void on_line(node_id, std::string_view line, bool is_workload) override;
 
-    /// Call once. Times count from `start`, and earlier ones become 0, except those of sites in a set-up.
+    /// Call once. Times count from `start`, and earlier ones become 0, except those of sites
+    /// in a set-up.
     [[nodiscard]] trial_timeline take(time_point start, bool has_setup);
 
    private:
