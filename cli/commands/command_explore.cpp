@@ -466,6 +466,8 @@ int explore_with(const session& invocation, explore_arguments args) {
         }
     }
     store.warn_if_unsaved();
+    if (leak && report.coverage)
+        complain("a program that reads its own code notices --coverage: try without it");
     finish_coverage(report.coverage, args.code);
     if (args.html) write_finding(report, store);
     if (leak) return exit_code::nondeterministic;

@@ -1,7 +1,6 @@
 #include <cli/searches/code_counter.hpp>
 
 #include <partita/schedules/schedule.hpp>
-#include <partita/trials/explore.hpp>
 
 namespace partita::cli {
 

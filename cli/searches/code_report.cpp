@@ -64,9 +64,10 @@ bool suggests_recovery(const std::string& name) {
     const auto is_lower = [&](std::size_t index) { return own[index] >= 'a' && own[index] <= 'z'; };
     std::string words = " ";
     for (std::size_t index = 1; index + 1 < own.size(); ++index) {
-        const auto letter = static_cast<unsigned char>(own[index]);
-        if (std::isupper(letter) != 0 && (is_lower(index - 1) || is_lower(index + 1))) words += ' ';
-        words += letter == '_' ? ' ' : static_cast<char>(std::tolower(letter));
+        const auto character = static_cast<unsigned char>(own[index]);
+        if (std::isupper(character) != 0 && (is_lower(index - 1) || is_lower(index + 1)))
+            words += ' ';
+        words += character == '_' ? ' ' : static_cast<char>(std::tolower(character));
     }
     return std::ranges::any_of(stems, [&](auto it) { return words.find(it) != words.npos; });
 }
@@ -287,10 +288,16 @@ std::optional<code_report> code_report_of(const code_counts& counts, const code_
 
 std::string format_code(const std::optional<code_report>& report) {
     constexpr std::size_t detailed_files_max = 3;
+    constexpr std::size_t listed_files_max = 8;
     if (!report) return "";
     std::vector<std::string> lines;
     std::string functions;
     for (const code_file_report& each : report->files) {
+        if (lines.size() == listed_files_max) {
+            lines.push_back(counted(report->files.size() - lines.size(), "further file") +
+                            " with --json");
+            break;
+        }
         if (lines.size() < detailed_files_max && each.functions.entered != 0)
             functions += format_functions(each);
         lines.push_back(after_last_slash(each.file) + ": " + grouped(each.blocks.entered) + " of " +
@@ -305,7 +312,7 @@ std::string format_code(const std::optional<code_report>& report) {
                               counted(report->trials_without_faults, "trial") + " had no fault");
     for (std::size_t omission = 0; omission < omission_wordings.size(); ++omission)
         lines.push_back(format_omitted_files(*report, omission));
-    return fields("coverage", lines) + functions;
+    return fields("code", lines) + functions;
 }
 
 void finish_coverage(const std::optional<code_report>& report, const code_options& options) {

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <tuple>
 
+#include <partita/runtime/progress.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
 
@@ -57,6 +58,7 @@ bool is_sanitizer_symbol(std::string_view symbol) {
 
 void add_symbols(const elf_section& table, function_list& functions) {
     for (int index = 0; index < table.entries(); ++index) {
+        count_progress();
         GElf_Sym symbol{};
         if (gelf_getsym(table.data, index, &symbol) == nullptr ||
             GELF_ST_TYPE(symbol.st_info) != STT_FUNC || symbol.st_shndx == SHN_UNDEF)
@@ -216,6 +218,7 @@ void code_file::arrange_functions() {
     functions_ = std::move(disjoint);
     std::map<std::string, int> uses;
     for (function& each : functions_) {
+        count_progress();
         if (each.name.empty()) continue;
         if (const int count = ++uses[each.name]; count > 1)
             each.name += "~" + std::to_string(count);

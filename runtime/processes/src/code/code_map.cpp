@@ -28,12 +28,14 @@ bool is_interpreter(const code_file& file) {
            std::ranges::any_of(symbols, [&](std::string_view it) { return file.defines(it); });
 }
 
-std::optional<code_omission> omission_of(const code_file& file, std::string_view name,
+std::optional<code_omission> omission_of(const code_file& file, const std::filesystem::path& path,
                                          const coverage_options& options) {
+    const std::string name = path.filename();
+    const bool is_of_python = path.parent_path().filename() == "lib-dynload";
     if (file.is_runtime_library()) return code_omission::system_library;
     if (std::ranges::none_of(options.files, [&](const auto& it) { return name.starts_with(it); })) {
         if (is_interpreter(file)) return code_omission::interpreter;
-        if (file.is_of_system() && name.find(".so") != name.npos)
+        if ((file.is_of_system() || is_of_python) && name.find(".so") != name.npos)
             return code_omission::system_library;
         if (!options.files.empty()) return code_omission::unselected;
     }
@@ -70,6 +72,7 @@ address_list read_symbol_sources(const code_file& file, source_tables& tables) {
 }
 
 void sort_addresses(address_list& addresses) {
+    count_progress();
     std::ranges::sort(addresses);
     addresses.erase(std::unique(addresses.begin(), addresses.end()), addresses.end());
 }
@@ -99,6 +102,7 @@ void add_source_function(source_function function, const code_file& file, const 
                          code_map& map) {
     // An inlined copy of so little code may have no instruction, and then is in no table.
     constexpr std::uint64_t vanishing_bytes_max = 32;
+    count_progress();
     const auto unwatched = std::erase_if(function.ranges, [&](const address_range& it) {
         return !std::ranges::binary_search(map.points, it.start);
     });
@@ -161,8 +165,7 @@ code_map map_code(const std::string& real_file, const coverage_options& options)
     const code_file* const file =
         path.is_absolute() ? code_file::open(machine_files("/"), real_file, bytes) : nullptr;
     if (file == nullptr) return {code_omission::unreadable};
-    if (const auto omission = omission_of(*file, path.filename().string(), options))
-        return {omission};
+    if (const auto omission = omission_of(*file, path, options)) return {omission};
     return map_of_file(*file, options.has_lines);
 }
 
