@@ -16,6 +16,7 @@ struct why_arguments {
     std::string target;
     std::optional<std::string> html;
     std::string format = "text";
+    std::uint64_t connection = 0;
     bool json = false;
     bool log_stderr = false;
     worker_options workers;
@@ -43,7 +44,9 @@ int explain(const session& invocation, const why_arguments& args) {
         *std::ranges::find(why_formats(), args.json ? "json" : args.format, &why_format::name);
     // An export has no place for notices, such as that the schedule was repaired.
     if (!format.file.empty()) std::ranges::for_each(trial.notices, complain);
-    const diagnosis why = (args.html || format.has_findings ? diagnose : describe_trial)(trial);
+    trial.connection = static_cast<std::uint32_t>(args.connection);
+    const bool needs_findings = args.html || format.has_findings || args.connection != 0;
+    const diagnosis why = (needs_findings ? diagnose : describe_trial)(trial);
     if (args.html) write_page(*args.html, why);
     print(format.write(why));
     return why.is_deterministic ? code : exit_code::nondeterministic;
@@ -62,6 +65,8 @@ void add_why(declaration& parser, session& invocation) {
     std::vector<std::string> formats;
     for (const why_format& each : why_formats()) formats.emplace_back(each.name);
     command.choice({"--format", "FORMAT", "One of " + joined(formats)}, formats, args.format);
+    command.number({"--connection", "N", "List all requests of this TCP connection"},
+                   {1, UINT32_MAX}, args.connection);
     command.toggle("--json", "Short for --format json", args.json);
     command.toggle("--log-stderr", "Include the standard error of nodes that are programs",
                    args.log_stderr);

@@ -33,6 +33,7 @@ int weight_of(const disk_story& story, const disk_damage& damage, bool has_faili
     constexpr int proved = 4;
     constexpr int unusual = 3;
     constexpr int read = 2;
+    if (story.power_loss.fails_without_loss && damage.kind == damage_kind::lost) return 0;
     if (is_repaired_by(damage, story.missing_syncs)) return proved;
     if (damage.kind == damage_kind::torn || damage.kind == damage_kind::altered)
         return damage.reader ? unusual : 0;
@@ -247,7 +248,11 @@ class story_writer {
 
 std::string power_loss_paragraph(const power_loss_need& need, const name_map& hosts) {
     if (need.role == power_loss_role::needed)
-        return "The failure needs a power loss: with a kill in its place, the trial holds.";
+        return "The failure needs a power loss: the trial holds with kills in its place and at "
+               "other times.";
+    if (need.role == power_loss_role::unknown && need.fails_without_loss)
+        return "The trial also fails if the power loss keeps all unsynced changes. It may only "
+               "change the timing, and the failure may need no fault at all.";
     if (!need.with_kills) return "";
     const std::vector<std::string> lines = kill_lines(with_host_names(hosts, *need.with_kills));
     return "A kill is enough: the trial fails in the same way with `" +
@@ -313,7 +318,8 @@ disk_story disk_story_of(const application& app, const schedule& input, const ou
     if (!story.log) return story;
     story.incidents = incidents_of(*story.log, result);
     // A kill loses nothing that a sync could save.
-    if (story.power_loss.role != power_loss_role::kill_suffices)
+    if (story.power_loss.role != power_loss_role::kill_suffices &&
+        !story.power_loss.fails_without_loss)
         story.missing_syncs =
             missing_syncs_of(app, input, result, *story.log, story.incidents, isolation);
     select_findings(story, result);
@@ -327,7 +333,7 @@ std::vector<std::string> disk_paragraphs(const disk_story& story, const name_map
         const story_writer writer(story, hosts);
         for (const damage_index each : story.findings) paragraphs.push_back(writer.finding(each));
         if (!story.missing_syncs.empty()) paragraphs.push_back(writer.syncs());
-        const std::size_t count = story.incidents.size();
+        const std::size_t count = story.power_loss.fails_without_loss ? 0 : story.incidents.size();
         for (std::size_t index = count - std::min(count, summaries_max); index < count; ++index)
             paragraphs.push_back(writer.other_losses(index));
     }

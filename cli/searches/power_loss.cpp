@@ -17,11 +17,11 @@ const char* sentence_of(power_loss_role role) {
         case power_loss_role::kill_suffices:
             return "needs no power loss: it also fails with kill in place of crash";
         case power_loss_role::needed:
-            return "needs a power loss: with kill in place of crash the trial holds";
+            return "needs a power loss: the trial holds with kills in its place and at other times";
         case power_loss_role::unknown:
             break;
     }
-    return "may need a power loss: kill in place of crash gives another result";
+    return "may need a power loss: trials with kills do not decide it";
 }
 
 }  // namespace
@@ -32,8 +32,8 @@ flattened<power_loss_report> power_loss_of(const application& app, const schedul
         interruptions::came() != 0)
         return {};
     try {
-        const auto [role, with_kills] = power_loss_need_of(failing, trials);
-        if (!with_kills) return {power_loss_report{role}};
+        const auto [role, with_kills, fails_without_loss] = power_loss_need_of(failing, trials);
+        if (!with_kills) return {power_loss_report{role, std::nullopt, fails_without_loss}};
         return {power_loss_report{role, kill_lines(with_host_names(app.host_names, *with_kills))}};
     } catch (const interrupted&) {
         return {};
@@ -43,6 +43,10 @@ flattened<power_loss_report> power_loss_of(const application& app, const schedul
 std::string format_power_loss(const flattened<power_loss_report>& report,
                               const std::string& subject) {
     if (!report.group) return "";
+    if (report.group->role == power_loss_role::unknown && report.group->fails_without_loss)
+        return wrapped(
+            subject +
+            "may need no power loss: it also fails if the crash keeps all unsynced changes");
     const auto& kills = report.group->kills;
     return wrapped(subject + sentence_of(report.group->role)) +
            (kills ? wrapped("a kill is enough: " + legible(joined(*kills, "; "))) : "");

@@ -14,6 +14,7 @@ struct power_loss_report {
     power_loss_role role = power_loss_role::unknown;
     /// If a kill is enough: the lines that replace the crashes, with the names of hosts.
     std::optional<std::vector<std::string>> kills{};
+    bool fails_without_loss = false;  ///< see power_loss_need
     nullable<bool> needs_power_loss{
         only_if(role != power_loss_role::unknown, role == power_loss_role::needed)};
 };

@@ -149,6 +149,17 @@ bool compare_with_simulation(diagnosis& why) {
     return same;
 }
 
+/// Makes the events of the story visible in diagrams, and returns them.
+std::vector<std::size_t> reveal_story(diagnosis& why) {
+    for (const std::size_t number : why.story->events) {
+        timeline_event& event = why.run[number];
+        event.minor = false;
+        event.past = true;
+        if (event.origin != 0) why.run[event.origin].minor = false;
+    }
+    return why.story->events;
+}
+
 std::vector<std::size_t> chain_in(diagnosis& why) {
     const timeline none;
     const timeline* passing = &none;
@@ -163,13 +174,7 @@ std::vector<std::size_t> chain_in(diagnosis& why) {
     }
     if (!why.subject.app.read_requests) return chain_of(why.run, *passing, first);
     why.story = tell_story(why.run, why.result, *passing, why.disks, why.subject.app.host_names);
-    for (const std::size_t number : why.story->events) {
-        timeline_event& event = why.run[number];
-        event.minor = false;
-        event.past = true;
-        if (event.origin != 0) why.run[event.origin].minor = false;
-    }
-    return why.story->events;
+    return reveal_story(why);
 }
 
 std::string headline_of(const std::string& name, const outcome& result) {
@@ -355,6 +360,11 @@ diagnosis diagnose(why_subject input) {
             "Two runs of this schedule differ, so no line was removed. Replay it for details.");
     }
     if (why.result.violation) why.chain = chain_in(why);
+    if (subject.connection != 0) {
+        if (!why.story) why.story = program_story{};
+        follow_connection(*why.story, why.run, subject.connection);
+        why.chain = reveal_story(why);
+    }
     return why;
 }
 

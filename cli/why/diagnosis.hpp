@@ -30,6 +30,7 @@ struct why_subject {
     std::function<outcome(const application&)> recorded{};
     std::vector<std::string> notices{};
     std::optional<std::string> property{};  ///< the only one that `app` checks, if any
+    std::uint32_t connection = 0;           ///< the one to follow; 0: none
 };
 
 /// Returns the trial of a replay. Throws failure if the program cannot run its schedule.

@@ -31,8 +31,8 @@ std::string why_text(const diagnosis& why) {
         text += "\nThreads of " + each.node + " and their system calls (! stall):\n" +
                 format_lanes(each, 80);
     if (why.story) {
-        return text + "\n" + std::string(story_heading) + ":\n" +
-               format_story(why.run, *why.story, 80) + "\nreplay: " + why.replay;
+        return text + "\n" + why.story->heading + ":\n" + format_story(why.run, *why.story, 80) +
+               "\nreplay: " + why.replay;
     }
     if (!why.chain.empty())
         text += "\nEvents that lead to it (! fault, > matches the violation):\n";
@@ -61,9 +61,11 @@ struct chain_report {
     const diagnosis& why;
     const disk_events& disks;
     std::string text = why.run[event].sentence();
+    std::optional<std::uint32_t> connection =
+        only_if(why.run[event].connection != 0, why.run[event].connection);
     flattened<disk_call_report> call = disks.report_of(why.result.trace.events()[event - 1]);
 };
-PARTITA_PARTIAL_MESSAGE(chain_report, event, text, call)
+PARTITA_PARTIAL_MESSAGE(chain_report, event, text, connection, call)
 
 struct disk_report {
     const diagnosis& why;
@@ -91,6 +93,8 @@ struct why_report : outcome_fields {
     std::optional<std::vector<line_report>> printed =
         why.story ? std::optional(reports_on<line_report>(why.story->lines, why.run))
                   : std::nullopt;
+    std::optional<std::vector<story_clue>> clues =
+        why.story ? std::optional(why.story->clues) : std::nullopt;
     std::vector<std::string> findings = paragraphs_of(why);
     std::optional<disk_report> disk = only_if(why.disks.log.has_value(), disk_report{why});
     power_loss_role role = why.disks.power_loss.role;
@@ -99,7 +103,7 @@ struct why_report : outcome_fields {
                 role == power_loss_role::needed);
 };
 PARTITA_PARTIAL_MESSAGE(why_report, application, verdict, violation, schedule, neighbours, chain,
-                        notices, threads, printed, findings, disk, needs_power_loss)
+                        notices, threads, printed, clues, findings, disk, needs_power_loss)
 
 std::string why_json(const diagnosis& why) {
     return as_json(why_report{{why.subject.schedule, why.result}, why}) + "\n";

@@ -176,7 +176,7 @@ void write_page(const std::string& file, const diagnosis& why) {
         .text("replay", whole(why.replay));
     data.text("debugger", whole(debugger_command(why.subject)));
     data.text("story", why.story ? format_story(why.run, *why.story, 130) : "");
-    data.text("storyHeading", story_heading);
+    data.text("storyHeading", why.story ? why.story->heading : "");
     data.raw("files", as_json(file_pictures(why.disks, why.subject.app.host_names)));
     data.raw("threads", as_json(why.threads));
     data.raw("runs", runs_data(why)).raw("exports", exports_data(why));

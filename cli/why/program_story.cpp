@@ -5,8 +5,10 @@
 #include <set>
 
 #include <cli/disks/call_text.hpp>
+#include <cli/report/failure.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <cli/why/request_events.hpp>
 #include <cli/why/story_lines.hpp>
 #include <cli/why/story_values.hpp>
 #include <partita/sim/event_groups.hpp>
@@ -37,11 +39,6 @@ constexpr int late_requests_max = 2;
 constexpr int requests_before_violation = 4;
 constexpr int requests_before_value = 6;  // within a second
 constexpr int alike_requests_max = 3;     // among those that only fill a short story
-
-bool is_request(const timeline_event& event) {
-    return !event.request.empty() && is_one_of(event.kind, event_kind::deliver, event_kind::drop) &&
-           event.origin != 0;
-}
 
 bool involves(const timeline_event& request, std::size_t column) {
     return request.from == column || request.to == column;
@@ -96,6 +93,7 @@ class event_selector {
 
     /// 0 if there is no fault.
     [[nodiscard]] std::size_t first_fault() const { return first_fault_; }
+    [[nodiscard]] std::size_t last_cause() const { return last_; }
 
     void weigh_requests(const timeline& passing) {
         std::map<std::string, int> passing_counts = delivery_counts(passing);
@@ -161,13 +159,14 @@ class event_selector {
     }
 
    private:
-    /// For a reply, the latest request in the opposite direction.
+    /// For a reply, the latest request in the opposite direction of its connection.
     [[nodiscard]] std::optional<std::size_t> request_of(const timeline_event& reply) const {
         if (!is_request(reply) || !reply.is_reply || reply.is_heartbeat) return std::nullopt;
         for (std::size_t number = reply.origin; number > 0; --number) {
             const timeline_event& each = run_[number];
             if (is_request(each) && each.kind == event_kind::deliver && !each.is_reply &&
-                each.from == reply.to && each.to == reply.from)
+                each.from == reply.to && each.to == reply.from &&
+                each.connection == reply.connection)
                 return number;
         }
         return std::nullopt;
@@ -378,7 +377,15 @@ std::string story_sentence(const timeline& run, const timeline_event& event) {
     const char* const fate = event.kind == event_kind::drop ? " LOST: "
                              : event.arrow == "late"        ? " LATE: "
                                                             : ": ";
-    return route_of(run, event) + fate + event.content;
+    const std::string connection =
+        event.connection == 0 ? "" : "[" + std::to_string(event.connection) + "] ";
+    return connection + route_of(run, event) + fate + event.content;
+}
+
+void merge_into(std::vector<std::size_t>& ascending, const std::vector<std::size_t>& more) {
+    std::set<std::size_t> all(ascending.begin(), ascending.end());
+    all.insert(more.begin(), more.end());
+    ascending.assign(all.begin(), all.end());
 }
 
 }  // namespace
@@ -390,7 +397,8 @@ program_story tell_story(const timeline& run, const outcome& result, const timel
     events.weigh_requests(passing);
     program_story story{
         events.select(), select_lines(run, result, passing, values, events.first_fault()),
-        disks.log ? std::vector<std::string>{} : unsynced_paragraphs(result, hosts)};
+        disks.log || disks.power_loss.fails_without_loss ? std::vector<std::string>{}
+                                                         : unsynced_paragraphs(result, hosts)};
     std::ranges::move(disk_paragraphs(disks, hosts), std::back_inserter(story.paragraphs));
     for (const std::size_t index : telling_calls(disks)) {
         const disk_call& call = disks.log->calls[index];
@@ -401,6 +409,13 @@ program_story tell_story(const timeline& run, const outcome& result, const timel
                                        function_text(*disks.log, call)});
     }
     if (disks.is_conclusive) return story;
+    story.clues =
+        clues_in(run, passing, {.first = events.first_fault(), .last = events.last_cause()});
+    for (const story_clue& each : story.clues) {
+        story.paragraphs.push_back(each.text);
+        merge_into(story.events, each.events);
+        merge_into(story.lines, each.lines);
+    }
     std::ranges::move(silence_paragraphs(run, passing, events.first_fault()),
                       std::back_inserter(story.paragraphs));
     const time_point first_fault =
@@ -408,6 +423,24 @@ program_story tell_story(const timeline& run, const outcome& result, const timel
     if (std::string text = missing_requests(run, passing, values, first_fault); !text.empty())
         story.paragraphs.push_back(std::move(text));
     return story;
+}
+
+void follow_connection(program_story& story, const timeline& run, std::uint32_t connection) {
+    std::uint32_t count = 0;
+    story.events.clear();
+    for (const timeline_event& each : run.events) {
+        count = std::max(count, each.connection);
+        const bool is_fault = each.fault && !each.minor && each.connection == 0;
+        if (is_fault || each.named || (is_request(each) && each.connection == connection))
+            story.events.push_back(each.number);
+    }
+    if (count == 0) throw failure("--connection: the trial has no TCP connection between machines");
+    if (connection > count)
+        throw failure("--connection: expected a number from 1 to " + std::to_string(count));
+    story.lines.clear();
+    story.reads.clear();
+    story.heading = "Requests of connection " + std::to_string(connection) +
+                    " (! fault, > matches the violation)";
 }
 
 std::string format_story(const timeline& run, const program_story& story, std::size_t columns) {

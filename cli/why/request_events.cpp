@@ -41,7 +41,7 @@ class request_describer {
         const bool is_loss = packet.kind == event_kind::drop;
         if (packet.type->name == "tcp_reset" || (packet.type->name == "tcp_connect" && is_loss))
             event.request = event.content;
-        event.is_reply = packet.type->name == "tcp_reset";
+        event.is_reset = event.is_reply = packet.type->name == "tcp_reset";
         for (const request_part& part : parts) {
             // A request appears when it is complete, unless it is a stream that never ends.
             const bool is_stream = !complete_.contains(key_of(packet, part));
@@ -87,7 +87,29 @@ void fold_heartbeats(timeline& run, const trace& log) {
     }
 }
 
+void number_connections(timeline& run, const application& app, const trace& log) {
+    if (!app.read_requests) return;
+    const auto reader = app.read_requests();
+    reader->omit_texts();
+    for (const traced_event& each : log.events()) {
+        timeline_event& event = run[each.id.value];
+        if (each.type == nullptr) continue;
+        if (each.kind == event_kind::send) {
+            (void)reader->read(each.source.node, each.destination.node, *each.type,
+                               log.payload(each));
+            event.connection = reader->last_connection();
+        } else if (event.origin != 0) {
+            event.connection = run[event.origin].connection;
+        }
+    }
+}
+
 }  // namespace
+
+bool is_request(const timeline_event& event) {
+    return !event.request.empty() && is_one_of(event.kind, event_kind::deliver, event_kind::drop) &&
+           event.origin != 0;
+}
 
 void describe_requests(timeline& run, const application& app, const outcome& result) {
     using enum event_kind;
@@ -104,6 +126,7 @@ void describe_requests(timeline& run, const application& app, const outcome& res
             event.minor = true;
         }
     }
+    number_connections(run, app, log);
     fold_heartbeats(run, log);
     // Rows of the diagram that are hidden have no place at which an arrow could begin.
     for (const timeline_event& each : run.events) {

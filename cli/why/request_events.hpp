@@ -8,4 +8,7 @@ namespace partita::cli {
 /// repetitions, heartbeats, timers and Partita's own notes minor.
 void describe_requests(timeline&, const application&, const outcome&);
 
+/// Whether a request, a reply or a reset arrives or is lost at the event.
+[[nodiscard]] bool is_request(const timeline_event&);
+
 }  // namespace partita::cli

@@ -12,10 +12,6 @@
 namespace partita::cli {
 namespace {
 
-std::uint32_t wording_of_line(const timeline_line& line) {
-    return wording_of(without_timestamp(line.text));
-}
-
 /// Counts the words with which programs in general report trouble or a change of roles. Those that
 /// report lost data count twice.
 int signs_of_trouble(std::string_view line) {
@@ -43,11 +39,6 @@ void add_interrupted_lines(const timeline& run, std::set<std::size_t>& chosen) {
             break;
         }
     }
-}
-
-/// The frames of a stack are indented, and say little without their message.
-bool is_continuation(std::string_view line) {
-    return line.empty() || line.front() == ' ' || line.starts_with("\\t") || line.front() == '\t';
 }
 
 /// What a program has printed at the moment at which it failed: a panic, a traceback or a message.
@@ -81,6 +72,14 @@ void add_last_words(const timeline& run, const outcome& result, std::set<std::si
 }
 
 }  // namespace
+
+std::uint32_t wording_of_line(const timeline_line& line) {
+    return wording_of(without_timestamp(line.text));
+}
+
+bool is_continuation(std::string_view line) {
+    return line.empty() || line.front() == ' ' || line.starts_with("\\t") || line.front() == '\t';
+}
 
 std::string_view without_timestamp(std::string_view line) {
     constexpr std::size_t stamp_bytes_max = 48;

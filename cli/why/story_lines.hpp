@@ -14,6 +14,12 @@ namespace partita::cli {
                                                     const timeline& passing, const story_values&,
                                                     std::size_t first_event);
 
+/// Equal for lines that differ only in their time and values.
+[[nodiscard]] std::uint32_t wording_of_line(const timeline_line&);
+
+/// The frames of a stack are indented, and say little without their message.
+[[nodiscard]] bool is_continuation(std::string_view line);
+
 /// Removes the date and time with which a line of a log begins.
 [[nodiscard]] std::string_view without_timestamp(std::string_view line);
 

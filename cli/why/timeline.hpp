@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -46,6 +47,8 @@ struct timeline_event {
     std::string reason{};                  ///< see trace::reason()
     std::optional<std::size_t> subject{};  ///< the column of the node that a fault affects
     std::string request{};                 ///< the name of what a packet carries
+    std::uint32_t connection = 0;          ///< of a packet, in the order of opening from 1; 0: none
+    bool is_reset = false;
     bool is_reply = false;
     bool is_heartbeat = false;  ///< one of many packets like it between two servers
     bool compared = false;      ///< a note of another node, of the same type as a named one
@@ -55,7 +58,7 @@ struct timeline_event {
     }
 };
 PARTITA_PARTIAL_MESSAGE(timeline_event, number, kind, at, cause, column, text, content, arrow,
-                        origin, from, to, fault, minor, named, past)
+                        origin, from, to, fault, minor, named, past, connection)
 
 /// A range of events in which a node is `down` or `paused`, or has a `partition` on its right.
 struct timeline_span {

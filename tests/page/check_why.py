@@ -152,6 +152,11 @@ def check_service(pages: Pages) -> None:
     assert "POST /charges" in pages.browser.text("#sheet")
     assert " debug " in pages.browser.text("#until"), pages.browser.text("#until")
     assert pages.page.stat().st_size < 1_500_000
+    numbers = "return new Set(rows.map((it) => it.connection).filter(Boolean)).size"
+    pages.browser.run("select(rows.findIndex((it) => it.connection)); at('follow').click()")
+    assert pages.browser.run(numbers) == 1
+    pages.browser.run("at('follow').click()")
+    assert pages.browser.run(numbers) > 1
 
 
 def check_file(pages: Pages) -> None:

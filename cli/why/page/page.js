@@ -3,7 +3,7 @@
  * See timeline.hpp for the fields.
  * @typedef {{number: number, kind: string, at: number, cause: number, column: number,
  *   text: string, content: string, arrow: string, origin: number, from: number, to: number,
- *   fault: boolean, minor: boolean, named: boolean, past: boolean}} TraceEvent
+ *   fault: boolean, minor: boolean, named: boolean, past: boolean, connection: number}} TraceEvent
  * @typedef {{columns: {name: string, client: boolean}[], packed: unknown[][], total: number,
  *   spans: {kind: string, column: number, first: number, last: number}[],
  *   quote?: string, line?: string, fault?: boolean, verdict?: string, text?: string,
@@ -37,11 +37,13 @@ let rows = [];
 /** @type {Set<number>} Rows that follow events that the page lacks. */
 let afterOmission = new Set();
 let selected = 0, difference = 0;  // event numbers
+let followed = 0;  // the only connection whose packets are shown; 0: all
 let printing = false;
 let drawnArea = "";  // what draw() last covered; empty after the rows change
 
 /** @param {TraceEvent} event */
-const sentence = (event) => `${event.text} ${event.content}`.trim();
+const sentence = (event) =>
+  `${event.connection ? `[${event.connection}]` : ""} ${event.text} ${event.content}`.trim();
 /** @param {number} ns */
 const timeText = (ns) => ns < 1e9 ? `${+(ns / 1e6).toFixed(1)} ms` : `${+(ns / 1e9).toFixed(3)} s`;
 const byNumber = d3.bisector((/** @type {TraceEvent} */ event) => event.number);
@@ -50,9 +52,9 @@ const rowOf = (number) => byNumber.left(rows, number);
 
 /** @type {(values: any[]) => TraceEvent} In the order of the description in timeline.hpp. */
 const unpack = ([number, kind, at, cause, column, text, content, arrow, origin, from, to, fault,
-                 minor, named, past]) =>
+                 minor, named, past, connection]) =>
   ({ number, kind, at, cause, column, text, content, arrow, origin, from, to, fault, minor, named,
-     past });
+     past, connection });
 
 // ---- the diagram ------------------------------------------------------------------------------
 
@@ -163,6 +165,13 @@ function describe(event) {
   at("notes").textContent = latest(earlier.filter((each) => each.kind === "note")) || "none";
   at("disk").textContent = latest(earlier.filter((each) => each.kind.startsWith("disk"))) || "none";
   at("storage").textContent = storageAt(event);
+  at("follow").hidden = !followed && !event.connection;
+  at("follow").textContent =
+    followed ? "Show all connections" : `Follow connection ${event.connection}`;
+  at("follow").onclick = () => {
+    followed = followed ? 0 : event.connection;
+    showRows();
+  };
   at("debugging").hidden = !data.debugger || run !== data.runs[0];
   at("until").textContent = `${data.debugger} ${event.number}`;
 }
@@ -266,7 +275,9 @@ function showRows() {
   events.forEach((event, index) => {
     omits ||= event.number !== (events[index - 1]?.number ?? 0) + 1;
     const shown = level === "chain" ? data.chain.includes(event.number) : !event.minor;
-    if (!shown && level !== "all" && event.number !== difference) return;
+    const isLandmark = event.named || (event.fault && !event.minor);
+    if (followed ? event.connection !== followed && !isLandmark
+                 : !shown && level !== "all" && event.number !== difference) return;
     if (omits && level !== "chain") afterOmission.add(event.number);
     omits = false;
     rows.push(event);
@@ -279,6 +290,7 @@ function showRows() {
 function showRun(original) {
   run = data.runs[runChoice.selectedIndex];
   events = run.packed.map(unpack);
+  followed = 0;  // each run has its own numbers
   difference = run.difference ?? original;
   selected = difference || events.filter((each) => each.named).at(-1)?.number || 0;
   const hasChain = run === data.runs[0] && data.chain.length > 0;
@@ -370,7 +382,10 @@ for (const button of document.querySelectorAll("button")) {
   if (button.dataset.copy) button.onclick = () => copy(button);
 }
 runChoice.onchange = () => showRun(run.original ?? 0);
-detailChoice.onchange = showRows;
+detailChoice.onchange = () => {
+  followed = 0;
+  showRows();
+};
 view.onkeydown = step;
 view.onscroll = window.onresize = draw;
 window.onbeforeprint = window.onafterprint = ({ type }) => {

@@ -100,6 +100,19 @@ std::optional<fault_step> step_like(const deviation& line) {
     return parse_fault(words) ? std::optional(std::move(words)) : std::nullopt;
 }
 
+bool opens_fault(const step& line) {
+    const auto* const words = std::get_if<fault_step>(&line);
+    if (words == nullptr) return false;
+    const auto fault = parse_fault(*words);
+    return fault && !fault->ends && !fault->nodes().empty();
+}
+
+/// Whether a schedule has more fault steps than a bug usually needs.
+bool is_filled_with_faults(const schedule& input) {
+    constexpr std::ptrdiff_t usual_max = 2;
+    return std::ranges::count_if(input.steps, opens_fault) > usual_max;
+}
+
 /// `size=` of `size=100`; empty for a word that is no option.
 std::string option_name_of(const std::string& word) {
     const std::size_t sign = word.find('=');
@@ -151,15 +164,9 @@ class launch_remover {
     }
 
     void remove_fault_steps() {
-        const auto begins_fault = [](const step& it) {
-            const auto* const words = std::get_if<fault_step>(&it);
-            if (words == nullptr) return false;
-            const auto fault = parse_fault(*words);
-            return fault && !fault->ends && !fault->nodes().empty();
-        };
-        remove_in_chunks([&] { return current_.steps_where(begins_fault).size(); },
+        remove_in_chunks([&] { return current_.steps_where(opens_fault).size(); },
                          [&](loose_schedule& draft, std::size_t index) {
-                             const auto first = draft.steps_where(begins_fault).at(index);
+                             const auto first = draft.steps_where(opens_fault).at(index);
                              const step ending =
                                  parse_fault(std::get<fault_step>(first->second))->ending().words;
                              const auto last =
@@ -280,11 +287,12 @@ class launch_remover {
         return report;
     }
 
-    /// Returns false unless the trial has the failure.
+    /// Returns false unless the trial has the failure. Among many faults, each one changes which
+    /// values the violation names, so those say nothing about its cause.
     [[nodiscard]] bool adopt(const schedule& candidate, const trial_report& report) {
         if (report.verdict == verdict::holds || !report.violation ||
             !same_failure(*report.violation, expected_) ||
-            (options_.keeps_cause &&
+            (options_.keeps_cause && !is_filled_with_faults(failure_.smallest) &&
              !options_.keeps_cause({failure_.smallest, *failure_.report.violation},
                                    {candidate, *report.violation})))
             return false;
@@ -357,7 +365,8 @@ schedule with_fewer_launches(const application& app, const schedule& start, shri
                              runner& trials, const shrink_options& options) {
     const auto launches = std::ranges::count_if(
         start.steps, [&](const step& it) { return has_effect(app, it, command_effect::launch); });
-    return launches > 1 ? launch_remover(app, failure, trials, options).run(start) : start;
+    if (launches <= 1 && !(app.runs_programs && is_filled_with_faults(start))) return start;
+    return launch_remover(app, failure, trials, options).run(start);
 }
 
 void add_simpler_launches(const application& app, const schedule& failing,

@@ -10,7 +10,8 @@ namespace partita::detail {
 
 /// Removes faults, then such commands, then their options. The packets and writes of a command
 /// count in the ordinals of all later sites, so shrink() would lose a fault along with any command
-/// before it. Here all steps keep their time, and each deviation follows its event.
+/// before it. Here all steps keep their time, and each deviation follows its event. A fault
+/// goes together with its end, so this also serves schedules with many faults and no such command.
 ///
 /// `failure` must have the violation of `start`. It receives each smaller schedule at once, so an
 /// exception loses none.

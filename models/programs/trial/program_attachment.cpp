@@ -37,7 +37,8 @@ class program_attachment final : public trial_attachment {
    public:
     explicit program_attachment(const trial_parts& parts)
         : parts_(parts), app_(*parts.schedule.application), contents_(parts.query.contents) {
-        if (parts.schedule.names_requests) requests_.emplace(app_, parts.options.listener);
+        if (parts.schedule.names_requests)
+            requests_.emplace(app_, parts.schedule.file_patterns, parts.options.listener);
         listener = requests_ ? &*requests_ : parts.options.listener;
         has_machines = app_.runs_programs;
         if (has_machines && contents_ >= wanted::tally && app_.read_requests)

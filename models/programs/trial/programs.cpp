@@ -7,6 +7,8 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/power_loss.hpp>
 
+#include "crash_controls.hpp"
+
 namespace partita {
 namespace {
 
@@ -21,6 +23,41 @@ bool misses_kill(const schedule& variant, const trial_report& report,
     return false;
 }
 
+bool fails_like(const trial_report& report, const trial_report& original) {
+    return report.violation && same_failure(*report.violation, original.violation.value());
+}
+
+/// A kill in place of a crash may hold only because the later events have other times.
+void try_other_times(power_loss_need& need, const schedule& failing, const trial_report& original,
+                     runner& trials) {
+    constexpr std::uint64_t times_min = 4;
+    constexpr std::uint64_t work_max = 2'000'000;  // a few seconds
+    std::vector<schedule> moved = detail::with_crash_moved(failing, original);
+    moved.resize(std::min(moved.size(), std::max(times_min, work_max / (original.work + 1))));
+    std::size_t holding_kills = 0;
+    std::size_t failing_crashes = 0;
+    for (const schedule& each : moved) {
+        const schedule kills = with_kills_for_crashes(each, {}).front();
+        const trial_report report = trials.run_one({&kills, {}, wanted::verdict});
+        if (std::ranges::count(report.met, false) > std::ranges::count(original.met, false))
+            continue;
+        if (fails_like(report, original)) {
+            need.role = power_loss_role::kill_suffices;
+            need.with_kills = kills;
+            return;
+        }
+        if (report.verdict != verdict::holds) continue;
+        ++holding_kills;
+        if (need.fails_without_loss &&
+            fails_like(trials.run_one({&each, {}, wanted::verdict}), original))
+            ++failing_crashes;
+    }
+    // Without lost data, a crash still differs from a kill: it closes no connection. If that is the
+    // cause and not chance, crashes also fail at most other times.
+    if (holding_kills == 0 || (need.fails_without_loss && 2 * failing_crashes <= holding_kills))
+        need.role = power_loss_role::unknown;
+}
+
 }  // namespace
 
 power_loss_role power_loss_in(const schedule& failing, runner& trials) {
@@ -32,15 +69,18 @@ power_loss_need power_loss_need_of(const schedule& failing, runner& trials) {
     const trial_report original = trials.run_one({&failing, {}, wanted::sites});
     const std::vector<schedule> variants = with_kills_for_crashes(failing, original.sites);
     if (!original.violation || variants.empty()) return {power_loss_role::unknown};
-    power_loss_role role = power_loss_role::needed;
+    power_loss_need need{
+        .role = power_loss_role::needed,
+        .fails_without_loss = detail::fails_without_loss(failing, original, trials)};
     for (const schedule& each : variants) {
         const trial_report report = trials.run_one({&each, {}, wanted::verdict});
         if (report.verdict == verdict::holds && !misses_kill(each, report, original)) continue;
-        if (report.violation && same_failure(*report.violation, *original.violation))
-            return {power_loss_role::kill_suffices, each};
-        role = power_loss_role::unknown;
+        if (fails_like(report, original))
+            return {power_loss_role::kill_suffices, each, need.fails_without_loss};
+        need.role = power_loss_role::unknown;
     }
-    return {role};
+    if (need.role == power_loss_role::needed) try_other_times(need, failing, original, trials);
+    return need;
 }
 
 std::vector<std::string> kill_lines(const schedule& input) {

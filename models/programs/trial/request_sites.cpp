@@ -8,8 +8,10 @@ namespace {
 
 class request_site final : public site {
    public:
-    explicit request_site(const std::string& label)
-        : site(site_id_of(label), site_parts(label).ordinal()), label_(label) {}
+    explicit request_site(const std::string& label, bool is_unsynced = false)
+        : site(is_unsynced ? unsynced_of(site_id_of(label)) : site_id_of(label),
+               site_parts(label).ordinal()),
+          label_(label) {}
     void spell(std::string& out) const override { out += label_; }
 
    private:
@@ -20,11 +22,25 @@ class request_site final : public site {
 
 event_id request_sites::record(const trace_event& event) {
     if (event.kind == event_kind::send) requests_.add(*event.message);
+    if (event.kind == event_kind::disk) files_.add(event.node, event.text);
     return listener_ == nullptr ? event_id{} : listener_->record(event);
+}
+
+action_id request_sites::choose_by_pattern(const site& point) {
+    if (point.id == file_site_) return {};
+    const std::string label = point.label();
+    for (const std::string& each : files_.of(label)) {
+        const request_site alias(each, point.id != site_id_of(label));
+        if (const action_id answer = inner->choose(alias, {})) return answer;
+    }
+    file_site_ = point.id;
+    return {};
 }
 
 action_id request_sites::choose(const site& point, std::span<const action_id> alternatives) {
     static const action_id omit = action_id_of("omit", {});
+    // First, so that in a list of sites a pattern follows the previous event, not its own.
+    if (const action_id answer = choose_by_pattern(point)) return answer;
     if (point.id != packet_site_) {
         if (const action_id answer = inner->choose(point, alternatives)) return answer;
         const std::string label = point.label();

@@ -1,8 +1,10 @@
 #include <partita/trials/requests.hpp>
 
 #include <algorithm>
+#include <utility>
 
 #include <partita/runtime/packet_types.hpp>
+#include <partita/trials/file_patterns.hpp>
 
 namespace partita {
 namespace {
@@ -89,7 +91,9 @@ bool names_request(const site_label& site) {
 }
 
 bool names_request(const application& app, const schedule& input) {
-    const auto is_named = [](const deviation& it) { return names_request(it.site); };
+    const auto is_named = [](const deviation& it) {
+        return names_request(it.site) || detail::has_file_pattern(it.site);
+    };
     return app.read_requests && std::ranges::any_of(input.deviations, is_named);
 }
 
@@ -114,7 +118,7 @@ schedule with_packet_sites(const application& app, schedule input, const trace& 
         if (const auto label = requests.packet_label(each.site.text()))
             each.site = site_label(*label);
     }
-    return input;
+    return app.read_requests ? detail::with_file_names(std::move(input), log) : input;
 }
 
 }  // namespace partita

@@ -1,3 +1,4 @@
+#include <partita/text/number.hpp>
 #include <partita/trials/causes.hpp>
 
 #include <algorithm>
@@ -10,8 +11,6 @@
 
 namespace partita {
 namespace {
-
-bool is_digit(char it) { return it >= '0' && it <= '9'; }
 
 /// Names such as `alice-0` and `etcd_server` are one word.
 bool is_in_word(char it) {

@@ -2,6 +2,7 @@
 
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/trials/chosen_overlay.hpp>
+#include <partita/trials/file_patterns.hpp>
 
 #include <algorithm>
 #include <functional>
@@ -205,6 +206,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
             output.faulty.emplace_back(node_of_site(each.site));
         if (entry->kind == fault_kind::stall)
             output.stalls.push_back(*thread_site_of(each.site.parts()));
+        if (has_file_pattern(each.site)) output.file_patterns.push_back(each.site);
         output.after_others = output.after_others || depends_on_other_node(each);
         output.deviation_kinds.push_back(entry->kind);
         output.decisions.push_back(output.actions.add(*entry, each.site));

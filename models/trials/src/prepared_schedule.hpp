@@ -43,6 +43,7 @@ struct prepared_schedule {
     decision_set decisions;
     std::vector<fault_kind> deviation_kinds;  ///< one for each of `decisions`
     std::vector<thread_site> stalls;          ///< the sites of its stalls
+    std::vector<site_label> file_patterns;    ///< the sites that have one
     bool names_requests = false;
     bool after_others = false;    ///< a decision depends on another node; see nemesis_environment
     std::vector<node_id> faulty;  ///< nodes that the schedule itself makes faulty

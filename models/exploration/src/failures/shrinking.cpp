@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/trials/file_patterns.hpp>
 #include <partita/trials/requests.hpp>
 #include <partita/trials/run.hpp>
 
@@ -49,6 +50,32 @@ void run_shrink_stages(const application& app, shrink_outcome& result, runner& t
                           steps, fixed);
 }
 
+/// Process numbers and random names of files change with any edit of a program.
+void name_files(const application& app, shrink_outcome& failure, const traced_trial& traced) try {
+    const auto is_at_file = [](const deviation& it) {
+        return is_site_of(site_place::disk, it.site.parts());
+    };
+    const schedule& failing = failure.smallest;
+    if (!app.read_requests || !failure.report.violation || may_end_process(failure.report) ||
+        std::ranges::none_of(failing.deviations, is_at_file))
+        return;
+    schedule named = detail::with_file_patterns(failing, traced(failing).trace, [&] {
+        schedule other = failing;
+        std::string& seed = other.application.parameters["seed"];
+        seed = seed == "2" ? "3" : "2";
+        return traced(other).trace;
+    });
+    if (named == failing) return;
+    const outcome result = traced(named);
+    if (!result.violation || !same_failure(*result.violation, *failure.report.violation) ||
+        result.met != failure.report.met)
+        return;
+    failure.smallest = std::move(named);
+    failure.report = static_cast<const trial_report&>(result);
+} catch (const interrupted&) {
+    return;
+}
+
 }  // namespace
 
 shrunk_failure shrink_failure(const application& app, const schedule& failing, runner& trials,
@@ -71,6 +98,7 @@ shrunk_failure shrink_failure(const application& app, const schedule& failing, r
     }
     result.trials = metered.trials();
     result.work = metered.work();
+    name_files(app, result, traced);
     schedule by_packets = result.smallest;
     name_requests(app, result.smallest, result.report, traced);
     return {std::move(result), std::move(by_packets)};
@@ -112,8 +140,9 @@ schedule steadied(const schedule& failing, runner& trials, const fault_plan* pla
 
 void name_requests(const application& app, schedule& failing, trial_report& report,
                    const traced_trial& traced) try {
-    if (!app.read_requests || failing.deviations.empty() || !report.violation ||
-        may_end_process(report))
+    const auto is_at_packet = [](const deviation& it) { return it.site.parts().names_message(); };
+    if (!app.read_requests || std::ranges::none_of(failing.deviations, is_at_packet) ||
+        !report.violation || may_end_process(report))
         return;
     const schedule named = with_request_sites(app, failing, traced(failing).trace);
     const auto adopt = [&](const schedule& candidate) {

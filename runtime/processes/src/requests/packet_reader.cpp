@@ -19,9 +19,11 @@ class packet_reader final : public request_reader {
         const auto is = [&](const message_type& other) { return type.hash == other.hash; };
         const bool connects = is(message_type_of<wire::tcp_connect>);
         const bool closes = is(message_type_of<wire::tcp_close>);
+        const bool resets = is(message_type_of<wire::tcp_reset>);
         last_connection_ = 0;
         wire::fields packet;
-        if ((!connects && !closes && !carries_data(type)) || !partita::decode(payload, packet))
+        if ((!connects && !closes && !resets && !carries_data(type)) ||
+            !partita::decode(payload, packet))
             return {};
         name_counts& counts = counts_[{source, destination}];
         if (is(message_type_of<wire::udp>)) return read_datagram(packet, counts);

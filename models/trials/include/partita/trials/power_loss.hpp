@@ -15,10 +15,12 @@ struct power_loss_need {
     power_loss_role role = power_loss_role::unknown;
     /// For `kill_suffices`: the schedule without a crash that fails in the same way.
     std::optional<schedule> with_kills{};
+    /// It also fails if the crashes keep all unsynced changes, so lost data is not the cause.
+    bool fails_without_loss = false;
 };
 
 /// Like power_loss_in(). A kill also stands in for the changes that a crash keeps: it follows the
-/// last of them, or tears the same write. Runs at most ten trials.
+/// last of them, or tears the same write. If those hold, kills at other times follow.
 [[nodiscard]] power_loss_need power_loss_need_of(const schedule& failing, runner&);
 
 /// The steps and deviations that kill a program, as a schedule has them.
