@@ -30,7 +30,7 @@ enum class power_loss_role : std::uint8_t {
     unknown,        ///< with kills, it is inconclusive or fails differently
 };
 
-/// Runs at most three trials. Requires: the application runs programs, and `failing` is violated.
+/// Runs up to forty trials. Requires: the application runs programs, and `failing` is violated.
 [[nodiscard]] power_loss_role power_loss_in(const schedule& failing, runner&);
 
 }  // namespace partita
