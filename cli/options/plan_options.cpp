@@ -14,6 +14,7 @@
 #include <partita/trials/kind_list.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
 #include <partita/trials/system_kind.hpp>
 
 namespace partita::cli {
@@ -173,8 +174,9 @@ void declare(declaration& parser, plan_options& options) {
 fault_plan random_plan_of(const plan_options& options, const subject& target) {
     const fault_plan usual = detail::system_of(target.app).faults->usual_plan(target.app);
     fault_plan plan = plan_of(options, target, usual);
-    // Only this search lets a server exit after a disk error, and starts it again.
-    if (has_own_clients(target.app)) plan.has_only_slow_disks = false;
+    // A random search sets this parameter, so that a server may exit after a disk error.
+    if (target.config().has(partita::detail::disk_exits_parameter))
+        plan.has_only_slow_disks = false;
     if (target.config().is("overlay", "none")) {
         exclude(plan, fault_kind::overlay_change, options,
                 "the nodes have no overlay to change: expected --set overlay=full-mesh or another");

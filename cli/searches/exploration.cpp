@@ -9,8 +9,8 @@
 #include <cli/report/failure.hpp>
 #include <cli/searches/assertion_counter.hpp>
 #include <partita/trials/delays.hpp>
-#include <partita/trials/programs.hpp>
 #include <partita/trials/shrinking.hpp>
+#include <partita/trials/supervision.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -323,7 +323,8 @@ void declare_first_start(declaration& command, bool& is_judged) {
 }
 
 void check_first_start(const application& app, bool is_judged) {
-    if (is_judged && (!has_own_clients(app) || is_judged_by_delay(app)))
+    if (is_judged && std::ranges::count(app.parameters, partita::detail::first_start_parameter,
+                                        &parameter::name) == 0)
         throw failure("--first-start: applies only to the servers of a cluster file");
 }
 

@@ -45,7 +45,7 @@ point_filter untorn_syncs() {
 }
 
 point_filter recovery_points() {
-    return {.phases = {life_phase::after_restart, life_phase::after_fault}};
+    return {.phases = {site_phase::after_restart, site_phase::after_fault}};
 }
 
 point_filter new_recovery_points() {
@@ -112,7 +112,7 @@ bool program_generator::has_new_recoveries() const { return points_.has(new_reco
 
 bool program_generator::is_turn_of_first_start() const {
     return draws_ >= program_odds.first_start_after &&
-           points_.has({.phases = {life_phase::first_start}});
+           points_.has({.phases = {site_phase::first_start}});
 }
 
 // ---- parts of a trial ----
@@ -191,8 +191,8 @@ void program_generator::bound_lengths() {
 }
 
 /// The first fault moves all later events, so the others have only a time. Many clients keep to a
-/// timetable, so the moments of the measured trial are still the best guess. Faults mask each other,
-/// so a trial has only some of the kinds (swarm testing, Groce et al., ISSTA 2012).
+/// timetable, so the moments of the measured trial are still the best guess. Faults mask each
+/// other, so a trial has only some of the kinds (swarm testing, Groce et al., ISSTA 2012).
 void program_generator::fill(sketch& trial) {
     constexpr std::array<duration, 4> gaps_max{300ms, 1s, 1s, usual_recovery_time};
     timed_faults& faults = trial.faults;
@@ -294,7 +294,7 @@ program_draft program_generator::draw_several_points() {
     sketch trial{points.front().trial, timed_faults(application_, *points.front().trial)};
     for (std::int64_t left = random_.between(2, program_odds.points_max - 1); left > 0; --left) {
         if (auto point =
-                points_.take_turn({.phases = {life_phase::work}, .trial = trial.origin.get()}))
+                points_.take_turn({.phases = {site_phase::work}, .trial = trial.origin.get()}))
             points.push_back(std::move(*point));
     }
     std::ranges::stable_sort(points, {}, [](const chosen_point& it) { return it.place->time; });
@@ -342,8 +342,8 @@ program_draft program_generator::draw_together() {
     return follow_up(std::move(trial));
 }
 
-/// Finds what each recovery leaks or leaves behind. The repeats either follow the sites of the first
-/// fault, or have times and may go from node to node.
+/// Finds what each recovery leaks or leaves behind. The repeats either follow the sites of the
+/// first fault, or have times and may go from node to node.
 program_draft program_generator::draw_repeated() {
     constexpr std::array<duration, 3> scales{200ms, 1s, usual_recovery_time};
     placer_.length_max = pick(scales, random_);
@@ -422,7 +422,7 @@ program_draft program_generator::draw_after_new_output() {
 
 /// The trial has no other fault, so its failure is known to need this one.
 program_draft program_generator::draw_in_first_start() {
-    const chosen_point point = points_.take_turn({.phases = {life_phase::first_start}}).value();
+    const chosen_point point = points_.take_turn({.phases = {site_phase::first_start}}).value();
     placer_.length_max = 100ms;
     placed_fault fault = placer_.draw(*point.rule, *point.place, *point.trial,
                                       timed_faults(application_, *point.trial));

@@ -79,33 +79,33 @@ duration program_generator::last_moment_of(const measured_trial& trial) const {
                     lines_.has_workload() ? lines_.length() : duration{0});
 }
 
-life_phase program_generator::phase_in(const measured_trial& world, duration time) const {
+site_phase program_generator::phase_in(const measured_trial& world, duration time) const {
     const duration start_end =
         application_.prologue ? duration{0} : std::min(world.work_begin, first_start_max);
-    if (time < start_end) return life_phase::first_start;
-    return time <= last_moment_of(world) ? life_phase::work : life_phase::late;
+    if (time < start_end) return site_phase::first_start;
+    return time <= last_moment_of(world) ? site_phase::work : site_phase::late;
 }
 
 bool program_generator::learn_world(const shared_trial& world,
                                     std::optional<world_purpose> purpose) {
     // These two repeat the first world, to show one more phase of it.
-    std::optional<life_phase> only;
-    if (purpose == world_purpose::idle_time) only = life_phase::late;
-    if (purpose == world_purpose::first_start) only = life_phase::first_start;
+    std::optional<site_phase> only;
+    if (purpose == world_purpose::idle_time) only = site_phase::late;
+    if (purpose == world_purpose::first_start) only = site_phase::first_start;
     if (!only) latest_world_ = world;
-    if (world == first_world_ || only == life_phase::late) {
+    if (world == first_world_ || only == site_phase::late) {
         measured_time_ = std::max({measured_time_, last_moment_of(*first_world_),
                                    timed_steps(application_, world->schedule.steps).length,
                                    world->moments.empty() ? 0s : world->moments.back().time});
     }
-    has_measured_first_start_ = has_measured_first_start_ || only == life_phase::first_start;
-    const auto phase_of = [&](const moment& place) -> std::optional<life_phase> {
-        const life_phase phase = phase_in(only ? *first_world_ : *world, place.time);
+    has_measured_first_start_ = has_measured_first_start_ || only == site_phase::first_start;
+    const auto phase_of = [&](const moment& place) -> std::optional<site_phase> {
+        const site_phase phase = phase_in(only ? *first_world_ : *world, place.time);
         if (phase != only.value_or(phase)) return std::nullopt;
         // Heartbeats are the same at all times.
         const bool is_routine = place.site.empty() || (place.kind == moment_kind::heartbeat &&
                                                        points_.is_usual(place.series));
-        if (phase != life_phase::work && is_routine) return std::nullopt;
+        if (phase != site_phase::work && is_routine) return std::nullopt;
         return phase;
     };
     const bool is_fresh = points_.add(world, timed_faults(application_, *world), phase_of);
@@ -142,7 +142,7 @@ bool program_generator::learn_recoveries(const shared_trial& trial, std::vector<
     std::erase_if(news, [&](duration it) { return !can_follow(it); });
     if (!news.empty()) keep_recent(new_output_, {trial, std::move(news)});
     std::map<node_id, duration> last_replies;
-    return points_.add(trial, faults, [&](const moment& place) -> std::optional<life_phase> {
+    return points_.add(trial, faults, [&](const moment& place) -> std::optional<site_phase> {
         if (place.site.empty() || !can_follow(place.time)) return std::nullopt;
         const std::optional<duration> restart = faults.last_restart(place.node, place.time);
         duration& last_reply = last_replies[place.node];
@@ -151,9 +151,9 @@ bool program_generator::learn_recoveries(const shared_trial& trial, std::vector<
             restart && last_reply <= *restart &&
             (place.time - *restart <= recovery_time_max || place.kind != moment_kind::heartbeat);
         if (place.kind == moment_kind::reply) last_reply = place.time;
-        if (is_recovering) return life_phase::after_restart;
+        if (is_recovering) return site_phase::after_restart;
         if (points_.is_usual(place.series)) return std::nullopt;
-        return life_phase::after_fault;
+        return site_phase::after_fault;
     });
 }
 

@@ -117,7 +117,7 @@ class program_generator {
                 const trial_report&);
     bool learn_world(const shared_trial&, std::optional<world_purpose>);
     bool learn_recoveries(const shared_trial&, std::vector<duration> news);
-    [[nodiscard]] life_phase phase_in(const measured_trial& world, duration time) const;
+    [[nodiscard]] site_phase phase_in(const measured_trial& world, duration time) const;
     [[nodiscard]] bool is_usable(fault_kind) const;
     /// The end of the time in which clients notice a fault at once.
     [[nodiscard]] duration last_moment_of(const measured_trial&) const;

@@ -16,21 +16,21 @@ std::string_view sort_of(moment_kind kind) {
     return kind == moment_kind::time ? "idle services" : "requests";
 }
 
-std::string suffix_of(life_phase phase) {
+std::string suffix_of(site_phase phase) {
     // clang-format off
     switch (phase) {
-        case life_phase::first_start: return ", in the first start";
-        case life_phase::work: return "";
-        case life_phase::late: return ", after the last reply";
-        case life_phase::after_restart: return ", after a restart";
-        case life_phase::after_fault: return ", after a fault";
+        case site_phase::first_start: return ", in the first start";
+        case site_phase::work: return "";
+        case site_phase::late: return ", after the last reply";
+        case site_phase::after_restart: return ", after a restart";
+        case site_phase::after_fault: return ", after a fault";
     }
     // clang-format on
     return "";
 }
 
-bool is_undisturbed_work(life_phase phase) {
-    return phase == life_phase::work || phase == life_phase::late;
+bool is_undisturbed_work(site_phase phase) {
+    return phase == site_phase::work || phase == site_phase::late;
 }
 
 }  // namespace
@@ -40,10 +40,10 @@ std::map<program_points::class_group, program_points::class_members> program_poi
     // Names that contain keys or random words would crowd out all others, so the later ones of a
     // group form one class.
     constexpr std::size_t names_max = 48;
-    std::map<std::pair<std::uint64_t, life_phase>, std::vector<const moment*>> by_series;
+    std::map<std::pair<std::uint64_t, site_phase>, std::vector<const moment*>> by_series;
     for (const moment& each : trial.moments) {
         if (each.kind == moment_kind::output) continue;
-        const std::optional<life_phase> phase = phase_of(each);
+        const std::optional<site_phase> phase = phase_of(each);
         if (!phase) continue;
         by_series[{each.series, *phase}].push_back(&each);
         if (is_undisturbed_work(*phase)) usual_.insert(each.series);
@@ -66,9 +66,9 @@ std::map<program_points::class_group, program_points::class_members> program_poi
 
 /// All faults at all sites of all recoveries would take hours. Those that leave work half done
 /// matter most there, and the other shapes add the rest by chance.
-bool program_points::is_tried_in(life_phase phase, const placement_rule& rule) const {
+bool program_points::is_tried_in(site_phase phase, const placement_rule& rule) const {
     if (is_undisturbed_work(phase)) return true;
-    if (phase == life_phase::first_start)
+    if (phase == site_phase::first_start)
         return rule.interrupts_recovery && row_of(rule.kind).impact == node_impact::ends;
     return rule.interrupts_recovery ||
            std::ranges::none_of(rules_, &placement_rule::interrupts_recovery);

@@ -17,8 +17,8 @@ namespace partita::detail {
 
 using shared_trial = std::shared_ptr<const measured_trial>;
 
-/// The part of a system's life in which a site occurs. Each has its own classes.
-enum class life_phase : std::uint8_t {
+/// When a site occurs. Each phase has its own classes.
+enum class site_phase : std::uint8_t {
     first_start,
     work,
     late,           ///< after the last reply
@@ -36,7 +36,7 @@ struct chosen_point {
 
 /// The points that a shape can use.
 struct point_filter {
-    std::set<life_phase> phases{life_phase::work, life_phase::late};
+    std::set<site_phase> phases{site_phase::work, site_phase::late};
     std::function<bool(const placement_rule&)> has_rule{};  ///< null: any
     const measured_trial* trial = nullptr;                  ///< null: any
     std::uint32_t turns_max = UINT32_MAX;                   ///< a point must have had fewer
@@ -53,14 +53,15 @@ class program_points {
         : plan_(plan), rules_(rules), random_(random) {}
 
     /// The phase of a moment, or nothing if it is no fault point.
-    using phase_function = std::function<std::optional<life_phase>(const moment&)>;
+    using phase_function = std::function<std::optional<site_phase>(const moment&)>;
     /// Returns whether the trial, which has these faults, has shown a new point.
     bool add(const shared_trial&, const timed_faults&, const phase_function&);
     /// Whether an undisturbed trial has had this moment::series after its first start.
     [[nodiscard]] bool is_usual(std::uint64_t series) const { return usual_.contains(series); }
 
     [[nodiscard]] bool has(const point_filter&) const;
-    /// Chooses the fault that is furthest behind its share, and then its point with the fewest turns.
+    /// Chooses the fault that is furthest behind its share, and then its point with the fewest
+    /// turns.
     [[nodiscard]] std::optional<chosen_point> take_turn(const point_filter&);
     /// The fault of a turn has acted at its point.
     void note_tried(fault_inventory::point_id id) { inventory_.note_tried(id); }
@@ -76,19 +77,19 @@ class program_points {
     };
     struct point {
         const placement_rule* rule;
-        life_phase phase;
+        site_phase phase;
         bool follows_fault;
         occurrences first;
         occurrences latest{};
         std::uint32_t misses = 0;
     };
     /// The classes of one service, sort of site and phase.
-    using class_group = std::tuple<std::string, std::string_view, life_phase>;
+    using class_group = std::tuple<std::string, std::string_view, site_phase>;
     using class_members = std::map<std::string, std::vector<const moment*>>;
 
     [[nodiscard]] std::map<class_group, class_members> classes_in(const measured_trial&,
                                                                   const phase_function&);
-    [[nodiscard]] bool is_tried_in(life_phase, const placement_rule&) const;
+    [[nodiscard]] bool is_tried_in(site_phase, const placement_rule&) const;
     void add_point(const fault_point&, std::size_t rivals, point);
     [[nodiscard]] bool passes(fault_inventory::point_id, const point_filter&) const;
     [[nodiscard]] const placement_rule* next_rule(const point_filter&);

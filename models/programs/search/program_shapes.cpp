@@ -197,7 +197,7 @@ class program_shapes final : public shape_table {
             return completed(std::move(world));
         }
         if (generators_.faults) return completed(generators_.faults->draw_other_seed());
-        return commands_.draw(shape);
+        return completed({commands_.draw(shape)});
     }
 
     trial_worth learn(const drawn_trial& trial, const trial_report& report) override {
@@ -228,9 +228,9 @@ class program_shapes final : public shape_table {
    private:
     /// Adds the given lines, and remembers the draft until its trial has run.
     [[nodiscard]] schedule completed(program_draft draft) {
-        if (!user_lines_) return std::move(draft.schedule);
         if (has_disk_exits_ && injects_disk_errors(draft.schedule))
             draft.schedule.application.parameters.emplace(disk_exits_parameter, "restart");
+        if (!user_lines_) return std::move(draft.schedule);
         schedule lines = user_lines_->added_to(draft.schedule);
         running_.push_back(std::move(draft));
         return lines;

@@ -63,7 +63,8 @@ struct program_search_odds {
 
     // Within a trial.
     percent_chance latest_world{60};
-    /// The first of a series often differs from the rest, and leaves most of the workload to notice.
+    /// The first of a series often differs from the rest, and leaves most of the workload to
+    /// notice.
     percent_chance first_occurrence{35};
     percent_chance final_restart{20};
     percent_chance early_end{75};
@@ -82,7 +83,8 @@ struct program_search_odds {
     std::int64_t repeats_max = 10;
     /// A tear does no harm if it spares the changed bytes, so one turn is not enough.
     std::uint32_t tears_per_sync = 4;
-    /// A trial with many faults draws one of these as the longest, so that clients still get answers.
+    /// A trial with many faults draws one of these as the longest, so that clients still get
+    /// answers.
     std::array<duration, 6> length_bounds{std::chrono::milliseconds(400), std::chrono::seconds(2),
                                           std::chrono::seconds(3),        std::chrono::seconds(4),
                                           std::chrono::seconds(8),        std::chrono::seconds(30)};

@@ -162,9 +162,9 @@ void stall_generator::add_at_accesses(const place_table& table, schedule& draft)
     }
 }
 
-/// Some races need a stall that outlasts a whole piece of background work, such as a flush. Few such
-/// stalls fit into a trial, so chance would miss most places. But nearly every window contains or
-/// ends at a place where threads exchange data, and these are few enough to take in turn.
+/// Some races need a stall that outlasts a whole piece of background work, such as a flush. Few
+/// such stalls fit into a trial, so chance would miss most places. But nearly every window contains
+/// or ends at a place where threads exchange data, and these are few enough to take in turn.
 void stall_generator::add_in_turn(const std::string& node, schedule& draft) {
     using namespace std::chrono_literals;
     constexpr std::array<duration, 3> lengths{150ms, 40ms, 600ms};  // by turn

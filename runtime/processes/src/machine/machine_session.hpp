@@ -1,0 +1,542 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+#include <partita/processes/dates.hpp>
+#include <partita/processes/process_actor.hpp>
+#include <partita/runtime/context_access.hpp>
+#include <partita/runtime/inputs.hpp>
+#include <partita/runtime/machine_port.hpp>
+#include <partita/runtime/node.hpp>
+#include <partita/runtime/ports.hpp>
+#include <partita/runtime/reset_port.hpp>
+#include <partita/text/assert.hpp>
+
+#include "../../protocol/crash_point_records.hpp"
+#include "../../protocol/file_use_records.hpp"
+#include "../../protocol/watch_records.hpp"
+#include "boot_seeds.hpp"
+#include "code/program_threads.hpp"
+#include "disk/machine_log.hpp"
+#include "disk/program_disk.hpp"
+#include "inspection.hpp"
+#include "kernel_timers.hpp"
+#include "launch.hpp"
+#include "machine_notes.hpp"
+#include "machine_timers.hpp"
+#include "machine_warnings.hpp"
+#include "network/program_network.hpp"
+#include "output/child_notes.hpp"
+#include "output/job_output.hpp"
+#include "output/program_reports.hpp"
+#include "output/source_lines.hpp"
+#include "sharing/conversation.hpp"
+#include "uptime_clock.hpp"
+#include "watched_machine.hpp"
+
+namespace partita {
+
+/// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
+class process_actor::session final : public machine_port,
+                                     public reset_port,
+                                     public inspected_machine {
+   public:
+    session(process_actor& owner, program target)
+        : owner_(owner), program_(std::move(target)), files_(detail::files_of(program_)) {}
+    session(const session&) = delete;
+    session& operator=(const session&) = delete;
+    ~session() {
+        if (inspector_ != nullptr) inspector_->on_shutdown(*this);
+        if (node_ != nullptr && node_->machine() == this) node_->set_machine(nullptr);
+    }
+
+    void boot(context& self) {
+        context_.emplace(self);
+        node_ = &detail::context_access::node_of(self);
+        node_->set_machine(this);
+        volume_port* const volume = self.storage().volume();
+        if (volume == nullptr)
+            detail::cannot_simulate("no disk: programs run only in the simulator");
+        const auto host = std::ranges::find(program_.hosts, self.node(), &network_host::node);
+        seeds_ = detail::draw_boot_seeds(self, node_->incarnation(), host - program_.hosts.begin(),
+                                         program_.has_fresh_start);
+        const auto* const recorded = dynamic_cast<const recorded_volume*>(volume);
+        file_recording* const recording = recorded != nullptr ? recorded->recording() : nullptr;
+        if (recording != nullptr) seeds_.uptime += recording->added_uptime;
+        clock_.emplace(node_->real_clock(), seeds_.uptime);
+        const auto is_killed = [this] { return is_kill_pending_; };
+        network_.emplace(program_.hosts, mix_bits(seeds_.later.random), is_killed);
+        disk_.emplace(*volume, node_->real_clock(), program_,
+                      std::string(protocol::working_directory), is_killed);
+        if (recording != nullptr)
+            log_.emplace(*recording, self.node(), *volume, files_.working_directory());
+        threads_.emplace(program_, files_, self.node(), node_->thread_sites());
+        if (!program_.search_path)
+            program_.search_path = detail::directories_for({program_.command}, files_);
+        trial_resources* const resources = node_->resources();
+        if (resources != nullptr)
+            resources->warnings.emplace_back([it = warnings_] { return it->sentences(); });
+        if (program_watcher != nullptr && (resources == nullptr || resources->cache == nullptr))
+            watched_.emplace(detail::watched_parts{self, *node_, program_, *volume, *threads_,
+                                                   *clock_, process_});
+        if (resources == nullptr || resources->inspector == nullptr ||
+            resources->inspector->inspected_node() != self.node())
+            return;
+        inspector_ = resources->inspector;
+        inspector_->on_boot(*this);
+    }
+
+    void start_program(context& self) {
+        start_program(self, program_.command,
+                      program_.has_input ? std::nullopt : std::optional<std::string>(""));
+    }
+
+    void start_program(context& self, const std::vector<std::string>& command,
+                       std::optional<std::string> input) {
+        if (program_job_ != 0) return;
+        ending_ = ending::none;
+        program_job_ = last_job_ + 1;
+        start_job(self, command, {.is_workload = true, .input = std::move(input)});
+    }
+
+    job_id start_job(context& self, const std::vector<std::string>& command,
+                     const job_options& options) {
+        const job_id job = ++last_job_;
+        request_job(job, command, options);
+        run(self);
+        return job;
+    }
+
+    [[nodiscard]] job_id next_job() const { return last_job_ + 1; }
+    [[nodiscard]] job_id program_job() const { return program_job_; }
+    [[nodiscard]] bool is_at_crash_point() const { return timers_.is_at_crash_point(); }
+
+    void kill_job(context& self, job_id job) {
+        request_signal(job, SIGKILL);
+        run(self);
+    }
+
+    void reseed(std::uint64_t seed) {
+        seeds_.later.random = mix_bits(seeds_.later.random + seed);
+        if (process_) protocol::append_record(requests_, seeds_.later);
+    }
+
+    void sync_disk() {
+        if (disk_) disk_->sync_all();
+    }
+
+    void write_input(context& self, job_id job, std::string_view bytes) {
+        if (!jobs_.contains(job)) return;
+        request_input(job, bytes);
+        run(self);
+    }
+
+    program_status inspect_job(context& self, job_id job) {
+        if (!jobs_.contains(job)) return {};
+        protocol::append_record(requests_, protocol::list_waits{job});
+        std::string last_errors = jobs_.at(job).last_errors();
+        run(self);
+        return {threads_->take_waits(), std::move(last_errors)};
+    }
+
+    std::shared_ptr<const program_failure> failure_of_line() {
+        PARTITA_ASSERT(printing_ != nullptr);
+        return printing_->watch_last_line();
+    }
+
+    handling receive(context& self, const envelope& message) {
+        if (!network_) return message.is_timer ? handling::not_accepted : handling::handled;
+        const auto is_timer = [&](const message_type& type) {
+            return message.is_timer && *message.type == type;
+        };
+        if (timers_.expire(message)) {
+            must_run_ = true;
+        } else if (is_timer(message_type_of<detail::grace_timeout>)) {
+            detail::grace_timeout timeout;
+            if (decode(message.payload, timeout)) request_signal(timeout.job, SIGKILL);
+        } else if (!is_timer(message_type_of<detail::machine_request>)) {
+            if (const handling status = network_->receive(self, message);
+                status != handling::handled)
+                return status;
+        }
+        run(self);
+        return handling::handled;
+    }
+
+   private:
+    /// Which fault is ending the program, or has ended it.
+    enum class ending : std::uint8_t { none, stopped, killed };
+    /// The job of run_command(), which the actor does not know.
+    static constexpr job_id inspecting_job = UINT32_MAX;
+
+    // ---- machine_port ----
+
+    void control(program_action action, duration grace) override {
+        switch (action) {
+            case program_action::kill:
+                if (program_job_ == 0) return;
+                ending_ = ending::killed;
+                is_kill_pending_ = true;
+                restarts_ = false;
+                request_signal(program_job_, SIGKILL);
+                break;
+            case program_action::stop:
+                if (!is_running()) return;
+                ending_ = ending::stopped;
+                protocol::append_record(requests_, protocol::signal_job{program_job_, SIGTERM, 0});
+                context_->send_after(grace, detail::grace_timeout{program_job_});
+                break;
+            case program_action::start:
+                if (ending_ == ending::none || !program_.restarts) return;
+                restarts_ = true;
+                break;
+            case program_action::freeze:
+            case program_action::thaw:
+                request_signal(program_job_, action == program_action::freeze ? SIGSTOP : SIGCONT);
+                break;
+        }
+        wake();
+    }
+    [[nodiscard]] bool is_running() const override {
+        return program_job_ != 0 && ending_ == ending::none;
+    }
+    [[nodiscard]] bool fits(stream_action action, const envelope& packet) const override {
+        return network_->fits(action, packet);
+    }
+    void alter_stream(stream_action action, const envelope& packet, std::uint64_t bytes) override {
+        network_->alter_stream(action, packet, bytes);
+        if (action == stream_action::reset) wake();
+    }
+    void reset_connection(node_id peer) override { reset_connections(peer, 1); }
+    void reset_connections(node_id peer, std::optional<std::uint64_t> rank) override {
+        network_->reset_connections(peer, rank);
+        wake();
+    }
+    void clock_changed(std::int64_t rate) override {
+        clock_->set_rate(rate);
+        timers_.cancel_deadline(*context_);  // it has the old rate
+        must_run_ = true;
+        wake();
+    }
+
+    // ---- inspected_machine ----
+
+    [[nodiscard]] bool is_halted() const override { return !is_in_run_ || is_stopped_; }
+
+    [[nodiscard]] std::vector<inspected_process> processes() override {
+        return process_ ? detail::list_processes(*process_, files_)
+                        : std::vector<inspected_process>{};
+    }
+
+    // Not a request, because that would let the guest kernel run at another time than usual.
+    void set_stops(const stop_conditions& stops) override {
+        first_stops_ = detail::stop_record(stops);
+        if (process_) process_->send_encoded(first_stops_);
+    }
+
+    [[nodiscard]] const volume_port& disk() const override { return disk_->volume(); }
+
+    void run_command(inspecting_command command) override {
+        request_job(inspecting_job, command.words, {.input = ""});
+        command_ = std::move(command);
+        wake();
+    }
+
+    // ---- requests ----
+
+    void request_job(job_id job, const std::vector<std::string>& command,
+                     const job_options& options) {
+        jobs_[job];
+        const bool is_program = job == program_job_;
+        if (log_) log_->start_job(job, program_, command, is_program);
+        if (options.is_workload) workload_jobs_.insert(job);
+        if (options.seed)
+            protocol::append_record(
+                requests_, protocol::set_seed{mix_bits(seeds_.later.random + *options.seed),
+                                              seeds_.later.listing});
+        if (program_.has_crash_points)
+            protocol::append_record(requests_, protocol::watch_changes{is_program ? job : 0});
+        requests_ += detail::job_record(program_, files_, command, job,
+                                        is_program || options.has_loop_sites);
+        if (!options.input) return;
+        request_input(job, *options.input);
+        protocol::append_record(requests_, protocol::job_input{job});
+    }
+
+    void request_input(job_id job, std::string_view bytes) {
+        if (log_) log_->add_job_input(job, bytes);
+        detail::append_job_input(requests_, job, bytes);
+    }
+
+    void request_signal(job_id job, std::uint16_t signal) {
+        if (jobs_.contains(job))
+            protocol::append_record(requests_, protocol::signal_job{job, signal, 1});
+    }
+
+    void wake() {
+        if (!is_in_run_) context_->send_after(duration{0}, detail::machine_request{});
+    }
+
+    // ---- running the guest kernel ----
+
+    [[nodiscard]] std::chrono::sys_time<duration> date(context& self) const {
+        return usual_start_date + program_.clock_offset + self.now().time_since_epoch();
+    }
+
+    [[nodiscard]] protocol::run run_record(context& self) const {
+        return {clock_->read(), date(self).time_since_epoch().count()};
+    }
+
+    void start_kernel(context& self) {
+        // A later start differs from trial to trial, in its time and its files.
+        const bool is_new = node_->incarnation() == 1 && disk_->is_blank();
+        const bool is_first = is_new && node_->real_clock().now() == time_point{};
+        process_.emplace(node_->resources() != nullptr ? node_->resources()->cache : nullptr,
+                         detail::name_of_host(program_, self.node()),
+                         is_new && inspector_ == nullptr);
+        std::string setup = detail::configuration_records(
+                                program_, files_, self.node(),
+                                {.is_first = is_first, .is_debugged = inspector_ != nullptr}) +
+                            first_stops_;
+        if (watched_) protocol::append_record(setup, protocol::start_watching{});
+        if (log_) log_->add_request(setup);
+        if (is_first) {
+            threads_->take_records(setup);  // this trial's sites may lie inside the start
+            protocol::append_record(setup, seeds_.start);
+            protocol::append_record(setup += std::exchange(requests_, {}), run_record(self));
+            process_->send_encoded(setup);
+            for (auto next = receive_record(); !next.is<protocol::start_ended>();
+                 next = receive_record())
+                apply(self, next);
+        } else {
+            process_->send_encoded(setup);
+            disk_->restore(*process_);
+        }
+        process_->send(seeds_.later);
+    }
+
+    [[nodiscard]] protocol::record receive_record() {
+        constexpr std::uint64_t record_work = 16;
+        // A program that opens a file of the real machine usually loads code.
+        constexpr std::uint64_t file_work = 256;
+        const protocol::record next = watched_ ? watched_->receive() : process_->receive();
+        if (protocol::is_of_coverage(next)) return next;
+        if (trial_resources* const resources = node_->resources()) {
+            resources->work += next.is<protocol::input_used>() ? file_work : record_work;
+            if (next.is<protocol::idle>()) resources->work += next.as<protocol::idle>().calls;
+        }
+        return next;
+    }
+
+    void send_requests() {
+        process_->send_encoded(requests_);
+        requests_.clear();
+        is_kill_pending_ = false;
+    }
+
+    [[nodiscard]] bool has_work() const {
+        if (is_at_crash_point()) return false;
+        return !requests_.empty() || (process_ && (must_run_ || network_->needs_guest()));
+    }
+
+    /// Runs the guest kernel until it has nothing to do at this time. During a run, this only
+    /// returns, because the outer call sees the new work.
+    void run(context& self) {
+        if (std::exchange(is_in_run_, true)) return;
+        const std::unique_ptr<bool, void (*)(bool*)> reset(&is_in_run_,
+                                                           [](bool* it) { *it = false; });
+        do {
+            restart_if_due(self);
+            while (has_work()) {
+                run_once(self);
+                restart_if_due(self);
+            }
+            network_->flush(self);
+        } while (has_work());
+        if (inspector_ == nullptr) return;
+        is_in_run_ = false;
+        inspector_->on_idle();
+    }
+
+    void restart_if_due(context& self) {
+        if (program_job_ != 0 || !std::exchange(restarts_, false)) return;
+        owner_.on_restart(self);
+        start_program(self);
+    }
+
+    void run_once(context& self) {
+        if (!process_) start_kernel(self);
+        must_run_ = false;
+        threads_->take_records(requests_);
+        network_->take_records(requests_);
+        send_requests();
+        process_->send(run_record(self));
+        for (;;) {
+            const protocol::record next = receive_record();
+            if (next.is<protocol::idle>()) {
+                for (auto& [job, output] : jobs_) detail::note_child_finding(self, output, files_);
+                return timers_.set_deadline(self, next.as<protocol::idle>().deadline,
+                                            clock_->read());
+            }
+            apply(self, next);
+        }
+    }
+
+    void apply(context& self, const protocol::record& next) {
+        switch (next.kind.subject) {
+            case protocol::subject::network:
+                return apply_to_network(self, next);
+            case protocol::subject::disk:
+                return apply_to_disk(self, next);
+            case protocol::subject::threads:
+                return threads_->apply(
+                    self, next, clock_->read(),
+                    [this](std::string_view records) { process_->send_encoded(records); });
+            case protocol::subject::machine:
+                return apply_to_machine(self, next);
+            case protocol::subject::debugger:
+                is_stopped_ = true;
+                inspector_->on_stop(detail::stop_in(next));
+                is_stopped_ = false;
+                return process_->send(protocol::reply{});
+        }
+    }
+
+    void apply_to_network(context& self, const protocol::record& next) {
+        network_->apply(self, next);
+        if (next.is<protocol::tcp_listen>() && next.as<protocol::tcp_listen>().queue_max != 0 &&
+            is_running())
+            owner_.on_listen(self);
+    }
+
+    void apply_to_disk(context& self, const protocol::record& request) {
+        // This is no request, so it must not release the packets that one would.
+        if (request.is<protocol::file_use>()) return log_->add_use(request, threads_->take_stack());
+        network_->send_held(self);
+        // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
+        const auto cut =
+            disk_->apply(request, program_job_, *process_, [this] { send_requests(); });
+        if (log_) log_->end_request();
+        if (cut) self.note(*cut);
+    }
+
+    void apply_to_machine(context& self, const protocol::record& next) {
+        if (next.is<protocol::job_output>()) {
+            const auto [job, stream] = next.as<protocol::job_output>();
+            if (is_kill_pending_ && job == program_job_) return;
+            if (log_) log_->add_job_output(job, detail::stream_numbered(stream), next.data);
+            if (job == program_job_)
+                owner_.on_output(self, detail::stream_numbered(stream), next.data);
+            printing_ = &jobs_.at(job);
+            printing_->add(detail::stream_numbered(stream), next.data, node_->real_clock().now(),
+                           line_sink_of(self, job));
+        } else if (next.is<protocol::job_ended>()) {
+            finish_job(self, next.as<protocol::job_ended>());
+        } else if (detail::kernel_timers::accepts(next)) {
+            if (const auto change = timers_.apply(self, next)) owner_.on_siteless_change(*change);
+        } else if (next.is<protocol::program_message>()) {
+            if (!is_kill_pending_ || next.as<protocol::program_message>().job != program_job_)
+                reports_.add(self, next, node_->resources());
+        } else if (next.is<protocol::input_used>()) {
+            if (log_) log_->add_input(next.data);
+            if (files_.is_of_computer(std::string(next.data))) report_input(next.data);
+            if (next.as<protocol::input_used>().is_read != 0)
+                warnings_->add_read_file(next.data,
+                                         std::chrono::floor<std::chrono::seconds>(date(self)));
+        } else if (next.is<protocol::process_crashed>()) {
+            if (is_kill_pending_) return;
+            detail::note_child_crash(self, next, printing_, threads_->last_crash(),
+                                     node_->real_clock().now(), files_);
+        } else if (next.is<protocol::sanitized_exit>()) {
+            const auto [job, id] = next.as<protocol::sanitized_exit>();
+            if (is_kill_pending_ && job == program_job_) return;
+            jobs_.at(job).add_sanitized_exit({std::string(next.data), id});
+            detail::note_child_finding(self, jobs_.at(job), files_);
+        } else {
+            detail::note_machine_record(self, next, program_, *warnings_);
+        }
+    }
+
+    detail::job_output::line_sink line_sink_of(context& self, job_id job) {
+        return [this, &self, job](output_stream stream, std::string_view line) {
+            if (job == inspecting_job) return command_.on_line(stream, line);
+            if (const trial_resources* const resources = node_->resources();
+                resources != nullptr && resources->output != nullptr)
+                resources->output->on_line(self.node(), line, workload_jobs_.contains(job));
+            if (job != program_job_) return owner_.on_job_line(self, job, stream, line);
+            owner_.on_line(self, stream, line);
+        };
+    }
+
+    void finish_job(context& self, const protocol::job_ended& record) {
+        auto job = jobs_.extract(record.job);
+        // Half a line of a client's history would be bad input.
+        if (record.job == program_job_ && ending_ != ending::none && !program_.restarts)
+            job.mapped().drop_incomplete_output();
+        printing_ = &job.mapped();
+        program_end end =
+            printing_->finish(record, threads_->last_crash(), node_->real_clock().now(),
+                              line_sink_of(self, record.job));
+        printing_ = nullptr;
+        // Otherwise the end has the finding, which may be that of the first process.
+        if (end.status == 0) detail::note_child_finding(self, job.mapped(), files_);
+        detail::add_statements(end.failure, files_);
+        workload_jobs_.erase(record.job);
+        if (log_)
+            log_->end_job(record.job, end.status,
+                          record.job == program_job_ && ending_ != ending::none);
+        if (record.job == inspecting_job) return command_.on_end(end);
+        if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
+        program_job_ = 0;
+        if (ending_ != ending::none) return owner_.on_killed(self, end);
+        if (end.status == 0 && record.left_children != 0)
+            self.note(program_orphans{record.left_children});
+        owner_.on_end(self, end);
+    }
+
+    process_actor& owner_;
+    program program_;
+    detail::machine_files files_;
+    // Shared with the trial, which may fail after this machine has crashed.
+    std::shared_ptr<detail::machine_warnings> warnings_ =
+        std::make_shared<detail::machine_warnings>(files_);
+    // These are set by boot().
+    node* node_ = nullptr;
+    std::optional<context> context_;  // for faults, which call from outside the actor's events
+    std::optional<detail::uptime_clock> clock_;
+    std::optional<detail::program_network> network_;
+    std::optional<detail::program_disk> disk_;
+    std::optional<detail::program_threads> threads_;
+    std::optional<detail::machine_log> log_;  // only in a trial that is being explained
+    detail::boot_seeds seeds_;
+
+    std::optional<detail::conversation> process_;  // from the first job on
+    std::string requests_;                         // records that the guest kernel has not got
+    bool must_run_ = false;                        // even without a record
+    bool is_in_run_ = false;
+    detail::kernel_timers timers_;
+
+    std::map<job_id, detail::job_output> jobs_;  // that have not ended
+    detail::job_output* printing_ = nullptr;     // the last one that has printed; may be null
+    std::set<job_id> workload_jobs_;
+    detail::program_reports reports_;
+    job_id last_job_ = 0;
+    job_id program_job_ = 0;  // 0 unless the program has processes
+    ending ending_ = ending::none;
+    bool is_kill_pending_ = false;  // `requests_` has the signal
+    bool restarts_ = false;         // as soon as the program has ended
+
+    std::optional<detail::watched_machine> watched_;
+    machine_inspector* inspector_ = nullptr;
+    std::string first_stops_;  // a record for a guest kernel that has yet to start
+    bool is_stopped_ = false;  // within machine_inspector::on_stop()
+    inspecting_command command_;
+};
+
+}  // namespace partita
