@@ -11,6 +11,7 @@
 #include <partita/trials/delays.hpp>
 #include <partita/trials/shrinking.hpp>
 #include <partita/trials/supervision.hpp>
+#include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -86,7 +87,10 @@ class isolated_search {
             result_.outcome.inconclusive < result_.outcome.trials)
             check_selected_assertion(request_.app, result_.outcome.assertions);
         // The twin would need as long again as the trials that have used up the budget.
-        if (request_.compares && !result_.outcome.interrupted && !is_sample_slow())
+        // Where trials are expensive, the confirmation of a finding is check enough.
+        const bool is_confirmed =
+            outcome.found && partita::detail::system_of(request_.app).budgets.confirms_by_hash;
+        if (request_.compares && !is_confirmed && !result_.outcome.interrupted && !is_sample_slow())
             trials_.compare_with_twin();
         if (!result_.leak) result_.leak = trials_.leak();
         if (!result_.groups.empty()) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <partita/text/assert.hpp>
+#include <partita/text/duration.hpp>
 
 #include "actors/generate.hpp"
 #include "program_generator.hpp"
@@ -48,11 +49,11 @@ point_filter recovery_points() {
     return {.phases = {site_phase::after_restart, site_phase::after_fault}};
 }
 
-point_filter new_recovery_points() {
+/// A kill stands for all faults here, or a power loss if the plan has no kills.
+point_filter new_recovery_points(const fault_plan& plan) {
+    const fault_kind kind = plan.allows(fault_kind::kill) ? fault_kind::kill : fault_kind::crash;
     point_filter filter = recovery_points();
-    filter.has_rule = [](const placement_rule& it) {
-        return it.hits_several_nodes && row_of(it.kind).impact == node_impact::ends;
-    };
+    filter.has_rule = [kind](const placement_rule& it) { return it.kind == kind; };
     filter.turns_max = 1;
     filter.follows_fault = true;
     return filter;
@@ -70,6 +71,15 @@ step wait_for_operations(const application& app, std::string count) {
     request.name = progress_command_of(app)->name;
     request.arguments = {std::move(count)};
     return request;
+}
+
+std::set<node_id> writers_in(const measured_trial& trial, const fault_plan& plan) {
+    std::set<node_id> writers;
+    for (const moment& each : trial.moments) {
+        const bool is_of_disk = each.kind == moment_kind::write || each.kind == moment_kind::sync;
+        if (is_of_disk && plan.covers(each.node)) writers.insert(each.node);
+    }
+    return writers;
 }
 
 moment without_site(moment place) {
@@ -92,6 +102,13 @@ bool program_generator::has_untorn_syncs() const {
     return draws_ >= program_odds.tears_after && points_.has(untorn_syncs());
 }
 
+/// Such trials differ little within a world, so there are about as many as worlds.
+bool program_generator::is_turn_of_slow_disks() const {
+    return slow_trials_ <= draws_ / program_odds.trials_per_seed &&
+           plan_.sizes.at(static_cast<std::size_t>(fault_kind::disk)).empty() &&
+           is_usable(fault_kind::disk);
+}
+
 bool program_generator::can_fail_together() const {
     return can_place_any_ && plan_.tolerance > 1 &&
            (plan_.nodes.empty() ? nodes_ : plan_.nodes).size() > 1 &&
@@ -108,7 +125,9 @@ bool program_generator::has_recoveries() const {
     return draws_ >= program_odds.recoveries_after && points_.has(recovery_points());
 }
 
-bool program_generator::has_new_recoveries() const { return points_.has(new_recovery_points()); }
+bool program_generator::has_new_recoveries() const {
+    return points_.has(new_recovery_points(plan_));
+}
 
 bool program_generator::is_turn_of_first_start() const {
     return draws_ >= program_odds.first_start_after &&
@@ -148,10 +167,14 @@ std::optional<std::pair<const placement_rule*, moment>> program_generator::draw_
         for (const node_id each : nodes_) places.push_back({.time = time.second, .node = each});
     }
     for (int attempt = 0; attempt < attempts && !rules.empty(); ++attempt) {
+        // A node that holds a lock or a lease may have no event for all that time.
+        const bool is_between_events = is_timed && program_odds.between_events(random_);
         const placement_rule* const rule =
             pick_weighted(rules, random_, [](const placement_rule* it) { return it->weight; });
         std::map<std::uint64_t, std::vector<const moment*>> by_class;
         for (const moment& each : places) {
+            if (is_between_events && rule->at_moments.time != 0 && each.kind != moment_kind::time)
+                continue;
             if (suits(*rule, each) && has_room(plan_, *rule, each, trial.faults))
                 by_class[each.series].push_back(&each);
         }
@@ -199,6 +222,10 @@ void program_generator::fill(sketch& trial) {
     rule_list rules = rules_;
     std::erase_if(rules, [&](const auto*) { return !program_odds.kind_in_filling(random_); });
     if (rules.empty()) rules = rules_;
+    if (!trial.aims.empty() && program_odds.one_kind_in_filling(random_)) {
+        const placement_rule* const first = trial.aims.front().point.rule;
+        if (suits(*first, moment{})) rules = {first};
+    }
     const duration gap_max = pick(gaps_max, random_);
     // Clients that wait for their answers end later.
     const duration end = last_moment_of(*trial.origin) + (faults.last_end() - faults.last_begin());
@@ -226,10 +253,7 @@ void program_generator::add_final_restart(sketch& trial) {
         return row_of(it->kind).impact != node_impact::ends ||
                trial.faults.count_until(duration::max(), it->kind) >= plan_.most_of(it->kind);
     });
-    std::set<node_id> writers;
-    for (const moment& each : trial.origin->moments) {
-        if (each.kind == moment_kind::write && plan_.covers(each.node)) writers.insert(each.node);
-    }
+    std::set<node_id> writers = writers_in(*trial.origin, plan_);
     for (const node_id each : application_.faulty_clients) writers.erase(each);
     const bool has_permanent_fault = !trial.faults.faulty_at(duration::max() - 1ns).empty();
     if (rules.empty() || writers.empty() || plan_.tolerance == 0 || has_permanent_fault ||
@@ -285,7 +309,7 @@ program_draft program_generator::draw_at_each_sync() {
 
 program_draft program_generator::draw_in_recovery() {
     return follow_up(
-        begin_at_point(has_new_recoveries() ? new_recovery_points() : recovery_points()));
+        begin_at_point(has_new_recoveries() ? new_recovery_points(plan_) : recovery_points()));
 }
 
 /// The times of all sites but the first are unknown, so any of these faults may overlap.
@@ -328,6 +352,21 @@ program_draft program_generator::draw_filled() {
     return follow_up(std::move(trial));
 }
 
+/// Computing takes no time, so requests seldom overlap. A disk that is a little slow for the whole
+/// workload widens every window around a write, and lets no operation fail.
+program_draft program_generator::draw_slow_disks() {
+    constexpr std::array<duration, 4> delays{3ms, 10ms, 20ms, 50ms};
+    sketch trial = begin_in_world();
+    const measured_trial& world = *trial.origin;
+    for (const node_id each : writers_in(world, plan_)) {
+        trial.faults.add_step(world.work_begin,
+                              {"slow_disk", {each.name(), to_text(pick(delays, random_))}},
+                              last_moment_of(world) - world.work_begin);
+    }
+    ++slow_trials_;
+    return follow_up(std::move(trial));
+}
+
 program_draft program_generator::draw_together() {
     rule_list rules = rules_;
     std::erase_if(rules, [](const placement_rule* it) { return !it->hits_several_nodes; });
@@ -346,7 +385,7 @@ program_draft program_generator::draw_together() {
 /// first fault, or have times and may go from node to node.
 program_draft program_generator::draw_repeated() {
     constexpr std::array<duration, 3> scales{200ms, 1s, usual_recovery_time};
-    placer_.length_max = pick(scales, random_);
+    bound_lengths();
     sketch trial = begin_at_point({.is_early = true});
     const chosen_point first = trial.aims.front().point;
     const placement_rule& rule = *first.rule;

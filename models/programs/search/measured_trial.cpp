@@ -42,7 +42,9 @@ class moment_reader {
         const bool is_sent = site.is_at_send();
         const std::string_view type = site.type();
         place.peer = node_id(site.peer());
-        if (type == "tcp_close") close(traffic.connection, place.time);
+        // A node also has a site when a packet to it leaves, but does nothing then.
+        if (place.peer == place.node) return;
+        if (type == "tcp_close" || type == "tcp_reset") close(traffic.connection, place.time);
         if (std::ranges::count(work_types, type) == 0) return;
         const bool is_from_server = is_among(servers_, is_sent ? place.node : place.peer);
         const bool is_to_server = is_among(servers_, is_sent ? place.peer : place.node);

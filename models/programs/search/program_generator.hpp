@@ -59,6 +59,7 @@ class program_generator {
     [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
     [[nodiscard]] bool is_turn_of_durability() const;
     [[nodiscard]] bool has_untorn_syncs() const;
+    [[nodiscard]] bool is_turn_of_slow_disks() const;
     [[nodiscard]] bool can_fail_together() const;
     [[nodiscard]] bool can_count_operations() const;
     [[nodiscard]] bool has_recoveries() const;
@@ -71,6 +72,8 @@ class program_generator {
     [[nodiscard]] program_draft draw_several_points();
     /// A point, and then one fault after the other until the workload ends.
     [[nodiscard]] program_draft draw_filled();
+    /// All disks are a little slow during the whole workload.
+    [[nodiscard]] program_draft draw_slow_disks();
     /// The same fault of several nodes at once.
     [[nodiscard]] program_draft draw_together();
     /// The same fault several times, with a recovery in between.
@@ -166,6 +169,7 @@ class program_generator {
     bool can_place_any_ = false;
     bool has_failed_ = false;
     std::uint64_t draws_ = 0;  // with faults
+    std::uint64_t slow_trials_ = 0;
     std::uint64_t losses_after_replies_ = 0;
 };
 

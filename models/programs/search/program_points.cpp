@@ -47,6 +47,7 @@ std::map<program_points::class_group, program_points::class_members> program_poi
         if (!phase) continue;
         by_series[{each.series, *phase}].push_back(&each);
         if (is_undisturbed_work(*phase)) usual_.insert(each.series);
+        if (*phase == site_phase::work) in_work_.insert(each.series);
     }
     std::map<class_group, class_members> groups;
     for (auto& [key, places] : by_series) {
@@ -66,8 +67,11 @@ std::map<program_points::class_group, program_points::class_members> program_poi
 
 /// All faults at all sites of all recoveries would take hours. Those that leave work half done
 /// matter most there, and the other shapes add the rest by chance.
-bool program_points::is_tried_in(site_phase phase, const placement_rule& rule) const {
-    if (is_undisturbed_work(phase)) return true;
+bool program_points::is_tried_in(site_phase phase, const moment& place,
+                                 const placement_rule& rule) const {
+    if (phase == site_phase::work ||
+        (phase == site_phase::late && !in_work_.contains(place.series)))
+        return true;
     if (phase == site_phase::first_start)
         return rule.interrupts_recovery && row_of(rule.kind).impact == node_impact::ends;
     return rule.interrupts_recovery ||
@@ -81,6 +85,8 @@ void program_points::add_point(const fault_point& name, std::size_t rivals, poin
     for (const moment* const each : entry.first.places)
         weight = std::max(weight, entry.rule->at_moments.of(each->kind));
     weight *= static_cast<std::uint32_t>(group_weight / rivals);
+    if (entry.phase == site_phase::late && in_work_.contains(entry.first.places.front()->series))
+        weight /= program_odds.repeat_divisor;
     const auto id = inventory_.add(name, {weight, entry.follows_fault});
     if (id == points_.size()) {
         points_.push_back(std::move(entry));
@@ -95,8 +101,8 @@ bool program_points::add(const shared_trial& trial, const timed_faults& faults,
     for (const auto& [group, classes] : classes_in(*trial, phase_of)) {
         const auto& [service, sort, phase] = group;
         for (const placement_rule* const rule : rules_) {
-            if (!is_tried_in(phase, *rule)) continue;
             for (const auto& [activity, members] : classes) {
+                if (!is_tried_in(phase, *members.front(), *rule)) continue;
                 std::vector<const moment*> places = members;
                 std::erase_if(places, [&](const moment* it) {
                     return !suits(*rule, *it) || !has_room(plan_, *rule, *it, faults);

@@ -89,7 +89,7 @@ class program_points {
 
     [[nodiscard]] std::map<class_group, class_members> classes_in(const measured_trial&,
                                                                   const phase_function&);
-    [[nodiscard]] bool is_tried_in(site_phase, const placement_rule&) const;
+    [[nodiscard]] bool is_tried_in(site_phase, const moment&, const placement_rule&) const;
     void add_point(const fault_point&, std::size_t rivals, point);
     [[nodiscard]] bool passes(fault_inventory::point_id, const point_filter&) const;
     [[nodiscard]] const placement_rule* next_rule(const point_filter&);
@@ -100,6 +100,7 @@ class program_points {
     fault_inventory inventory_;
     std::vector<point> points_;  // by id
     std::set<std::uint64_t> usual_;
+    std::set<std::uint64_t> in_work_;  // those of them that occur while clients work
     std::map<class_group, std::set<std::uint64_t>> named_;  // the series with a class of their own
     std::vector<std::int64_t> credits_;                     // by index in rules_; see next_rule()
 };

@@ -109,6 +109,9 @@ constexpr std::array shapes_of_programs{
     program_shape{"work in a fault", weigh_work_in_fault,
                   of_programs<&programs::draw_work_in_fault>},
     // Other faults.
+    program_shape{"slow disks",
+                  weight_if<program_odds.slow_disks, &programs::is_turn_of_slow_disks>,
+                  of_programs<&programs::draw_slow_disks>},
     program_shape{"together", weight_if<program_odds.together, &programs::can_fail_together>,
                   of_programs<&programs::draw_together>},
     program_shape{"for operations",

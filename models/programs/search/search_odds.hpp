@@ -27,13 +27,14 @@ struct program_search_odds {
     /// After a failure. The more faults a trial has, the likelier it ends at that bug again.
     std::uint32_t one_point_after_find = 60;
     std::uint32_t several_points = 26;
-    std::uint32_t filled = 26;
-    std::uint32_t together = 10;
+    std::uint32_t filled = 30;
+    std::uint32_t slow_disks = 25;  ///< has few turns
+    std::uint32_t together = 8;
     std::uint32_t repeated = 7;
     std::uint32_t for_operations = 4;
     std::uint32_t recovery = 8;
     /// While a site that only a recovery has is waiting for its first kill.
-    std::uint32_t new_recovery = 60;
+    std::uint32_t new_recovery = 35;
     std::uint32_t new_output = 4;
     std::uint32_t first_start = 4;
     std::uint32_t judged_first_start = 30;
@@ -69,6 +70,8 @@ struct program_search_odds {
     percent_chance final_restart{20};
     percent_chance early_end{75};
     percent_chance kind_in_filling{50};
+    percent_chance one_kind_in_filling{35};
+    percent_chance between_events{40};  ///< for a fault that has only a time
     percent_chance overlap_in_filling{40};
     percent_chance together_in_filling{20};
     percent_chance filling_after_together{50};
@@ -85,9 +88,9 @@ struct program_search_odds {
     std::uint32_t tears_per_sync = 4;
     /// A trial with many faults draws one of these as the longest, so that clients still get
     /// answers.
-    std::array<duration, 6> length_bounds{std::chrono::milliseconds(400), std::chrono::seconds(2),
-                                          std::chrono::seconds(3),        std::chrono::seconds(4),
-                                          std::chrono::seconds(8),        std::chrono::seconds(30)};
+    std::array<duration, 6> length_bounds{std::chrono::seconds(1), std::chrono::seconds(3),
+                                          std::chrono::seconds(4), std::chrono::seconds(5),
+                                          std::chrono::seconds(8), std::chrono::seconds(30)};
     /// One trial lasts this much longer than its clients, to see timers of up to a minute.
     duration idle_time = std::chrono::seconds(65);
 };
