@@ -150,10 +150,7 @@ class cluster_actor final : public process_actor {
         } else if (type == message_type_of<restart_timeout>) {
             restart_if_disk_works(self);
         } else {
-            // The packets of a long reply arrive together.
-            if (host().role == host_role::client && carries_data(type) &&
-                std::exchange(last_reply_, self.now()) != self.now())
-                ++resources_.replies;
+            if (carries_data(type)) count_data(self);
             return process_actor::on_envelope(self, message);
         }
         return handling::handled;
@@ -171,6 +168,13 @@ class cluster_actor final : public process_actor {
         const bool is_in_setup =
             options_.is_first_start && (host().role == host_role::server || !host().setup.empty());
         if (!is_in_setup) apply_late_seed();
+    }
+
+    void count_data(context& self) {
+        supervised_resources& shared = resources(self);
+        // The packets of a long reply arrive together.
+        const bool is_new = std::exchange(shared.last_data[self.node()], self.now()) != self.now();
+        if (is_new && host().role == host_role::client) ++shared.replies;
     }
 
     void apply_late_seed() {
@@ -395,7 +399,6 @@ class cluster_actor final : public process_actor {
     bool has_forbidden_line_ = false;
     bool has_processes_ = false;  // of the program, even if a fault is ending it
     bool is_impaired_ = false;
-    std::optional<time_point> last_reply_;
     bool is_booted_ = false;
     bool is_listening_ = false;
     bool is_requested_ = false;  // start_client has arrived

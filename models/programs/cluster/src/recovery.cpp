@@ -49,11 +49,11 @@ bool is_needed_read(const printed_operation& each) {
     return each.is_modelled && is_observation(each.operation);
 }
 
-bool has_received_data(const trace& log, node_id client, time_point since) {
-    return std::ranges::any_of(log.events(), [&](const traced_event& it) {
-        return it.kind == event_kind::deliver && it.node == client && it.at >= since &&
-               carries_data(*it.type);
-    });
+bool has_received_data(const node* client, time_point since) {
+    if (client == nullptr) return false;
+    const std::map<node_id, time_point>& times = resources_of(*client).last_data;
+    const auto last = times.find(client->id());
+    return last != times.end() && last->second >= since;
 }
 
 bool has_succeeded(const printed_operation& each) {
@@ -422,7 +422,7 @@ class recovery {
         }
         return operations.empty() || std::ranges::any_of(operations, has_succeeded) ||
                (std::ranges::any_of(operations, may_be_refusal) &&
-                has_received_data(trial_.trace(), client, since));
+                has_received_data(control_.find(client), since));
     }
 
     /// Starts a final client again. Returns false if that would make the history unreadable.

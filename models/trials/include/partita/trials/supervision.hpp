@@ -32,6 +32,8 @@ struct supervised_resources : trial_resources {
     std::function<bool(node_id)> has_disk_fault{};
     std::function<bool(node_id)> is_up{};
     std::uint64_t replies = 0;  ///< that clients have received
+    /// When each machine has last received data. The trace of a search has no deliveries.
+    std::map<node_id, time_point> last_data{};
 };
 
 /// The command_definition::run of a command with command_effect::progress. A fiber sees only its
