@@ -141,6 +141,9 @@ class FinalClients(RecoveryCase):
         for name in "transfer", "withdraw", "read":
             self.report("run", self.refusing("run true", (name, "fail")), *CRASH)
 
+    def test_a_search_also_takes_a_refusal_for_an_answer(self) -> None:
+        self.report("explore", self.refusing("run true", ("read", "fail")), "--trials=1", *CRASH)
+
     def test_a_read_that_the_check_needs_must_succeed(self) -> None:
         file = self.refusing("register", ("write", "ok"), ("read", "fail"))
         self.assertIn("no read of", self.text("run", file, *CRASH, code=1))

@@ -171,7 +171,7 @@ class cluster_actor final : public process_actor {
     }
 
     void count_data(context& self) {
-        supervised_resources& shared = resources(self);
+        supervised_resources& shared = resources_;
         // The packets of a long reply arrive together.
         const bool is_new = std::exchange(shared.last_data[self.node()], self.now()) != self.now();
         if (is_new && host().role == host_role::client) ++shared.replies;
