@@ -57,7 +57,7 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
     // The usual number would end a search of programs long before its budget.
     if (args.trials || detail::system_of(target.app).budgets.search_time) {
         options.trials_max = args.trials.value_or(UINT64_MAX);
-    } else {
+    } else if (!detail::system_of(target.app).budgets.shares_worker) {
         options.work_max = args.budget || setup.budget ? UINT64_MAX : search_work_usual;
     }
     if (target.has_schedule) options.base = target.base;
@@ -402,7 +402,7 @@ std::string format_search_limit(const explore_report& report) {
     if (report.out_of_time && args.budget)
         return "until the budget of " + to_text(*args.budget) + " was used up (--budget)";
     const bool has_work_limit =
-        !args.trials && !detail::system_of(report.target.app).budgets.search_time;
+        !args.trials && !detail::system_of(report.target.app).budgets.shares_worker;
     if (!has_work_limit || report.out_of_time || report.interrupted ||
         report.trials < args.options.trials_max)
         return "";

@@ -352,8 +352,8 @@ std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_length
     if (!unbounded.empty()) lines.insert(lines.begin(), joined(unbounded));
     if (draws_all && kinds_of(plan) != std::vector{fault_kind::stall}) {
         // All nodes that may be faulty at once can fail together.
-        lines.push_back(std::string("each of ") + drawn_lengths_text +
-                        ", or of a number of operations, where no size is named");
+        lines.push_back(std::string("at up to 20 times in a trial, each of ") + drawn_lengths_text +
+                        " or a part of the workload, where no size is named");
     }
     if (limits_nodes(plan))
         lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + " at once");

@@ -42,13 +42,13 @@ TEST(fault_inventory, repeats_are_spread_over_the_occurrences) {
 }
 
 TEST(site_names, numbers_and_random_words_are_left_out) {
-    EXPECT_EQ(pattern_of("db/000012.log"), "db/*.log");
-    EXPECT_EQ(pattern_of("segment12.idx"), "segment*.idx");
-    EXPECT_EQ(pattern_of("tmp-LyG3f8"), "tmp-*");
-    EXPECT_EQ(pattern_of("tmpkqzwxyab"), "tmp*");
-    EXPECT_EQ(pattern_of("GET /orders/3fa1"), "GET /orders/*");
-    EXPECT_EQ(pattern_of("POST /raft/AppendEntries"), "POST /raft/AppendEntries");
-    EXPECT_EQ(service_of("etcd-12"), "etcd");
+    EXPECT_EQ(file_class_of("db/000012.log"), "db/*.log");
+    EXPECT_EQ(file_class_of("segment12.idx"), "segment*.idx");
+    EXPECT_EQ(file_class_of("tmp-LyG3f8"), "tmp-*");
+    EXPECT_EQ(file_class_of("tmpkqzwxyab"), "tmp*");
+    EXPECT_EQ(request_class_of("GET /orders/3fa1"), "GET /orders/*");
+    EXPECT_EQ(request_class_of("POST /getKey"), "POST /getKey");
+    EXPECT_EQ(service_of({{"n1", "etcd-12"}}, node_id("n1")), "etcd");
 }
 
 }  // namespace partita::detail::inventory_test

@@ -39,6 +39,15 @@ TEST(timed_faults, a_node_is_faulty_while_a_fault_that_counts_lasts) {
     EXPECT_THAT(faults.faulty_at(1h), ElementsAre(node_id("n3")));
 }
 
+TEST(timed_faults, a_node_is_unreliable_from_a_disk_error_until_it_restarts) {
+    timed_faults faults = no_faults();
+    faults.add_step(1s, {"full_disk", {"n1"}}, 1s);
+    faults.add_step(20s, {"kill", {"n1"}}, 1s);
+    EXPECT_THAT(faults.faulty_at(10s), IsEmpty());
+    EXPECT_THAT(faults.unreliable_at(10s), ElementsAre(node_id("n1")));
+    EXPECT_THAT(faults.unreliable_at(30s), IsEmpty());
+}
+
 TEST(timed_faults, only_a_node_that_was_ended_for_some_time_restarts) {
     timed_faults faults = no_faults();
     faults.add_step(1s, {"stop", {"n1"}}, 2s);

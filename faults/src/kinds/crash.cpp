@@ -174,7 +174,7 @@ constexpr fault_placement torn_write_placement{
 
 constexpr fault_placement crash_placement{
     .name = "power loss",
-    .weight = 12,
+    .weight = 10,
     .at_moments = {.request = 3,
                    .reply = 3,
                    .sync = 5,

@@ -48,7 +48,7 @@ constexpr std::array freeze_sentences{
 
 constexpr fault_placement freeze_placement{
     .name = "freeze",
-    .weight = 10,
+    .weight = 14,
     .at_moments = {.request = 4,
                    .reply = 2,
                    .sync = 1,
@@ -56,7 +56,7 @@ constexpr fault_placement freeze_placement{
                    .message = 8,
                    .heartbeat = 1,
                    .output = 2,
-                   .time = 1},
+                   .time = 8},
     .suits = suits_every_moment,
     .lengths = outlasting_lengths,
     .nodes_min = 1,

@@ -138,7 +138,7 @@ constexpr std::array kill_includes{fault_kind::stop};
 
 constexpr fault_placement kill_placement{
     .name = "kill",
-    .weight = 14,
+    .weight = 12,
     .at_moments = {.request = 3,
                    .reply = 3,
                    .sync = 4,

@@ -63,7 +63,7 @@ constexpr fault_placement pause_placement{
                    .message = 6,
                    .heartbeat = 2,
                    .output = 2,
-                   .time = 1},
+                   .time = 6},
     .suits = suits_every_moment,
     .lengths = outlasting_lengths,
     .nodes_min = 1,

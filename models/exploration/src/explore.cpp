@@ -90,6 +90,7 @@ class random_search {
         } catch (const interrupted&) {
             outcome_.interrupted = true;
         }
+        if (failed_survey_ && !outcome_.found) name_unchecked_survey();
         source_.report(outcome_);
         for (const fault_kind kind : all_fault_kinds()) {
             if (plan_.allows(kind) && (acting_kinds_ & kind_bit(kind)) != 0)
@@ -157,6 +158,14 @@ class random_search {
         }
         if (report) take_report(survey, *report);
         is_over_ = is_over_ || !report || (options_.is_over && options_.is_over());
+    }
+
+    /// The search has ended before check_failed_survey(), so the failure may be a real one.
+    void name_unchecked_survey() {
+        const auto& [survey, report] = *failed_survey_;
+        count(report);
+        if (++outcome_.inconclusive == 1)
+            outcome_.first_inconclusive.emplace(survey.schedule, report);
     }
 
     /// Names only the first.

@@ -26,7 +26,7 @@ bool suits(const placement_rule& rule, const moment& place) {
 placed_fault fault_placer::draw(const placement_rule& rule, const moment& place,
                                 const measured_trial& trial, const timed_faults& faults) {
     PARTITA_ASSERT(suits(rule, place) && nodes_.size() >= rule.nodes_min);
-    const std::set<node_id> faulty = faults.faulty_at(place.time);
+    const std::set<node_id> faulty = faults.unreliable_at(place.time);
     return rule.place({.kind = rule.kind,
                        .place = place,
                        .moments = trial.moments,
@@ -43,8 +43,9 @@ bool has_room(const fault_plan& plan, const placement_rule& rule, const moment& 
     if (!plan.covers(place.node) ||
         faults.count_until(place.time, rule.kind) >= plan.most_of(rule.kind))
         return false;
-    const std::set<node_id> faulty = faults.faulty_at(place.time);
-    if (faulty.contains(place.node)) return false;
+    if (faults.faulty_at(place.time).contains(place.node)) return false;
+    std::set<node_id> faulty = faults.unreliable_at(place.time);
+    faulty.erase(place.node);
     // A server may exit after a disk error.
     const bool may_end_node =
         row_of(rule.kind).makes_faulty || (rule.kind == fault_kind::disk && !faulty.empty());

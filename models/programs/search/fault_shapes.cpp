@@ -12,6 +12,7 @@
 #include "actors/generate.hpp"
 #include "program_generator.hpp"
 #include "search_odds.hpp"
+#include "site_names.hpp"
 #include "timed_steps.hpp"
 
 namespace partita::detail {
@@ -150,7 +151,7 @@ program_generator::sketch program_generator::begin_at_point(const point_filter& 
 
 void program_generator::add_point(const chosen_point& point, sketch& trial) {
     placed_fault fault = placer_.draw(*point.rule, *point.place, *point.trial, trial.faults);
-    trial.aims.push_back({point, fault.line, trial.aims.empty()});
+    trial.aims.push_back({point, fault.line, trial.aims.empty() && !lines_.waits_for_clients()});
     trial.faults.add(std::move(fault));
 }
 
@@ -166,6 +167,7 @@ std::optional<std::pair<const placement_rule*, moment>> program_generator::draw_
         std::ranges::transform(places, places.begin(), without_site);
         for (const node_id each : nodes_) places.push_back({.time = time.second, .node = each});
     }
+    std::erase_if(places, [&](const moment& it) { return trial.spared.contains(it.node); });
     for (int attempt = 0; attempt < attempts && !rules.empty(); ++attempt) {
         // A node that holds a lock or a lease may have no event for all that time.
         const bool is_between_events = is_timed && program_odds.between_events(random_);
@@ -203,7 +205,8 @@ void program_generator::add_together(const placement_rule& rule, const moment& p
     std::optional<duration> length = placer_.draw_length(rule.kind);
     for (const node_id each : victims) {
         const moment at_victim{.time = place.time + 1us, .node = each};
-        if (!has_room(plan_, rule, at_victim, trial.faults)) continue;
+        if (trial.spared.contains(each) || !has_room(plan_, rule, at_victim, trial.faults))
+            continue;
         trial.faults.add_step(at_victim.time, node_step(rule.kind, each), length);
         if (!ends_together) length = placer_.draw_length(rule.kind);
     }
@@ -225,6 +228,14 @@ void program_generator::fill(sketch& trial) {
     if (!trial.aims.empty() && program_odds.one_kind_in_filling(random_)) {
         const placement_rule* const first = trial.aims.front().point.rule;
         if (suits(*first, moment{})) rules = {first};
+    }
+    // The other services then keep working, and meet each fault.
+    if (!trial.aims.empty() && program_odds.one_service_in_filling(random_)) {
+        const name_map& hosts = application_.host_names;
+        const std::string service = service_of(hosts, trial.aims.front().point.place->node);
+        for (const node_id each : nodes_) {
+            if (service_of(hosts, each) != service) trial.spared.insert(each);
+        }
     }
     const duration gap_max = pick(gaps_max, random_);
     // Clients that wait for their answers end later.
@@ -255,7 +266,9 @@ void program_generator::add_final_restart(sketch& trial) {
     });
     std::set<node_id> writers = writers_in(*trial.origin, plan_);
     for (const node_id each : application_.faulty_clients) writers.erase(each);
-    const bool has_permanent_fault = !trial.faults.faulty_at(duration::max() - 1ns).empty();
+    const bool has_permanent_fault = !trial.faults.faulty_at(duration::max() - 1ns).empty() ||
+                                     (nodes_.size() > plan_.tolerance &&
+                                      !trial.faults.unreliable_at(duration::max() - 1ns).empty());
     if (rules.empty() || writers.empty() || plan_.tolerance == 0 || has_permanent_fault ||
         progress_command_of(application_) == nullptr)
         return;

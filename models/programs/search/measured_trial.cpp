@@ -65,7 +65,7 @@ class moment_reader {
     /// blocks of a database and then its header, so the number of writes tells syncs apart.
     void read_disk(moment place) {
         const site_parts site = place.site.parts();
-        std::string name = std::string(site.verb()) + " " + pattern_of(site.object());
+        std::string name = std::string(site.verb()) + " " + file_class_of(site.object());
         std::ranges::replace(name, ':', '/');
         std::uint32_t& writes = unsynced_[{place.node, std::string(site.object())}];
         place.kind = site.verb() == "sync" ? moment_kind::sync : moment_kind::write;
@@ -97,20 +97,14 @@ class moment_reader {
     };
 
     void add(moment place, const std::string& activity) {
-        site_class name{service_name(place.node), activity};
+        site_class name{service_of(hosts_, place.node), activity};
         place.series = mix_bits(name_hash(name.service)) ^ name_hash(activity);
         trial_.classes.try_emplace(place.series, std::move(name));
         trial_.moments.push_back(std::move(place));
     }
 
-    /// Nodes without a name may run different programs.
-    [[nodiscard]] std::string service_name(node_id id) const {
-        const std::string host = host_name(hosts_, id);
-        return host == id.name() ? host : service_of(host);
-    }
-
     [[nodiscard]] std::string peer_name(node_id id) const {
-        return is_among(servers_, id) ? service_name(id) : "a client";
+        return is_among(servers_, id) ? service_of(hosts_, id) : "a client";
     }
 
     [[nodiscard]] std::string request_name(const site_traffic& packet) const {
@@ -118,7 +112,7 @@ class moment_reader {
         if (name == timeline_.request_names.end()) return "data";
         // An unknown protocol is named by its port, and two ports are two services.
         const bool needs_number = packet.request != (wording_of(name->second) | 1U);
-        return needs_number ? "data (" + name->second + ")" : pattern_of(name->second);
+        return needs_number ? "data (" + name->second + ")" : request_class_of(name->second);
     }
 
     /// A connection that is refused is no work, so the first data begins it, with its connection.

@@ -177,8 +177,13 @@ void program_generator::credit(const program_draft& draft, const measured_trial&
                     .contains(place->node);
     };
     for (const program_draft::aim& each : draft.aims) {
-        if (has_acted(each)) {
+        // Another fault may have ended the trial before this one could show anything.
+        const bool has_verdict = report.verdict == verdict::holds ||
+                                 (report.verdict == verdict::violated && each.is_exact);
+        if (has_verdict && has_acted(each)) {
             points_.note_tried(each.point.id);
+            tried_values_.insert(trial.application.parameters.begin(),
+                                 trial.application.parameters.end());
         } else {
             points_.note_missed(each.point.id, each.is_exact);
         }
@@ -250,6 +255,18 @@ bool program_generator::is_usable(fault_kind kind) const {
     return points_.has({.has_rule = [kind](const placement_rule& it) { return it.kind == kind; }});
 }
 
+std::vector<std::string> program_generator::untried_values() const {
+    std::vector<std::string> settings;
+    for (const auto& [name, values] : application_.varied_values) {
+        if (lines_.background().application.parameters.contains(name)) continue;
+        for (const std::string& each : values) {
+            if (!tried_values_.contains({name, each}))
+                settings.emplace_back(name).append("=").append(each);
+        }
+    }
+    return settings;
+}
+
 void program_generator::name_unused_kinds(explore_outcome& outcome) const {
     std::vector<std::string>& lines = outcome.left_out;
     for (const fault_kind kind : all_fault_kinds()) {
@@ -284,14 +301,15 @@ void program_generator::name_times_without_faults(std::vector<std::string>& line
 void program_generator::report(explore_outcome& outcome) const {
     if (!first_world_) return;
     name_unused_kinds(outcome);
-    const std::vector<std::string> values = worlds_.untried_values();
-    if (!values.empty()) outcome.left_out.push_back("the values " + joined(values));
+    const std::vector<std::string> values = untried_values();
+    if (!values.empty()) outcome.left_out.push_back("faults with the values " + joined(values));
     if (!can_place_any_) return;
     name_times_without_faults(outcome.left_out);
     outcome.inventory = points_.inventory().counts();
     outcome.behaviours = wordings_.size() + points_.inventory().size();
     // By then the search has seen other seeds, and all phases of the system.
     outcome.is_saturated = points_.inventory().is_complete() && values.empty() &&
+                           measured_time_ >= program_odds.idle_time &&
                            draws_ > program_odds.trials_per_setup &&
                            outcome.last_fresh <= outcome.trials / 2;
 }

@@ -55,6 +55,7 @@ class program_generator {
     // When the shapes apply; see program_shapes.cpp.
     [[nodiscard]] bool draws_workloads() const { return worlds_.draws_workloads(); }
     [[nodiscard]] bool can_place_any() const { return can_place_any_; }
+    [[nodiscard]] bool has_one_node() const { return nodes_.size() == 1; }
     [[nodiscard]] bool has_failed() const { return has_failed_; }
     [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
     [[nodiscard]] bool is_turn_of_durability() const;
@@ -109,6 +110,7 @@ class program_generator {
         shared_trial origin;
         timed_faults faults;
         std::vector<program_draft::aim> aims{};
+        std::set<node_id> spared{};  ///< by draw_place()
     };
 
     // program_generator.cpp
@@ -124,6 +126,8 @@ class program_generator {
     [[nodiscard]] bool is_usable(fault_kind) const;
     /// The end of the time in which clients notice a fault at once.
     [[nodiscard]] duration last_moment_of(const measured_trial&) const;
+    /// The declared values that no fault has met, as `NAME=VALUE`.
+    [[nodiscard]] std::vector<std::string> untried_values() const;
     void name_unused_kinds(explore_outcome&) const;
     void name_times_without_faults(std::vector<std::string>& lines) const;
 
@@ -161,6 +165,8 @@ class program_generator {
     duration measured_time_{0};  // of the first world, from its first step
     bool has_measured_first_start_ = false;
     std::deque<trial_with_news> new_output_;
+    /// The parameters, with their values, of the trials that have tried a point.
+    std::set<std::pair<std::string, std::string>> tried_values_;
     std::set<std::uint32_t> wordings_;
     std::set<std::string> true_assertions_;
     std::map<std::string, std::int64_t> best_scores_;

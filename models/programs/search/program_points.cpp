@@ -180,7 +180,9 @@ std::optional<chosen_point> program_points::take_turn(const point_filter& filter
     const occurrences& origin = is_latest ? entry.latest : entry.first;
     const std::size_t count =
         filter.is_early ? (origin.places.size() + 1) / 2 : origin.places.size();
-    const bool is_first = inventory_.turns_of(*id) <= 2 && program_odds.first_occurrence(random_);
+    // The first sync of a file has no older data to damage.
+    const bool is_first = rule->name != torn_write_name && inventory_.turns_of(*id) <= 2 &&
+                          program_odds.first_occurrence(random_);
     return chosen_point{
         .id = *id,
         .rule = rule,

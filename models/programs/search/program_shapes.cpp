@@ -65,7 +65,8 @@ std::uint32_t weigh_first_start(const program_generators& all) {
 
 std::uint32_t weigh_each_sync(const program_generators& all) {
     if (!all.faults || !all.faults->has_untorn_syncs()) return 0;
-    return all.faults->draws_workloads() ? program_odds.each_sync_of_store : program_odds.each_sync;
+    if (all.faults->draws_workloads()) return program_odds.each_sync_of_store;
+    return all.faults->has_one_node() ? program_odds.each_sync_of_one_node : program_odds.each_sync;
 }
 
 std::uint32_t weigh_work_in_fault(const program_generators& all) {
@@ -211,7 +212,12 @@ class program_shapes final : public shape_table {
         bool is_fresh = generators_.faults->learn(draft, trial.schedule, report);
         // Without an inventory, as with stalls alone, the order of events is all that can be new.
         if (!can_place_any(generators_)) is_fresh = commands_.generator().learn_behaviours(report);
-        return {.is_fresh = is_fresh, .disturbs_first_start = draft.disturbs_first_start};
+        // The application has not asked for that long a trial.
+        const bool is_too_long =
+            draft.purpose == world_purpose::idle_time && report.verdict == verdict::inconclusive;
+        return {.is_fresh = is_fresh,
+                .is_discarded = is_too_long,
+                .disturbs_first_start = draft.disturbs_first_start};
     }
 
     void report(explore_outcome& outcome) const override {

@@ -102,11 +102,4 @@ schedule program_worlds::draw(world_purpose purpose, duration work_end) {
     return draft;
 }
 
-std::vector<std::string> program_worlds::untried_values() const {
-    std::vector<std::string> settings;
-    settings.reserve(values_.size());
-    for (const auto& [name, value] : values_) settings.emplace_back(name).append("=").append(value);
-    return settings;
-}
-
 }  // namespace partita::detail

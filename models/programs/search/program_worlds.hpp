@@ -34,8 +34,6 @@ class program_worlds {
     [[nodiscard]] std::optional<world_purpose> next_purpose(std::uint64_t trials);
     /// `work_end` is that of the first trial.
     [[nodiscard]] schedule draw(world_purpose, duration work_end);
-    /// The values that no world has had yet, as `NAME=VALUE`.
-    [[nodiscard]] std::vector<std::string> untried_values() const;
 
    private:
     [[nodiscard]] bool is_free(std::string_view parameter) const;

@@ -23,10 +23,10 @@ struct percent_chance {
 /// `tools/bench bugs` shows the trials and finds of each shape.
 struct program_search_odds {
     // The weights of the shapes.
-    std::uint32_t one_point = 8;
+    std::uint32_t one_point = 10;
     /// After a failure. The more faults a trial has, the likelier it ends at that bug again.
     std::uint32_t one_point_after_find = 60;
-    std::uint32_t several_points = 26;
+    std::uint32_t several_points = 22;
     std::uint32_t filled = 30;
     std::uint32_t slow_disks = 25;  ///< has few turns
     std::uint32_t together = 8;
@@ -39,7 +39,8 @@ struct program_search_odds {
     std::uint32_t first_start = 4;
     std::uint32_t judged_first_start = 30;
     std::uint32_t other_kinds = 6;
-    std::uint32_t each_sync = 8;
+    std::uint32_t each_sync = 6;
+    std::uint32_t each_sync_of_one_node = 40;  ///< which has nothing but its disk
     std::uint32_t stalls = 10;
     std::uint32_t stalls_and_fault = 3;
     // Where the search draws the workload too, which is mostly that of a store.
@@ -70,6 +71,7 @@ struct program_search_odds {
     percent_chance final_restart{20};
     percent_chance early_end{75};
     percent_chance kind_in_filling{50};
+    percent_chance one_service_in_filling{60};
     percent_chance one_kind_in_filling{35};
     percent_chance between_events{40};  ///< for a fault that has only a time
     percent_chance overlap_in_filling{40};

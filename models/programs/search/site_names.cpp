@@ -21,22 +21,23 @@ bool has_random_case(std::string_view word) {
     return changes != 0 && changes * letters_per_change >= word.size();
 }
 
-std::string word_pattern_of(std::string_view word) {
+std::string without_numbers(std::string_view word) {
     constexpr std::string_view digits = "0123456789";
-    constexpr std::string_view temporary = "tmp";
     const std::size_t number = word.find_first_of(digits);
     const std::string_view letters = word.substr(0, number);
-    if (word.starts_with(temporary) && word != temporary) return std::string(temporary) + "*";
-    if (has_random_case(letters)) return "*";
     if (number == std::string_view::npos) return std::string(word);
     const bool is_hexadecimal = letters.find_first_not_of("abcdefABCDEF") == std::string_view::npos;
     const bool is_numbered = word.find_first_not_of(digits, number) == std::string_view::npos;
     return is_numbered && !is_hexadecimal ? std::string(letters) + "*" : "*";
 }
 
-}  // namespace
+std::string without_random_parts(std::string_view word) {
+    constexpr std::string_view temporary = "tmp";
+    if (word.starts_with(temporary) && word != temporary) return std::string(temporary) + "*";
+    return has_random_case(word) ? "*" : without_numbers(word);
+}
 
-std::string pattern_of(std::string_view name) {
+std::string with_each_word(std::string_view name, std::string (*replace)(std::string_view)) {
     std::string pattern;
     for (const auto* begin = name.begin(); begin != name.end();) {
         const auto* const end = std::find_if_not(begin, name.end(), is_in_name_word);
@@ -44,13 +45,26 @@ std::string pattern_of(std::string_view name) {
             pattern += *begin++;
             continue;
         }
-        pattern += word_pattern_of({begin, end});
+        pattern += replace({begin, end});
         begin = end;
     }
     return pattern;
 }
 
-std::string service_of(std::string host) {
+}  // namespace
+
+std::string file_class_of(std::string_view name) {
+    return with_each_word(name, without_random_parts);
+}
+
+std::string request_class_of(std::string_view name) {
+    return with_each_word(name, without_numbers);
+}
+
+std::string service_of(const name_map& hosts, node_id id) {
+    std::string host = host_name(hosts, id);
+    // Nodes without a name may run different programs.
+    if (host == id.name()) return host;
     const std::size_t last = host.find_last_not_of("0123456789-_");
     if (last != std::string::npos) host.erase(last + 1);
     return host;

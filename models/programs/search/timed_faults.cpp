@@ -121,6 +121,17 @@ std::optional<duration> timed_faults::last_restart(node_id node, duration time) 
     return last;
 }
 
+std::set<node_id> timed_faults::unreliable_at(duration time) const {
+    std::set<node_id> nodes = faulty_at(time);
+    for (const timed_fault& each : faults_) {
+        if (each.kind != fault_kind::disk || each.begin > time) continue;
+        for (const node_id node : each.faulty) {
+            if (last_restart(node, time) < each.end) nodes.insert(node);
+        }
+    }
+    return nodes;
+}
+
 std::size_t timed_faults::count_until(duration time, std::optional<fault_kind> kind) const {
     return static_cast<std::size_t>(std::ranges::count_if(faults_, [&](const timed_fault& it) {
         return it.begin <= time && it.kind == kind.value_or(it.kind);

@@ -47,6 +47,9 @@ class timed_faults {
     /// How many faults have begun by that time: of that kind, or of any.
     [[nodiscard]] std::size_t count_until(duration time, std::optional<fault_kind> = {}) const;
     [[nodiscard]] std::set<node_id> faulty_at(duration time) const;
+    /// Those, and the nodes that may refuse work because they have not restarted since a disk
+    /// error.
+    [[nodiscard]] std::set<node_id> unreliable_at(duration time) const;
     [[nodiscard]] std::size_t size() const { return faults_.size(); }
 
     /// The steps last until all faults have ended.

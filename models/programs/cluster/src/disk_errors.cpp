@@ -21,10 +21,15 @@ bool is_deliberate_end(const std::string& signal, const program_failure* failure
     const auto is_defect = [](const std::string& it) {
         return it == "SIGSEGV" || it == "SIGILL" || it == "SIGFPE";
     };
+    // Go handles SIGSEGV itself.
+    const auto reports_defect = [](const reported_error& it) {
+        return it.format == "sanitizer" ||
+               (it.format == "go" &&
+                it.message.find("invalid memory address") != std::string::npos);
+    };
     if (is_defect(signal)) return false;
-    return failure == nullptr ||
-           (std::ranges::none_of(failure->child_signals, is_defect) &&
-            std::ranges::count(failure->errors, "sanitizer", &reported_error::format) == 0);
+    return failure == nullptr || (std::ranges::none_of(failure->child_signals, is_defect) &&
+                                  std::ranges::none_of(failure->errors, reports_defect));
 }
 
 impaired_machines impaired_at(const trace& log, std::uint64_t event) {
