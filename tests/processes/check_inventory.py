@@ -131,11 +131,12 @@ class Bugs(InventoryCase):
         self.assert_finds(file, "worked without the lock")
 
     def test_another_seed_reaches_the_clients_early(self):
-        file = self.cluster("setup db: true", "node db: sleep infinity",
-                            "client: sh -c 'od -An -N8 -tx8 /dev/urandom >&2; sleep 1'")
-        number = next(it for it in self.account(file) if "prints" in it).split()[-1]
-        file = self.cluster("setup db: true", "node db: sleep infinity",
-                            f"client: sh -c 'od -An -N8 -tx8 /dev/urandom | grep -q {number}'")
+        write("draw.py", "import os, sys", "number = os.urandom(8).hex()",
+              "print(number, file=sys.stderr)", "sys.exit(sys.argv[1] not in ('any', number))")
+        lines = "setup db: true", "node db: sleep infinity"
+        account = self.account(self.cluster(*lines, "client: python3 -S draw.py any"))
+        number = next(it for it in account if "prints" in it).split()[-1]
+        file = self.cluster(*lines, f"client: python3 -S draw.py {number}")
         report = self.search(file, trials=20)
         self.assertIn("late-seed", str(report["schedule"]))
 

@@ -86,7 +86,7 @@ TEST(measured_trial, a_connection_is_idle_between_its_packets_until_it_is_closed
     for (const moment& each : trial.moments) {
         if (each.kind == moment_kind::idle) ranks[each.time] = each.connection_rank;
     }
-    EXPECT_THAT(ranks, ElementsAre(testing::Pair(21ms, 2), testing::Pair(50ms, 1)));
+    EXPECT_THAT(ranks, ElementsAre(testing::Pair(4ms, 1), testing::Pair(5ms, 2)));
 }
 
 TEST(measured_trial, the_next_event_of_a_node_that_has_printed_is_also_a_moment_of_output) {

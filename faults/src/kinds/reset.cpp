@@ -55,13 +55,13 @@ constexpr std::array reset_sentences{fault_sentence{"reset", "a connection of ",
 placed_fault place_idle_reset(const placement_draw& draw) {
     const moment& place = draw.place;
     fault_step line{"reset", {place.node.name(), place.peer.name(), "all"}};
-    if (place.connection_rank != 0 && draw.random.chance(3, 4))
+    if (place.connection_rank != 0 && draw.random.chance(5, 6))
         line.arguments.back() = std::to_string(place.connection_rank);
     return {place.time, line, duration{0}};
 }
 
 constexpr fault_placement idle_reset_placement{.name = "reset",
-                                               .weight = 5,
+                                               .weight = 8,
                                                .at_moments = {.idle = 1},
                                                .suits = suits_every_moment,
                                                .lengths = {},

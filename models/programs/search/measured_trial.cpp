@@ -77,9 +77,9 @@ class moment_reader {
     }
 
     /// Call once, when the time of the work is known.
-    void add_quiet_moments(const std::vector<node_id>& nodes) {
+    void add_quiet_moments(const std::vector<node_id>& nodes, duration last_site) {
         constexpr std::int64_t times_per_node = 16;
-        for (const auto& [number, connection] : open_) add_idle(number, trial_.work_end);
+        for (const auto& [number, connection] : open_) add_idle(number, last_site);
         const duration span = trial_.work_end - trial_.work_begin;
         for (std::int64_t part = 0; part < times_per_node; ++part) {
             const duration time = trial_.work_begin + span * part / times_per_node;
@@ -154,19 +154,29 @@ class moment_reader {
         constexpr std::size_t ranked_max = 64;
         const open_connection& idle = open_.at(number);
         if (end - idle.last_use < gap_min) return;
-        moment place{
-            .time = std::chrono::round<std::chrono::milliseconds>((idle.last_use + end) / 2),
-            .node = idle.node,
-            .kind = moment_kind::idle,
-            .peer = idle.peer};
+        // An early reset leaves the most time for a reaction, such as a new connection.
+        constexpr duration arrival_time = 3ms;
+        constexpr int parts = 32;
+        const duration time = idle.last_use + std::max(arrival_time, (end - idle.last_use) / parts);
+        moment place{.time = std::chrono::ceil<std::chrono::milliseconds>(time),
+                     .node = idle.node,
+                     .kind = moment_kind::idle,
+                     .peer = idle.peer};
+        std::string activity = "with " + peer_name(idle.peer) + ", after " + idle.last_content;
         // Servers may have connections from the set-up, which have no site.
         if (!is_among(servers_, idle.peer) && open_.size() <= ranked_max) {
+            std::size_t alike = 0;
+            std::size_t all = 0;
             for (const auto& [other, each] : open_) {
-                if (other <= number && each.node == idle.node && each.peer == idle.peer)
-                    ++place.connection_rank;
+                if (each.node != idle.node || each.peer != idle.peer) continue;
+                place.connection_rank += other <= number ? 1 : 0;
+                alike += each.last_content == idle.last_content ? 1 : 0;
+                ++all;
             }
+            // A pool runs other code when all of its connections are taken, or all are free.
+            if (all > 1 && alike == all) activity += " on each";
         }
-        add(std::move(place), "with " + peer_name(idle.peer) + ", after " + idle.last_content);
+        add(std::move(place), activity);
     }
 
     measured_trial& trial_;
@@ -243,7 +253,7 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
         work_end = times.empty() ? report.tally.time : std::max(times.back(), duration{0});
     if (!report.tally.operations.empty()) operations = 0;
     for (const function_outcomes& each : report.tally.operations) operations += each.ok;
-    reader.add_quiet_moments(nodes);
+    reader.add_quiet_moments(nodes, times.empty() ? work_end : times.back());
     std::ranges::stable_sort(moments, {}, &moment::time);
     add_output(moments, report.tally.timeline.lines);
     std::ranges::stable_sort(moments, {}, &moment::time);

@@ -103,8 +103,9 @@ bool program_generator::learn_world(const shared_trial& world,
         const site_phase phase = phase_in(only ? *first_world_ : *world, place.time);
         if (phase != only.value_or(phase)) return std::nullopt;
         // Heartbeats are the same at all times.
-        const bool is_routine = place.site.empty() || (place.kind == moment_kind::heartbeat &&
-                                                       points_.is_usual(place.series));
+        const bool is_routine =
+            place.kind == moment_kind::time ||
+            (place.kind == moment_kind::heartbeat && points_.is_usual(place.series));
         if (phase != site_phase::work && is_routine) return std::nullopt;
         return phase;
     };

@@ -87,6 +87,9 @@ void program_points::add_point(const fault_point& name, std::size_t rivals, poin
     weight *= static_cast<std::uint32_t>(group_weight / rivals);
     if (entry.phase == site_phase::late && in_work_.contains(entry.first.places.front()->series))
         weight /= program_odds.repeat_divisor;
+    // A sync of several writes is a checkpoint, and seldom tested.
+    if (entry.rule->name == torn_write_name && entry.first.places.front()->unsynced_writes > 1)
+        weight *= 2;
     const auto id = inventory_.add(name, {weight, entry.follows_fault});
     if (id == points_.size()) {
         points_.push_back(std::move(entry));
@@ -149,7 +152,8 @@ const placement_rule* program_points::next_rule(const point_filter& filter) {
     for (std::size_t id = 0; id < points_.size(); ++id) {
         if (!passes(id, filter)) continue;
         const placement_rule* const rule = points_[id].rule;
-        const std::int64_t factor = inventory_.turns_of(id) == 0 ? program_odds.repeat_divisor : 1;
+        const std::int64_t factor =
+            std::max(program_odds.repeat_divisor / (inventory_.turns_of(id) + 1), 1U);
         std::int64_t& weight =
             weights[static_cast<std::size_t>(std::ranges::find(rules_, rule) - rules_.begin())];
         weight = std::max(weight, factor * rule->weight);
@@ -180,14 +184,24 @@ std::optional<chosen_point> program_points::take_turn(const point_filter& filter
     const occurrences& origin = is_latest ? entry.latest : entry.first;
     const std::size_t count =
         filter.is_early ? (origin.places.size() + 1) / 2 : origin.places.size();
-    // The first sync of a file has no older data to damage.
-    const bool is_first = rule->name != torn_write_name && inventory_.turns_of(*id) <= 2 &&
-                          program_odds.first_occurrence(random_);
-    return chosen_point{
-        .id = *id,
-        .rule = rule,
-        .trial = origin.trial,
-        .place = origin.places[is_first ? 0 : inventory_.occurrence_of(*id, count)]};
+    return chosen_point{.id = *id,
+                        .rule = rule,
+                        .trial = origin.trial,
+                        .place = origin.places[occurrence_for(*id, count)]};
+}
+
+/// The first of a series often differs from the rest, and leaves most of the workload to notice. So
+/// it gets one of the first two turns. A tear begins with the last, which has most data to damage.
+std::size_t program_points::occurrence_for(fault_inventory::point_id id, std::size_t count) {
+    point& entry = points_[id];
+    const std::uint32_t turn = inventory_.turns_of(id);
+    if (entry.rule->name == torn_write_name)
+        return turn == 1 ? count - 1 : inventory_.occurrence_of(id, count);
+    if (turn == 1) entry.first_occurrence_turn = program_odds.first_occurrence(random_) ? 1 : 2;
+    if (turn == entry.first_occurrence_turn ||
+        (turn > 2 && program_odds.first_occurrence_again(random_)))
+        return 0;
+    return inventory_.occurrence_of(id, count);
 }
 
 void program_points::note_missed(fault_inventory::point_id id, bool was_expected) {

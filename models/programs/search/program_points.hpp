@@ -82,6 +82,7 @@ class program_points {
         occurrences first;
         occurrences latest{};
         std::uint32_t misses = 0;
+        std::uint32_t first_occurrence_turn = 1;
     };
     /// The classes of one service, sort of site and phase.
     using class_group = std::tuple<std::string, std::string_view, site_phase>;
@@ -92,6 +93,7 @@ class program_points {
     [[nodiscard]] bool is_tried_in(site_phase, const moment&, const placement_rule&) const;
     void add_point(const fault_point&, std::size_t rivals, point);
     [[nodiscard]] bool passes(fault_inventory::point_id, const point_filter&) const;
+    [[nodiscard]] std::size_t occurrence_for(fault_inventory::point_id, std::size_t count);
     [[nodiscard]] const placement_rule* next_rule(const point_filter&);
 
     const fault_plan& plan_;

@@ -65,9 +65,8 @@ struct program_search_odds {
 
     // Within a trial.
     percent_chance latest_world{60};
-    /// The first of a series often differs from the rest, and leaves most of the workload to
-    /// notice.
-    percent_chance first_occurrence{35};
+    percent_chance first_occurrence{40};  ///< in the first turn of a point, and not in its second
+    percent_chance first_occurrence_again{20};
     percent_chance final_restart{20};
     percent_chance early_end{75};
     percent_chance kind_in_filling{50};
@@ -80,7 +79,7 @@ struct program_search_odds {
     percent_chance rotation{35};
     percent_chance long_stalls{
         35};  ///< among the trials with stalls, until each place has had them
-    /// A fault whose points have all had a turn has its weight divided by this.
+    /// The weight of a fault falls with each round of its points, at most by this factor.
     std::uint32_t repeat_divisor = 4;
     std::int64_t points_max = 6;
     std::size_t filling_max = 16;

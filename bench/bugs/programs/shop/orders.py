@@ -1,4 +1,5 @@
 """Takes orders, charges them, and queues them for shipping. Prices are cached in Redis."""
+import sqlite3
 import threading
 import time
 from typing import Any
@@ -116,7 +117,7 @@ def relay() -> None:
             for (order,) in paid:
                 store.lpush("jobs", order)
                 advance(order, "paid", "queued")
-        except redis.RedisError:
+        except (redis.RedisError, sqlite3.OperationalError):
             time.sleep(1)
             outbox.set()
 
