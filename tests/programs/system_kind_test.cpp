@@ -5,6 +5,7 @@
 #include <partita/partita.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/run.hpp>
 #include <partita/trials/system_kind.hpp>
 
 namespace partita::detail::system_kind_test {

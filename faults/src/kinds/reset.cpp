@@ -61,7 +61,7 @@ placed_fault place_idle_reset(const placement_draw& draw) {
 }
 
 constexpr fault_placement idle_reset_placement{.name = "reset",
-                                               .weight = 8,
+                                               .weight = 4,
                                                .at_moments = {.idle = 1},
                                                .suits = suits_every_moment,
                                                .lengths = {},

@@ -46,6 +46,11 @@ point_filter untorn_syncs() {
             .turns_max = program_odds.tears_per_sync};
 }
 
+point_filter early_idle_resets() {
+    return {.has_rule = [](const placement_rule& it) { return it.at_moments.idle != 0; },
+            .turns_max = program_odds.resets_per_idle_class};
+}
+
 point_filter recovery_points() {
     return {.phases = {site_phase::after_restart, site_phase::after_fault}};
 }
@@ -102,6 +107,8 @@ bool program_generator::is_turn_of_durability() const {
 bool program_generator::has_untorn_syncs() const {
     return draws_ >= program_odds.tears_after && points_.has(untorn_syncs());
 }
+
+bool program_generator::has_idle_connections() const { return points_.has(early_idle_resets()); }
 
 /// Such trials differ little within a world, so there are about as many as worlds.
 bool program_generator::is_turn_of_slow_disks() const {
@@ -318,6 +325,10 @@ program_draft program_generator::draw_one_point() { return follow_up(begin_at_po
 
 program_draft program_generator::draw_at_each_sync() {
     return follow_up(begin_at_point(untorn_syncs()));
+}
+
+program_draft program_generator::draw_idle_reset() {
+    return follow_up(begin_at_point(early_idle_resets()));
 }
 
 program_draft program_generator::draw_in_recovery() {

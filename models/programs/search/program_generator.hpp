@@ -60,6 +60,7 @@ class program_generator {
     [[nodiscard]] bool has_other_kinds() const { return !other_kinds_.empty(); }
     [[nodiscard]] bool is_turn_of_durability() const;
     [[nodiscard]] bool has_untorn_syncs() const;
+    [[nodiscard]] bool has_idle_connections() const;
     [[nodiscard]] bool is_turn_of_slow_disks() const;
     [[nodiscard]] bool can_fail_together() const;
     [[nodiscard]] bool can_count_operations() const;
@@ -92,6 +93,8 @@ class program_generator {
     [[nodiscard]] program_draft draw_loss_after_reply();
     /// A torn write at the class of sync that has had the fewest.
     [[nodiscard]] program_draft draw_at_each_sync();
+    /// The same for the reset of an idle connection.
+    [[nodiscard]] program_draft draw_idle_reset();
     /// One fault, with the rest of the workload during it or around its end.
     [[nodiscard]] program_draft draw_work_in_fault();
     /// A fault of a kind that has no placement_rule, or in a form that its rule does not draw.

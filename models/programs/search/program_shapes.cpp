@@ -69,6 +69,12 @@ std::uint32_t weigh_each_sync(const program_generators& all) {
     return all.faults->has_one_node() ? program_odds.each_sync_of_one_node : program_odds.each_sync;
 }
 
+std::uint32_t weigh_idle_resets(const program_generators& all) {
+    if (!all.faults || !all.faults->has_idle_connections()) return 0;
+    return all.faults->has_one_node() ? program_odds.idle_reset_of_one_node
+                                      : program_odds.idle_reset;
+}
+
 std::uint32_t weigh_work_in_fault(const program_generators& all) {
     return can_place_any(all) && all.faults->draws_workloads() ? program_odds.work_in_fault : 0;
 }
@@ -105,6 +111,7 @@ constexpr std::array shapes_of_programs{
     program_shape{"repeated", weight_if<program_odds.repeated>,
                   of_programs<&programs::draw_repeated>},
     program_shape{"each sync", weigh_each_sync, of_programs<&programs::draw_at_each_sync>},
+    program_shape{"idle reset", weigh_idle_resets, of_programs<&programs::draw_idle_reset>},
     program_shape{"recovery", weigh_recovery, of_programs<&programs::draw_in_recovery>},
     program_shape{"first start", weigh_first_start, of_programs<&programs::draw_in_first_start>},
     program_shape{"work in a fault", weigh_work_in_fault,

@@ -41,6 +41,8 @@ struct program_search_odds {
     std::uint32_t other_kinds = 6;
     std::uint32_t each_sync = 6;
     std::uint32_t each_sync_of_one_node = 40;  ///< which has nothing but its disk
+    std::uint32_t idle_reset = 3;
+    std::uint32_t idle_reset_of_one_node = 40;  ///< whose connections are those of clients
     std::uint32_t stalls = 10;
     std::uint32_t stalls_and_fault = 3;
     // Where the search draws the workload too, which is mostly that of a store.
@@ -87,6 +89,7 @@ struct program_search_odds {
     std::int64_t repeats_max = 10;
     /// A tear does no harm if it spares the changed bytes, so one turn is not enough.
     std::uint32_t tears_per_sync = 4;
+    std::uint32_t resets_per_idle_class = 4;
     /// A trial with many faults draws one of these as the longest, so that clients still get
     /// answers.
     std::array<duration, 6> length_bounds{std::chrono::seconds(1), std::chrono::seconds(3),
