@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include <partita/faults/active_faults.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/programs.hpp>

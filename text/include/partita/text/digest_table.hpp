@@ -36,7 +36,7 @@ class digest_table {
     slot insert(std::uint64_t digest) {
         if (digest == 0) {
             const bool is_new = !zero_value_;
-            if (is_new) zero_value_.emplace();
+            if (is_new) zero_value_ = Value{};
             return {*zero_value_, is_new};
         }
         if ((size_ + 1) * 2 > entries_.size()) resize(entries_.empty() ? 16 : entries_.size() * 2);
