@@ -38,6 +38,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--compare", type=executable, help="another build, which takes turns with it")
     add("--actors", action="store_true", help="only the bugs of actors")
     add("--programs", action="store_true", help="only the bugs of programs")
+    add("--unseen", action="store_true", help="only the bugs that the search was not tuned on")
     add("--only", type=pattern, default="", help="only the bugs whose name matches")
     add("--seeds", type=positive, help=f"default: {ACTOR_SEEDS}, for programs {PROGRAM_SEEDS}")
     add("--first-seed", type=positive, default=1, help="the other seeds follow it")
@@ -62,7 +63,7 @@ def parse_arguments() -> argparse.Namespace:
 
 
 def chosen_entries(arguments: argparse.Namespace) -> list[Entry]:
-    tables = [name for name in ("actors", "programs") if getattr(arguments, name)]
+    tables = [name for name in ("actors", "programs", "unseen") if getattr(arguments, name)]
     tables = ["speed"] if arguments.speed else tables or ["actors", "programs"]
     return [entry for table in tables for entry in read_entries(table, arguments.only)]
 

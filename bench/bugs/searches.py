@@ -54,7 +54,8 @@ def partita(search: Search, *arguments: str) -> Process:
     """Uses wait4(), because getrusage() would include the searches of the other threads."""
     with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
         with subprocess.Popen([str(search.program), *arguments], cwd=search.entry.directory,
-                              stdin=subprocess.DEVNULL, stdout=output, stderr=errors) as child:
+                              env=search.entry.environment, stdin=subprocess.DEVNULL,
+                              stdout=output, stderr=errors) as child:
             _, status, usage = os.wait4(child.pid, 0)
             child.returncode = os.waitstatus_to_exitcode(status)
         output.seek(0)

@@ -61,7 +61,7 @@ random_search read_explore(const session& invocation, const line_arguments& args
     subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
     check_delay_max(target.app, args.delay_max);
-    check_first_start(target.app, args.judges_first_start);
+    check_first_start(target.app, target.base, args.judges_first_start);
     const auto [first, last] = parse_seeds(args.seeds);
     std::vector<fault_kind> named = named_kinds(args.plan, target);
     return {.target = std::move(target),

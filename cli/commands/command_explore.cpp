@@ -481,7 +481,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
     check_delay_max(target.app, args.delay_max);
-    check_first_start(target.app, args.options.judges_first_start);
+    check_first_start(target.app, target.base, args.options.judges_first_start);
     start_coverage(target.app, args.code);
     if (!args.budget && !args.trials)
         args.budget = detail::system_of(target.app).budgets.search_time;

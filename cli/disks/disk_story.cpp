@@ -254,7 +254,8 @@ std::string power_loss_paragraph(const power_loss_need& need, const name_map& ho
         return "The trial also fails if the power loss keeps all unsynced changes. It may only "
                "change the timing, and the failure may need no fault at all.";
     if (!need.with_kills) return "";
-    const std::vector<std::string> lines = kill_lines(with_host_names(hosts, *need.with_kills));
+    const std::vector<std::string> lines =
+        kill_lines(with_host_names(hosts, *need.with_kills), need.is_at_other_time);
     return "A kill is enough: the trial fails in the same way with `" +
            legible(joined(lines, "`, `")) + "` and no power loss.";
 }

@@ -11,7 +11,7 @@ namespace partita::cli {
 
 /// A machine has one processor by default, and many tests assume more. If a single program does not
 /// hold without any fault, runs it with several. Likewise, runs a trial with disk errors
-/// with `disk-exits=restart`. Returns a sentence if it then holds.
+/// with the other value of `disk-exits`. Returns a sentence if it then holds.
 [[nodiscard]] std::optional<std::string> default_need(
     const application&, const schedule&, const trial_report&,
     const std::function<outcome(const schedule&)>& run_trial);

@@ -351,8 +351,7 @@ std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_length
     if (lines.empty() && unbounded.empty()) return {"none has acted"};
     if (!unbounded.empty()) lines.insert(lines.begin(), joined(unbounded));
     if (draws_all && kinds_of(plan) != std::vector{fault_kind::stall}) {
-        // All nodes that may be faulty at once can fail together.
-        lines.push_back(std::string("at up to 20 times in a trial, each of ") + drawn_lengths_text +
+        lines.push_back(std::string("each of ") + drawn_lengths_text +
                         " or a part of the workload, where no size is named");
     }
     if (limits_nodes(plan))

@@ -159,15 +159,23 @@ void add_lcov_sources(const detail::code_map& map, const point_table& points,
     }
 }
 
+/// LCOV has no escapes, so `_` replaces what would end the field.
+std::string lcov_field(std::string text, std::string_view separators) {
+    const auto ends_field = [&](char it) { return separators.find(it) != separators.npos; };
+    std::ranges::replace_if(text, ends_field, '_');
+    return text;
+}
+
 std::string lcov_record(const std::string& path, const lcov_source& source) {
-    std::string text = "TN:\nSF:" + path + "\n";
+    std::string text = "TN:\nSF:" + lcov_field(path, "\r\n") + "\n";
     std::string counts;
     std::size_t hits = 0;
     std::string_view previous;
     for (const auto& [key, is_entered] : source.functions) {
         const std::string line = std::to_string(key.second);
         // Overloads need distinct names.
-        const std::string name = key.first == previous ? key.first + ":" + line : key.first;
+        const std::string name =
+            lcov_field(key.first == previous ? key.first + ":" + line : key.first, "\r\n,");
         previous = key.first;
         text.append("FN:").append(line).append(",").append(name).append("\n");
         counts += (is_entered ? "FNDA:1," : "FNDA:0,") + name + "\n";

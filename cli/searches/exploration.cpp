@@ -326,10 +326,14 @@ void declare_first_start(declaration& command, bool& is_judged) {
                    is_judged);
 }
 
-void check_first_start(const application& app, bool is_judged) {
-    if (is_judged && std::ranges::count(app.parameters, partita::detail::first_start_parameter,
-                                        &parameter::name) == 0)
+void check_first_start(const application& app, const schedule& base, bool is_judged) {
+    if (!is_judged) return;
+    const std::string name(partita::detail::first_start_parameter);
+    if (std::ranges::count(app.parameters, name, &parameter::name) == 0)
         throw failure("--first-start: applies only to the servers of a cluster file");
+    const auto& settings = base.application.parameters;
+    if (settings.contains(name) && settings.at(name) == "off")
+        throw failure("--first-start: contradicts " + name + "=off");
 }
 
 exploration explore_isolated(const exploration_request& request,

@@ -72,8 +72,8 @@ struct exploration_request {
 
 /// Declares `--first-start`; see explore_options::judges_first_start.
 void declare_first_start(declaration&, bool& is_judged);
-/// Throws failure if the option was given, but the application has no servers.
-void check_first_start(const application&, bool is_judged);
+/// Throws failure if the option was given, but no fault can reach the first start of a server.
+void check_first_start(const application&, const schedule& base, bool is_judged);
 
 /// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if
 /// interrupted.

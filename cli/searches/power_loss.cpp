@@ -32,9 +32,14 @@ flattened<power_loss_report> power_loss_of(const application& app, const schedul
         interruptions::came() != 0)
         return {};
     try {
-        const auto [role, with_kills, fails_without_loss] = power_loss_need_of(failing, trials);
-        if (!with_kills) return {power_loss_report{role, std::nullopt, fails_without_loss}};
-        return {power_loss_report{role, kill_lines(with_host_names(app.host_names, *with_kills))}};
+        const power_loss_need need = power_loss_need_of(failing, trials);
+        if (!need.with_kills)
+            return {power_loss_report{need.role, std::nullopt, need.fails_without_loss}};
+        return {
+            power_loss_report{.role = need.role,
+                              .kills = kill_lines(with_host_names(app.host_names, *need.with_kills),
+                                                  need.is_at_other_time),
+                              .is_at_other_time = need.is_at_other_time}};
     } catch (const interrupted&) {
         return {};
     }
@@ -48,7 +53,8 @@ std::string format_power_loss(const flattened<power_loss_report>& report,
             subject +
             "may need no power loss: it also fails if the crash keeps all unsynced changes");
     const auto& kills = report.group->kills;
-    return wrapped(subject + sentence_of(report.group->role)) +
+    return wrapped(subject + sentence_of(report.group->role) +
+                   (report.group->is_at_other_time ? ", at another time" : "")) +
            (kills ? wrapped("a kill is enough: " + legible(joined(*kills, "; "))) : "");
 }
 

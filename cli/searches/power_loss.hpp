@@ -15,6 +15,7 @@ struct power_loss_report {
     /// If a kill is enough: the lines that replace the crashes, with the names of hosts.
     std::optional<std::vector<std::string>> kills{};
     bool fails_without_loss = false;  ///< see power_loss_need
+    bool is_at_other_time = false;    ///< the same
     nullable<bool> needs_power_loss{
         only_if(role != power_loss_role::unknown, role == power_loss_role::needed)};
 };

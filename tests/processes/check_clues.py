@@ -105,6 +105,7 @@ class PowerLosses(ScriptCase):
     def test_a_kill_at_another_time_is_enough(self) -> None:
         report = self.fail_at_second_start("[ ! -e /dev/shm/up -o $ms -gt 520 ]")
         self.assertIs(report["needs_power_loss"], False)
+        self.assertIn("`wait 1530ms`, `fault kill db`", " ".join(report["findings"]))
 
     def test_a_crash_that_only_sets_the_time_does_not_blame_the_disk(self) -> None:
         report = self.fail_at_second_start("[ ! -e /dev/shm/up -a $ms -gt 480 -a $ms -lt 502 ]")

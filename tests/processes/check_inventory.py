@@ -151,8 +151,19 @@ class FirstStart(InventoryCase):
         self.assertEqual(replay.returncode, 1, replay.stderr)
         self.assert_finds(file, "unknown version", "--first-start")
 
+    def test_given_deviations_leave_the_first_start_in_the_search(self):
+        file = self.store("first-start", "faults: kill")
+        self.assert_finds(file, "unknown version", "--first-start",
+                          "--with=kill db at write new #99 for 1s")
+
+    def test_a_first_start_without_points_is_named_as_not_tried(self):
+        tested = self.search(self.store("none", "faults: freeze"), trials=30, code=0)["tested"]
+        self.assertIn("faults during the set-up", tested["not_tried"])
+
     def test_the_option_needs_servers(self):
         self.partita("explore", "lampson-2pc", "--first-start", code=2)
+        self.partita("explore", self.store("none"), "--first-start", "--set=first-start=off",
+                     code=2)
 
 
 class Denominators(InventoryCase):
@@ -172,6 +183,11 @@ class Denominators(InventoryCase):
             self.assertEqual(each["tried"] + len(each["not_reached"]), each["total"])
         self.assertRegex(self.text("explore", file, "--seed=1", "--trials=3"),
                          r"inventory kill: .*\d of 5 kinds of disk operation.* not reached: kill")
+
+    def test_steps_count_as_tried_next_to_a_given_wait_for_operations(self):
+        tested = self.search(self.store("none", "faults: clock"), "--with=operations 2",
+                             trials=12, code=0)["tested"]
+        self.assertGreater(sum(it["tried"] for it in tested["inventory"]), 0)
 
     def test_a_long_search_is_saturated(self):
         tested = self.search(self.store("none", "faults: kill=1"), code=0)["tested"]

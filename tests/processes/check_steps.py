@@ -67,6 +67,12 @@ class DiskExits(StoreCase):
         self.assertEqual(report["violation"]["kind"], "server exited")
         self.assertIn("--set disk-exits=restart", report["hint"])
 
+    def test_a_failure_that_needs_the_restart_says_so(self) -> None:
+        file = self.store('import signal; '
+                          'signal.signal(15, lambda *_: (os.remove("log"), os._exit(0)))')
+        report = self.report("run", file, FILL, RESTART, code=1)
+        self.assertIn("--set disk-exits=fail", report["hint"])
+
     def test_a_server_starts_again_after_the_fault(self) -> None:
         for fault, reaction in (("full_disk", "sys.exit(3)"), ("failing_disk", "os.abort()")):
             times = self.account(self.store(reaction, "forbid: PANIC"), RESTART, "operations 1",

@@ -165,7 +165,7 @@ constexpr fault_placement torn_write_placement{
     .weight = 3,
     .at_moments = {.sync = 1},
     .suits = [](const moment& it) { return it.unsynced_writes != 0 && !it.site.empty(); },
-    .lengths = restart_lengths,
+    .lengths = {},
     .nodes_min = 1,
     .hits_several_nodes = false,
     .interrupts_recovery = true,

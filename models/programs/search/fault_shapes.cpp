@@ -99,8 +99,8 @@ moment without_site(moment place) {
 
 /// Most drawn workloads are those of stores, and their most common bug is a reply before a sync.
 bool program_generator::is_turn_of_durability() const {
-    constexpr std::uint64_t turns = 3;
-    return draws_workloads() && losses_after_replies_ < turns && is_usable(fault_kind::crash) &&
+    return draws_workloads() && losses_after_replies_ < program_odds.losses_after_replies &&
+           is_usable(fault_kind::crash) &&
            !last_replies_in(application_, *first_world_, plan_).empty();
 }
 
@@ -158,7 +158,8 @@ program_generator::sketch program_generator::begin_at_point(const point_filter& 
 
 void program_generator::add_point(const chosen_point& point, sketch& trial) {
     placed_fault fault = placer_.draw(*point.rule, *point.place, *point.trial, trial.faults);
-    trial.aims.push_back({point, fault.line, trial.aims.empty() && !lines_.waits_for_clients()});
+    trial.aims.push_back(
+        {point, fault.line, trial.aims.empty() && lines_.is_undelayed_at(fault.time)});
     trial.faults.add(std::move(fault));
 }
 
@@ -207,8 +208,8 @@ std::vector<node_id> program_generator::draw_victims(node_id first) {
 void program_generator::add_together(const placement_rule& rule, const moment& place,
                                      sketch& trial) {
     std::vector<node_id> victims = draw_victims(place.node);
-    if (victims.size() > 2 && random_.chance(1, 2)) victims.resize(2);
-    const bool ends_together = random_.chance(1, 2);
+    if (victims.size() > 2 && program_odds.only_two_together(random_)) victims.resize(2);
+    const bool ends_together = program_odds.end_together(random_);
     std::optional<duration> length = placer_.draw_length(rule.kind);
     for (const node_id each : victims) {
         const moment at_victim{.time = place.time + 1us, .node = each};
@@ -227,7 +228,6 @@ void program_generator::bound_lengths() {
 /// timetable, so the moments of the measured trial are still the best guess. Faults mask each
 /// other, so a trial has only some of the kinds (swarm testing, Groce et al., ISSTA 2012).
 void program_generator::fill(sketch& trial) {
-    constexpr std::array<duration, 4> gaps_max{300ms, 1s, 1s, usual_recovery_time};
     timed_faults& faults = trial.faults;
     rule_list rules = rules_;
     std::erase_if(rules, [&](const auto*) { return !program_odds.kind_in_filling(random_); });
@@ -244,7 +244,7 @@ void program_generator::fill(sketch& trial) {
             if (service_of(hosts, each) != service) trial.spared.insert(each);
         }
     }
-    const duration gap_max = pick(gaps_max, random_);
+    const duration gap_max = pick(program_odds.filling_gaps_max, random_);
     // Clients that wait for their answers end later.
     const duration end = last_moment_of(*trial.origin) + (faults.last_end() - faults.last_begin());
     duration time{0};
@@ -379,13 +379,13 @@ program_draft program_generator::draw_filled() {
 /// Computing takes no time, so requests seldom overlap. A disk that is a little slow for the whole
 /// workload widens every window around a write, and lets no operation fail.
 program_draft program_generator::draw_slow_disks() {
-    constexpr std::array<duration, 4> delays{3ms, 10ms, 20ms, 50ms};
     sketch trial = begin_in_world();
     const measured_trial& world = *trial.origin;
     for (const node_id each : writers_in(world, plan_)) {
-        trial.faults.add_step(world.work_begin,
-                              {"slow_disk", {each.name(), to_text(pick(delays, random_))}},
-                              last_moment_of(world) - world.work_begin);
+        trial.faults.add_step(
+            world.work_begin,
+            {"slow_disk", {each.name(), to_text(pick(program_odds.disk_delays, random_))}},
+            last_moment_of(world) - world.work_begin);
     }
     ++slow_trials_;
     return follow_up(std::move(trial));
@@ -408,19 +408,18 @@ program_draft program_generator::draw_together() {
 /// Finds what each recovery leaks or leaves behind. The repeats either follow the sites of the
 /// first fault, or have times and may go from node to node.
 program_draft program_generator::draw_repeated() {
-    constexpr std::array<duration, 3> scales{200ms, 1s, usual_recovery_time};
     bound_lengths();
     sketch trial = begin_at_point({.is_early = true});
     const chosen_point first = trial.aims.front().point;
     const placement_rule& rule = *first.rule;
     const std::int64_t repeats =
         random_.between(program_odds.repeats_min, program_odds.repeats_max);
-    const duration gap = pick(scales, random_);
+    const duration gap = pick(program_odds.repeat_gaps_max, random_);
     moment place = without_site(*first.place);
     if (const auto* const line = std::get_if<deviation>(&trial.aims.front().line);
-        line != nullptr && (!suits(rule, place) || random_.chance(1, 3))) {
+        line != nullptr && (!suits(rule, place) || program_odds.repeats_at_sites(random_))) {
         const site_parts site = line->site.parts();
-        const std::int64_t stride = random_.between(1, 3);
+        const std::int64_t stride = random_.between(1, program_odds.repeat_stride_max);
         for (std::int64_t turn = 1; turn < repeats; ++turn) {
             const auto ordinal = site.ordinal() + static_cast<std::uint64_t>(turn * stride);
             trial.faults.add_deviation(
@@ -453,7 +452,7 @@ program_draft program_generator::draw_for_operations() {
     });
     const sketch trial = begin_in_world();
     const measured_trial& world = *trial.origin;
-    const bool is_nearly_all = random_.chance(1, 2);
+    const bool is_nearly_all = program_odds.nearly_all_operations(random_);
     const duration reach = (world.work_end - world.work_begin) / (is_nearly_all ? 2 * parts : 2);
     const auto choice =
         draw_place(rules, trial, {world.work_begin, world.work_begin + reach}, true);
@@ -474,7 +473,7 @@ program_draft program_generator::draw_for_operations() {
 program_draft program_generator::draw_after_new_output() {
     const trial_with_news& origin = pick(new_output_, random_);
     const duration time = pick(origin.times, random_);
-    const duration reach = random_.chance(1, 2) ? 10ms : 500ms;
+    const duration reach = pick(program_odds.reaches_after_output, random_);
     sketch trial{origin.trial, timed_faults(application_, *origin.trial)};
     const auto choice = draw_place(rules_, trial, {time, time + reach}, false);
     if (!choice) return draw_one_point();
@@ -520,7 +519,7 @@ program_draft program_generator::draw_work_in_fault() {
     timed_faults& faults = trial.faults;
     const duration first = faults.last_begin() + 1ns;
     const duration last = std::max(first, faults.last_end());
-    if (random_.chance(1, 2)) {
+    if (program_odds.work_within_fault(random_)) {
         faults.move_launches(first, last);
     } else {
         faults.move_launches(std::max(first, last - recovery_time), last + recovery_time);
@@ -544,7 +543,7 @@ program_draft program_generator::draw_other_kind() {
             place.kind == moment_kind::message || place.kind == moment_kind::heartbeat;
         return is_inside && site.is_at_send() ? site.message_label() : std::string_view();
     };
-    const bool is_at_site = !actions.empty() && random_.chance(2, 3);
+    const bool is_at_site = !actions.empty() && program_odds.other_kind_at_site(random_);
     const site_action* const action = is_at_site ? &pick(actions, random_) : nullptr;
     std::vector<const moment*> places;
     for (const moment& each : world.moments) {

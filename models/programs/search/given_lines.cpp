@@ -23,6 +23,12 @@ given_lines::given_lines(const application& app, const schedule& base, bool has_
     fixed_steps_ = timed_steps(app, steps);
 }
 
+bool given_lines::is_undelayed_at(duration time) const {
+    const std::vector<step>& tail = fixed_steps_.tail;
+    return tail.size() < 2 || time <= fixed_steps_.length ||
+           !has_effect(application_, tail.front(), command_effect::progress);
+}
+
 bool given_lines::has_given_site(const deviation& line) const {
     return std::ranges::count(deviations_, line.site, &deviation::site) != 0;
 }

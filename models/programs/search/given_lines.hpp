@@ -26,12 +26,9 @@ class given_lines {
     /// Whether the given steps are the whole workload, so that no other may be drawn.
     [[nodiscard]] bool has_workload() const { return has_workload_; }
     [[nodiscard]] bool has_steps() const { return has_steps_; }
-    /// Whether a given step has no known length. The drawn steps precede it, and so move it.
-    [[nodiscard]] bool waits_for_clients() const {
-        return !fixed_steps_.tail.empty() &&
-               has_effect(application_, fixed_steps_.tail.front(), command_effect::progress);
-    }
-    [[nodiscard]] bool has_deviations() const { return !deviations_.empty(); }
+    /// Whether drawn steps leave the trial as it is until this time. They precede a given step
+    /// that has no known length, and so delay what follows it.
+    [[nodiscard]] bool is_undelayed_at(duration time) const;
     /// The time from the first given step to the last.
     [[nodiscard]] duration length() const { return fixed_steps_.length; }
 

@@ -99,7 +99,6 @@ bool program_generator::learn_world(const shared_trial& world,
                                    timed_steps(application_, world->schedule.steps).length,
                                    world->moments.empty() ? 0s : world->moments.back().time});
     }
-    has_measured_first_start_ = has_measured_first_start_ || only == site_phase::first_start;
     const auto phase_of = [&](const moment& place) -> std::optional<site_phase> {
         const site_phase phase = phase_in(only ? *first_world_ : *world, place.time);
         if (phase != only.value_or(phase)) return std::nullopt;
@@ -289,15 +288,22 @@ void program_generator::name_unused_kinds(explore_outcome& outcome) const {
 }
 
 void program_generator::name_times_without_faults(std::vector<std::string>& lines) const {
-    if (application_.prologue) {
-        lines.emplace_back(has_measured_first_start_ ? "faults during `setup` commands"
-                                                     : "faults during the set-up");
+    const std::string setup_commands =
+        application_.prologue ? "faults during `setup` commands; " : "";
+    if (points_.has({.phases = {site_phase::first_start}})) {
+        lines.push_back(setup_commands + "in the first start, all but kills and power losses");
+    } else if (application_.prologue) {
+        lines.emplace_back("faults during the set-up");
+    } else if (first_world_->work_begin > duration{0}) {
+        lines.emplace_back("faults before the first request");
     }
     lines.push_back("a first fault after " +
                     to_text(std::chrono::ceil<std::chrono::milliseconds>(measured_time_)) +
                     " of the undisturbed trial" +
                     (draws_workloads() ? "" : " (--with 'sleep N' extends this time)") +
-                    ", and faults while final clients run");
+                    " or in idle time after its last reply, and faults while final clients run");
+    lines.push_back("faults at more than " + std::to_string(1 + program_odds.filling_max) +
+                    " times in a trial, apart from a last restart");
 }
 
 void program_generator::report(explore_outcome& outcome) const {

@@ -166,7 +166,6 @@ class program_generator {
     shared_trial first_world_;
     shared_trial latest_world_;
     duration measured_time_{0};  // of the first world, from its first step
-    bool has_measured_first_start_ = false;
     std::deque<trial_with_news> new_output_;
     /// The parameters, with their values, of the trials that have tried a point.
     std::set<std::pair<std::string, std::string>> tried_values_;

@@ -205,9 +205,12 @@ std::size_t program_points::occurrence_for(fault_inventory::point_id id, std::si
 }
 
 void program_points::note_missed(fault_inventory::point_id id, bool was_expected) {
-    // A point that cannot be reached must not take all turns.
+    // A point that cannot be reached must not take all turns. Other faults often hide one that can.
     constexpr std::uint32_t misses_max = 2;
-    if (!was_expected || ++points_.at(id).misses <= misses_max) inventory_.return_turn(id);
+    constexpr std::uint32_t hidden_turns_max = 16;
+    point& entry = points_.at(id);
+    if (was_expected ? ++entry.misses <= misses_max : ++entry.hidden_turns <= hidden_turns_max)
+        inventory_.return_turn(id);
 }
 
 }  // namespace partita::detail

@@ -81,7 +81,8 @@ class program_points {
         bool follows_fault;
         occurrences first;
         occurrences latest{};
-        std::uint32_t misses = 0;
+        std::uint32_t misses = 0;        ///< that no other fault explains
+        std::uint32_t hidden_turns = 0;  ///< the other misses
         std::uint32_t first_occurrence_turn = 1;
     };
     /// The classes of one service, sort of site and phase.

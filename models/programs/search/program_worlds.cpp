@@ -15,8 +15,7 @@ program_worlds::program_worlds(const application& app, const given_lines& lines,
       base_(lines.background()),
       random_(random),
       draws_workloads_(app.draw_workload && !lines.has_workload()),
-      // The parameter moves the ordinals of the given lines.
-      needs_first_start_(app.prologue && is_free(first_start_parameter) && !lines.has_deviations()),
+      needs_first_start_(app.prologue && is_free(first_start_parameter)),
       latest_(base_.application),
       next_value_(program_odds.other_values_after),
       next_seed_(base_.application.parameters.contains("seed") ? UINT64_MAX
@@ -68,7 +67,8 @@ void program_worlds::vary_seed(schedule& draft) {
     }
     next_setup_ = trials_ + program_odds.trials_per_setup;
     parameters.try_emplace("seed", seed);
-    if (random_.chance(1, 2)) parameters.try_emplace("latency", jittering_latency);
+    if (program_odds.jitter_with_seed(random_))
+        parameters.try_emplace("latency", jittering_latency);
 }
 
 schedule program_worlds::draw(world_purpose purpose, duration work_end) {

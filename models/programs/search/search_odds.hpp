@@ -22,6 +22,9 @@ struct percent_chance {
 /// The odds of a random search of programs. The weight of each fault is in the row of its kind.
 /// `tools/bench bugs` shows the trials and finds of each shape.
 struct program_search_odds {
+    using milliseconds = std::chrono::milliseconds;
+    using seconds = std::chrono::seconds;
+
     // The weights of the shapes.
     std::uint32_t one_point = 10;
     /// After a failure. The more faults a trial has, the likelier it ends at that bug again.
@@ -79,24 +82,38 @@ struct program_search_odds {
     percent_chance together_in_filling{20};
     percent_chance filling_after_together{50};
     percent_chance rotation{35};
-    percent_chance long_stalls{
-        35};  ///< among the trials with stalls, until each place has had them
+    percent_chance only_two_together{50};
+    percent_chance end_together{50};
+    percent_chance repeats_at_sites{33};       ///< and not at times
+    percent_chance nearly_all_operations{50};  ///< and not a few
+    percent_chance work_within_fault{50};      ///< and not around its end
+    percent_chance other_kind_at_site{67};
+    percent_chance jitter_with_seed{50};
+    /// Among the trials with stalls, until each place has had them.
+    percent_chance long_stalls{35};
     /// The weight of a fault falls with each round of its points, at most by this factor.
     std::uint32_t repeat_divisor = 4;
     std::int64_t points_max = 6;
     std::size_t filling_max = 16;
     std::int64_t repeats_min = 3;
     std::int64_t repeats_max = 10;
+    std::int64_t repeat_stride_max = 3;  ///< in ordinals of the site
+    std::uint64_t losses_after_replies = 3;
     /// A tear does no harm if it spares the changed bytes, so one turn is not enough.
     std::uint32_t tears_per_sync = 4;
     std::uint32_t resets_per_idle_class = 4;
     /// A trial with many faults draws one of these as the longest, so that clients still get
     /// answers.
-    std::array<duration, 6> length_bounds{std::chrono::seconds(1), std::chrono::seconds(3),
-                                          std::chrono::seconds(4), std::chrono::seconds(5),
-                                          std::chrono::seconds(8), std::chrono::seconds(30)};
+    std::array<duration, 6> length_bounds{seconds(1), seconds(3), seconds(4),
+                                          seconds(5), seconds(8), seconds(30)};
+    // A trial draws one value of each of these.
+    std::array<duration, 4> filling_gaps_max{milliseconds(300), seconds(1), seconds(1), seconds(3)};
+    std::array<duration, 3> repeat_gaps_max{milliseconds(200), seconds(1), seconds(3)};
+    std::array<duration, 4> disk_delays{milliseconds(3), milliseconds(10), milliseconds(20),
+                                        milliseconds(50)};
+    std::array<duration, 2> reaches_after_output{milliseconds(10), milliseconds(500)};
     /// One trial lasts this much longer than its clients, to see timers of up to a minute.
-    duration idle_time = std::chrono::seconds(65);
+    duration idle_time = seconds(65);
 };
 inline constexpr program_search_odds program_odds{};
 

@@ -22,13 +22,20 @@ std::size_t find_wildcard(std::string_view text) {
     return place;
 }
 
+/// A colon within a name is escaped.
+std::size_t find_name_end(std::string_view text) {
+    std::size_t place = text.find_first_of("%:");
+    while (place != text.npos && text[place] == '%') place = text.find_first_of("%:", place + 2);
+    return place;
+}
+
 /// A wildcard stays within one name of the path, so the first place of each literal part is best.
 bool fits_pattern(std::string_view text, std::string_view pattern) {
     for (bool is_first = true;; is_first = false) {
         const std::size_t end = find_wildcard(pattern);
         const std::string_view part = pattern.substr(0, end);
         const std::size_t place = end == pattern.npos ? text.rfind(part) : text.find(part);
-        if (place == text.npos || place > (is_first ? 0 : text.find(':'))) return false;
+        if (place == text.npos || place > (is_first ? 0 : find_name_end(text))) return false;
         text.remove_prefix(place + part.size());
         if (end == pattern.npos) return text.empty();
         pattern.remove_prefix(end + file_wildcard.size());

@@ -36,19 +36,27 @@ void try_other_times(power_loss_need& need, const schedule& failing, const trial
     constexpr std::uint64_t work_max = 2'000'000;  // a few seconds
     std::vector<schedule> moved = detail::with_crash_moved(failing, original);
     moved.resize(std::min(moved.size(), std::max(times_min, work_max / (original.work + 1))));
+    // The moved schedules have no `keep` lines.
+    std::ptrdiff_t unmet_lines = 0;
+    for (std::size_t index = 0; index < std::min(original.met.size(), failing.deviations.size());
+         ++index)
+        unmet_lines += !original.met[index] && failing.deviations[index].action != "keep" ? 1 : 0;
     std::size_t holding_kills = 0;
     std::size_t failing_crashes = 0;
     for (const schedule& each : moved) {
         const schedule kills = with_kills_for_crashes(each, {}).front();
         const trial_report report = trials.run_one({&kills, {}, wanted::verdict});
-        if (std::ranges::count(report.met, false) > std::ranges::count(original.met, false))
-            continue;
+        if (std::ranges::count(report.met, false) > unmet_lines) continue;
         if (fails_like(report, original)) {
             need.role = power_loss_role::kill_suffices;
             need.with_kills = kills;
+            need.is_at_other_time = true;
             return;
         }
-        if (report.verdict != verdict::holds) continue;
+        if (report.verdict != verdict::holds) {
+            need.role = power_loss_role::unknown;
+            continue;
+        }
         ++holding_kills;
         if (need.fails_without_loss &&
             fails_like(trials.run_one({&each, {}, wanted::verdict}), original))
@@ -95,11 +103,20 @@ bool detail::injects_disk_errors(const schedule& input) {
            std::ranges::any_of(input.deviations, is_single);
 }
 
-std::vector<std::string> kill_lines(const schedule& input) {
+std::vector<std::string> kill_lines(const schedule& input, bool has_waits) {
     std::vector<std::string> lines;
+    duration pause{0};  // since the last other step
     for (const step& each : input.steps) {
+        if (const auto* const wait = std::get_if<wait_step>(&each)) {
+            pause += wait->duration;
+            continue;
+        }
         const auto* const fault = std::get_if<fault_step>(&each);
-        if (fault != nullptr && fault->name == "kill") lines.push_back(to_text(each));
+        if (fault != nullptr && fault->name == "kill") {
+            if (has_waits && pause > duration{0}) lines.push_back(to_text(step{wait_step{pause}}));
+            lines.push_back(to_text(each));
+        }
+        pause = {};
     }
     for (const deviation& each : input.deviations) {
         if (each.action == "kill") lines.push_back(to_text(each));

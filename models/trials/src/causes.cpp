@@ -1,4 +1,3 @@
-#include <partita/text/number.hpp>
 #include <partita/trials/causes.hpp>
 
 #include <algorithm>

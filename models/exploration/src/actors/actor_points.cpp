@@ -66,6 +66,7 @@ bool actor_points::learn(const schedule& input, const trial_report& report, bool
                               longest_wait(input) >= long_wait;
     if (report.verdict == verdict::holds && !is_expensive) keep_as_origin(trial);
     bool has_progress = points_.size() != old_size;
+    if (report.verdict == verdict::inconclusive) return has_progress;
     for (const deviation* const each : faults)
         has_progress = note_tried(*trial, *each) || has_progress;
     return has_progress;

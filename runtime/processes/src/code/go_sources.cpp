@@ -26,8 +26,9 @@ std::string without_type_arguments(std::string_view name) {
     return std::string(name.substr(0, open)).append(name.substr(close + 1));
 }
 
-/// The name of a user's module need not begin with a domain, so the library's are listed.
-bool is_of_go_library(std::string_view name) {
+/// The name of a user's module need not begin with a domain, so the library's are listed. A module
+/// that has the name of one of them, such as `database`, takes precedence.
+bool is_of_go_library(std::string_view name, std::string_view project) {
     constexpr std::string_view roots =
         " archive bufio bytes cmp compress container context crypto database debug embed encoding "
         "errors expvar flag fmt go hash html image index internal io iter log maps math mime net "
@@ -37,7 +38,7 @@ bool is_of_go_library(std::string_view name) {
     if (name.find('.') == name.npos) return true;  // assembly of the runtime
     const std::size_t slash = name.find('/');
     const std::string root(name.substr(0, slash != name.npos ? slash : name.find_first_of(".:")));
-    return roots.find(" " + root + " ") != roots.npos;
+    return root != project && roots.find(" " + root + " ") != roots.npos;
 }
 
 /// `example.com/owner` for the main package `example.com/owner/store/cmd`. Empty if unknown.
@@ -90,7 +91,7 @@ class go_reader {
     /// `position` is an instruction whose line is one of the named function.
     void add_copy(const go_table::function& owner, std::string_view symbol, address_range range,
                   std::uint64_t position) {
-        if (is_of_go_library(symbol)) return;
+        if (is_of_go_library(symbol, project_)) return;
         const std::string_view source = go_.file_name(owner, run_value_at(files_, position));
         if (source.empty() || source == generated_go_source) return;
         const auto line = static_cast<std::uint32_t>(run_value_at(lines_, position));

@@ -208,8 +208,7 @@ std::string conversation::keep_setup(conversation_tree& tree) {
     if (ends.empty()) return {};
     const bool was_displaced = tree.memory().pin_setup(digest, std::move(ends));
     if (!reason.empty() || !was_displaced || !has_run) return reason;
-    return "the set-ups for different seeds or parameters do not fit into a worker's memory "
-           "together";
+    return "a worker cannot keep the set-ups for all these seeds and parameters together";
 }
 
 std::string conversation::keep_own_setup() {
@@ -217,7 +216,7 @@ std::string conversation::keep_own_setup() {
     added_bytes_ = 0;
     if (!is_recorded_) {
         return "what the programs write and send exceeds the " +
-               in_mebibytes(setup_record_bytes_max) + " that a worker keeps";
+               in_mebibytes(setup_record_bytes_max()) + " that a worker keeps";
     }
     if (position_.length == 0 || !position_.last_exchange().can_freeze)
         return host_ + " is in the middle of a system call when the set-up ends";

@@ -54,6 +54,11 @@ std::size_t setup_bytes_max() {
 
 }  // namespace
 
+// A set-up that writes a gigabyte must fit on any computer.
+std::size_t setup_record_bytes_max() {
+    return std::clamp(setup_bytes_max(), std::size_t{2} << 30, std::size_t{4} << 30);
+}
+
 void snapshot_total::add(const guest_snapshot& snapshot) {
     ++count_;
     bytes_ += snapshot.bytes();
@@ -85,7 +90,7 @@ tree_memory::~tree_memory() {
 
 bool tree_memory::has_room_for_records(std::size_t bytes, bool is_of_setup) const {
     return record_bytes() + bytes <=
-           (is_of_setup ? setup_record_bytes_max : pinned_record_bytes_ + record_bytes_max);
+           (is_of_setup ? setup_record_bytes_max() : pinned_record_bytes_ + record_bytes_max);
 }
 
 bool tree_memory::has_room_for_snapshot() const { return are_snapshots_within(whole); }
@@ -140,24 +145,26 @@ void tree_memory::update_pins() {
     pinned_record_bytes_ += distinct_block_bytes(std::move(blocks));
 }
 
+void tree_memory::displace(std::vector<pinned_setup>::const_iterator setup) {
+    displaced_.push_back(setup->digest);
+    if (displaced_.size() > displaced_setups_max) displaced_.pop_front();
+    setups_.erase(setup);
+    update_pins();
+}
+
 void tree_memory::unpin_setups() {
     for (const bool is_repeated : {false, true}) {
         while (std::ranges::count(setups_, is_repeated, &pinned_setup::is_repeated) >
                (is_repeated ? repeated_setups_max : single_setups_max)) {
-            setups_.erase(std::ranges::find(setups_, is_repeated, &pinned_setup::is_repeated));
-            update_pins();
+            displace(std::ranges::find(setups_, is_repeated, &pinned_setup::is_repeated));
         }
     }
-    // The last one stays, because a trial needs about as much memory without it.
+    // The last one stays, because the next trial would record it again.
     while (setups_.size() > 1 &&
            (pinned_record_bytes_ + pinned_snapshots_.bytes() > setup_bytes_max() ||
-            pinned_record_bytes_ > setup_record_bytes_max / whole * high_mark)) {
-        const auto oldest = std::ranges::min_element(setups_.begin(), setups_.end() - 1, {},
-                                                     &pinned_setup::is_repeated);
-        displaced_.push_back(oldest->digest);
-        if (displaced_.size() > displaced_setups_max) displaced_.pop_front();
-        setups_.erase(oldest);
-        update_pins();
+            pinned_record_bytes_ > setup_record_bytes_max() / whole * high_mark)) {
+        displace(std::ranges::min_element(setups_.begin(), setups_.end() - 1, {},
+                                          &pinned_setup::is_repeated));
     }
 }
 

@@ -10,7 +10,7 @@
 namespace partita::detail {
 
 /// The records of all set-ups of a worker.
-inline constexpr std::size_t setup_record_bytes_max = std::size_t{4} << 30;
+[[nodiscard]] std::size_t setup_record_bytes_max();
 
 /// The number and the memory of some snapshots. A file that several of them have counts once.
 class snapshot_total {
@@ -48,7 +48,7 @@ class tree_memory {
     void add_snapshot(const guest_snapshot& snapshot) { snapshots_.add(snapshot); }
 
     /// Pins all up to these positions, one for each machine. `digest` identifies the set-up.
-    /// Returns whether it had been displaced for lack of memory.
+    /// Returns whether it had been displaced by others.
     [[nodiscard]] bool pin_setup(std::uint64_t digest, std::vector<tree_position> ends);
     /// Discards what has not been used for the longest time. Invalidates positions.
     void make_room();
@@ -64,6 +64,7 @@ class tree_memory {
     [[nodiscard]] bool are_records_within(std::size_t percent) const;
     [[nodiscard]] bool are_snapshots_within(std::size_t percent) const;
     void update_pins();
+    void displace(std::vector<pinned_setup>::const_iterator);
     void unpin_setups();
     void discard_snapshots();
     void discard_strands();
