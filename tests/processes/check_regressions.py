@@ -99,7 +99,8 @@ class OtherFailures(RegressionCase):
 class LostChecks(RegressionCase):
     def test_an_assertion_that_is_not_evaluated_is_stale(self) -> None:
         self.server(ASSERTS)
-        self.report("explore", self.system(), "--seed=1", code=1)
+        # A sync is no fix for a write that fails.
+        self.report("explore", self.system(), "--seed=1", "--kinds=crash,writeback", code=1)
         old = self.export_as_released()
         for code, reason in ((":", "no longer evaluated"),
                              (reports('"always": "It is kept", "hit": false'), "is declared, but")):
@@ -167,7 +168,7 @@ class Shrinking(RegressionCase):
         search = "explore", self.system(), "--seed=2", "--kinds=crash,writeback"
         whole = self.report(*search, "--no-save", code=1)
         text = self.text(*search, "--no-shrink", code=1)
-        self.assertNotRegex(text, "shrunk|power loss:")
+        self.assertNotRegex(text, "shrunk|needs? (a|no) power loss")
         name = self.json("corpus", "list")[0]["id"]
         self.assertEqual(self.report("shrink", name, code=1)["after"], whole["schedule"])
 
