@@ -251,8 +251,8 @@ std::string power_loss_paragraph(const power_loss_need& need, const name_map& ho
         return "The failure needs a power loss: the trial holds with kills in its place and at "
                "other times.";
     if (need.role == power_loss_role::unknown && need.fails_without_loss)
-        return "The trial also fails if the power loss keeps all unsynced changes. It may only "
-               "change the timing, and the failure may need no fault at all.";
+        return "The trial also fails if the power loss keeps all unsynced changes. So lost data is "
+               "not the cause. At another time, a milder fault or none may do the same.";
     if (!need.with_kills) return "";
     const std::vector<std::string> lines =
         kill_lines(with_host_names(hosts, *need.with_kills), need.is_at_other_time);

@@ -216,11 +216,14 @@ std::string format_functions(const std::string& title,
     return text;
 }
 
-std::string format_functions(const code_file_report& file) {
+/// Without a trial that had no fault, all code would seem to need one.
+std::string format_functions(const code_file_report& file, bool has_undisturbed_trial) {
     constexpr std::size_t long_list = 12;
     constexpr std::size_t short_list = 5;
     const std::string lists =
-        format_functions("only in trials with faults", file.only_with_faults, short_list) +
+        (has_undisturbed_trial
+             ? format_functions("only in trials with faults", file.only_with_faults, short_list)
+             : "") +
         format_functions("never entered", file.never_entered, long_list) +
         format_functions("never called, but may have run inlined", file.never_called,
                          file.never_entered.empty() ? long_list : short_list);
@@ -307,10 +310,11 @@ std::string format_code(const std::optional<code_report>& report) {
             break;
         }
         if (lines.size() < detailed_files_max && each.functions.entered != 0)
-            functions += format_functions(each);
+            functions += format_functions(each, report->trials_without_faults != 0);
         lines.push_back(after_last_slash(each.file) + ": " + grouped(each.blocks.entered) + " of " +
                         counted(each.blocks.total, "block"));
-        if (const std::uint64_t count = each.blocks.only_with_faults; count != 0)
+        if (const std::uint64_t count = each.blocks.only_with_faults;
+            count != 0 && report->trials_without_faults != 0)
             lines.back() += ", " + grouped(count) + " only in trials with faults";
     }
     lines.push_back(report->last_new_trial == 0

@@ -107,6 +107,13 @@ class PowerLosses(ScriptCase):
         self.assertIs(report["needs_power_loss"], False)
         self.assertIn("`wait 1530ms`, `fault kill db`", " ".join(report["findings"]))
 
+    def test_a_kill_at_a_distant_disk_operation_is_enough(self) -> None:
+        self.serve("[ -e data -a ! -s data ] && exit 1", "echo 0 > first; mv first data; sync",
+                   "sleep 1; : > data; sync data; echo 1 >> data",
+                   "for n in 1 2 3 4 5 6; do echo $n >> noise; done")
+        report = self.report("why", schedule("wait 2s", "restart db at write noise #4"), code=1)
+        self.assertIs(report["needs_power_loss"], False)
+
     def test_a_crash_that_only_sets_the_time_does_not_blame_the_disk(self) -> None:
         report = self.fail_at_second_start("[ ! -e /dev/shm/up -a $ms -gt 480 -a $ms -lt 502 ]")
         self.assertNotIn("needs_power_loss", report)

@@ -168,15 +168,15 @@ class Go(CoverageCase):
 
     def test_a_module_may_have_the_name_of_a_standard_package(self) -> None:
         os.mkdir("store")
-        pathlib.Path("go.mod").write_text("module database\n")
+        pathlib.Path("go.mod").write_text("module index/kv\n")
         pathlib.Path("store/store.go").write_text(
             'package store\n//go:noinline\nfunc Recover() { println("recover") }\n')
         pathlib.Path("main.go").write_text(
-            'package main\nimport ("database/store"; "os")\n'
+            'package main\nimport ("index/kv/store"; "os")\n'
             "func main() { if len(os.Args) > 5 { store.Recover() } }\n")
         subprocess.run(["go", "build", "-o", "main"], check=True)
         report = self.files("--trials=2", "--", "./main")["main"]
-        self.assertEqual(names(report["never_entered"]), ["database/store.Recover"])
+        self.assertEqual(names(report["never_entered"]), ["index/kv/store.Recover"])
 
 
 if __name__ == "__main__":

@@ -196,6 +196,7 @@ class VariedValues(ClusterCase):
     def test_bad_values_are_refused(self) -> None:
         for values, message in (("or", "expected a value after `or`"), ("or true", "twice"),
                                 ("or A=false", "expected only a value"),
+                                ("or B=false", "expected only a value"),
                                 ("or absent", 'with the value "absent" of A')):
             file = self.cluster(f"param A=true {values}", "client: ${A}")
             self.assertIn(message, self.text("run", file, code=2))

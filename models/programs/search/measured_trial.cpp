@@ -176,6 +176,11 @@ class moment_reader {
             // A pool runs other code when all of its connections are taken, or all are free.
             if (all > 1 && alike == all) activity += " on each";
         }
+        add(place, activity);
+        // A program may watch a connection only for a while after its last use.
+        constexpr duration long_gap = 250ms;
+        if (end - idle.last_use < long_gap) return;
+        place.time = std::chrono::ceil<std::chrono::milliseconds>((idle.last_use + end) / 2);
         add(std::move(place), activity);
     }
 

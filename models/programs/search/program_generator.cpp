@@ -311,6 +311,11 @@ void program_generator::report(explore_outcome& outcome) const {
     name_unused_kinds(outcome);
     const std::vector<std::string> values = untried_values();
     if (!values.empty()) outcome.left_out.push_back("faults with the values " + joined(values));
+    const auto is_varied = [this](const auto& it) {
+        return !lines_.background().application.parameters.contains(it.first);
+    };
+    if (std::ranges::count_if(application_.varied_values, is_varied) > 1)
+        outcome.left_out.emplace_back("all combinations of the declared values; some are drawn");
     if (!can_place_any_) return;
     name_times_without_faults(outcome.left_out);
     outcome.inventory = points_.inventory().counts();

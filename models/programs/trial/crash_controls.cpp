@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/trials/file_patterns.hpp>
@@ -61,9 +62,28 @@ std::vector<schedule> with_step_moved(const schedule& base, std::size_t index) {
     return all;
 }
 
+/// From `position` to the nearest site of each disk operation on each file, the nearest first. A
+/// kill does most harm between two such operations, which fixed distances would often skip.
+std::vector<std::ptrdiff_t> distances_to_disk_operations(const std::vector<std::string_view>& sites,
+                                                         std::ptrdiff_t position) {
+    constexpr std::size_t operations_max = 16;
+    std::set<std::pair<std::string_view, std::string_view>> operations;
+    std::vector<std::ptrdiff_t> distances;
+    for (std::ptrdiff_t reach = 1; reach < std::ssize(sites); ++reach) {
+        for (const std::ptrdiff_t distance : {-reach, reach}) {
+            if (position + distance < 0 || position + distance >= std::ssize(sites)) continue;
+            const site_parts site(sites[static_cast<std::size_t>(position + distance)]);
+            if (!is_site_of(site_place::disk, site)) continue;
+            if (operations.emplace(site.verb(), site.object()).second)
+                distances.push_back(distance);
+            if (distances.size() == operations_max) return distances;
+        }
+    }
+    return distances;
+}
+
 std::vector<schedule> with_deviation_moved(const schedule& base, std::size_t index,
                                            const label_list& labels) {
-    constexpr std::array distances{-2, 1, -4, 3, -8, 8, -16, 16, -32, 32, -1, 2};
     const site_label& own = base.deviations[index].site;
     std::vector<std::string_view> sites;
     std::set<std::string_view> distinct;
@@ -75,8 +95,12 @@ std::vector<schedule> with_deviation_moved(const schedule& base, std::size_t ind
         if ((fits || label == own.text()) && distinct.insert(label).second) sites.push_back(label);
     }
     const std::ptrdiff_t position = std::ranges::find(sites, own.text()) - sites.begin();
+    std::vector<std::ptrdiff_t> distances{-2, 1, -4, 3, -8, 8, -16, 16, -32, 32, -1, 2};
+    for (const std::ptrdiff_t each : distances_to_disk_operations(sites, position)) {
+        if (std::ranges::count(distances, each) == 0) distances.push_back(each);
+    }
     std::vector<schedule> all;
-    for (const int distance : distances) {
+    for (const std::ptrdiff_t distance : distances) {
         if (position + distance < 0 || position + distance >= std::ssize(sites)) continue;
         const site_label site(sites[static_cast<std::size_t>(position + distance)]);
         if (std::ranges::count(base.deviations, site, &deviation::site) == 0)

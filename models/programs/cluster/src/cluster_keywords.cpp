@@ -40,7 +40,8 @@ result<void> add_varied_value(cluster_defaults& declarations, const std::string&
     constexpr std::size_t values_max = 64;
     const parameter& last = declarations.parameters.back();
     word_list& values = declarations.varied_values[last.name];
-    if (value.starts_with(last.name + "="))
+    // An assignment is more likely the next parameter, unless the default has that form too.
+    if (value.starts_with(last.name + "=") || (assigned_name(value) && !assigned_name(last.usual)))
         return bad_input("found " + shown(value) + ", expected only a value after `or`");
     if (value == last.usual || std::ranges::count(values, value) != 0)
         return bad_input("the parameter " + last.name + " has the value " + shown(value) +

@@ -27,7 +27,7 @@ std::string without_type_arguments(std::string_view name) {
 }
 
 /// The name of a user's module need not begin with a domain, so the library's are listed. A module
-/// that has the name of one of them, such as `database`, takes precedence.
+/// that begins like one of them, such as `index/kv`, takes precedence.
 bool is_of_go_library(std::string_view name, std::string_view project) {
     constexpr std::string_view roots =
         " archive bufio bytes cmp compress container context crypto database debug embed encoding "
