@@ -110,11 +110,20 @@ bool program_generator::has_untorn_syncs() const {
 
 bool program_generator::has_idle_connections() const { return points_.has(early_idle_resets()); }
 
+bool program_generator::draws_disk_delays() const {
+    return plan_.sizes.at(static_cast<std::size_t>(fault_kind::disk)).empty() &&
+           is_usable(fault_kind::disk);
+}
+
 /// Such trials differ little within a world, so there are about as many as worlds.
 bool program_generator::is_turn_of_slow_disks() const {
-    return slow_trials_ <= draws_ / program_odds.trials_per_seed &&
-           plan_.sizes.at(static_cast<std::size_t>(fault_kind::disk)).empty() &&
-           is_usable(fault_kind::disk);
+    return slow_trials_ <= draws_ / program_odds.trials_per_seed && draws_disk_delays();
+}
+
+bool program_generator::is_turn_of_stuck_disk() const {
+    return draws_ >= program_odds.stuck_disks_after +
+                         stuck_trials_ * program_odds.trials_per_stuck_disk &&
+           nodes_.size() > 1 && draws_disk_delays();
 }
 
 bool program_generator::can_fail_together() const {
@@ -388,6 +397,25 @@ program_draft program_generator::draw_slow_disks() {
             last_moment_of(world) - world.work_begin);
     }
     ++slow_trials_;
+    return follow_up(std::move(trial));
+}
+
+/// The node's other threads go on while its peers give up on it. That matters most at a leader, in
+/// its ordinary work, but the inventory has only one class for the syncs of all replicas' logs.
+program_draft program_generator::draw_stuck_disk() {
+    sketch trial = begin_in_world();
+    std::map<node_id, std::vector<const moment*>> syncs;
+    for (const moment& each : trial.origin->moments) {
+        if (each.kind == moment_kind::sync && plan_.covers(each.node) &&
+            each.time >= trial.origin->work_begin && each.time <= trial.origin->work_end)
+            syncs[each.node].push_back(&each);
+    }
+    const std::uint64_t turn = stuck_trials_++;
+    if (syncs.empty()) return draw_one_point();
+    const auto victim = std::next(syncs.begin(), static_cast<std::ptrdiff_t>(turn % syncs.size()));
+    const moment& place = *pick(victim->second, random_);
+    const duration length = pick(program_odds.stuck_lengths, random_);
+    trial.faults.add_deviation(place.time, {"slow", place.site, {"by", to_text(length)}}, length);
     return follow_up(std::move(trial));
 }
 

@@ -62,6 +62,7 @@ class program_generator {
     [[nodiscard]] bool has_untorn_syncs() const;
     [[nodiscard]] bool has_idle_connections() const;
     [[nodiscard]] bool is_turn_of_slow_disks() const;
+    [[nodiscard]] bool is_turn_of_stuck_disk() const;
     [[nodiscard]] bool can_fail_together() const;
     [[nodiscard]] bool can_count_operations() const;
     [[nodiscard]] bool has_recoveries() const;
@@ -76,6 +77,8 @@ class program_generator {
     [[nodiscard]] program_draft draw_filled();
     /// All disks are a little slow during the whole workload.
     [[nodiscard]] program_draft draw_slow_disks();
+    /// One sync takes several seconds, at each node in turn.
+    [[nodiscard]] program_draft draw_stuck_disk();
     /// The same fault of several nodes at once.
     [[nodiscard]] program_draft draw_together();
     /// The same fault several times, with a recovery in between.
@@ -135,6 +138,7 @@ class program_generator {
     void name_times_without_faults(std::vector<std::string>& lines) const;
 
     // fault_shapes.cpp
+    [[nodiscard]] bool draws_disk_delays() const;
     [[nodiscard]] sketch begin_in_world();
     /// Requires: the filter has a point.
     [[nodiscard]] sketch begin_at_point(const point_filter&);
@@ -178,6 +182,7 @@ class program_generator {
     bool has_failed_ = false;
     std::uint64_t draws_ = 0;  // with faults
     std::uint64_t slow_trials_ = 0;
+    std::uint64_t stuck_trials_ = 0;
     std::uint64_t losses_after_replies_ = 0;
 };
 

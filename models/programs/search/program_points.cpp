@@ -195,8 +195,10 @@ std::optional<chosen_point> program_points::take_turn(const point_filter& filter
 std::size_t program_points::occurrence_for(fault_inventory::point_id id, std::size_t count) {
     point& entry = points_[id];
     const std::uint32_t turn = inventory_.turns_of(id);
-    if (entry.rule->name == torn_write_name)
-        return turn == 1 ? count - 1 : inventory_.occurrence_of(id, count);
+    if (entry.rule->name == torn_write_name) {
+        if (turn == 1) return count - 1;
+        return turn == 2 ? 0 : inventory_.occurrence_of(id, count);
+    }
     if (turn == 1) entry.first_occurrence_turn = program_odds.first_occurrence(random_) ? 1 : 2;
     if (turn == entry.first_occurrence_turn ||
         (turn > 2 && program_odds.first_occurrence_again(random_)))

@@ -83,10 +83,6 @@ std::uint32_t weigh_stalls(const program_generators& all) {
     return all.stalls && all.stalls->has_places() ? program_odds.stalls : 0;
 }
 
-std::uint32_t weigh_stalls_and_fault(const program_generators& all) {
-    return weigh_stalls(all) != 0 && can_place_any(all) ? program_odds.stalls_and_fault : 0;
-}
-
 // ---- how it is drawn ----
 
 template <program_draft (programs::*draw)()>
@@ -95,9 +91,9 @@ program_draft of_programs(program_generators& all) {
 }
 
 /// Where other faults act too, trials share much, but only within a world.
-program_draft with_stalls(program_generators& all, program_draft draft) {
+program_draft draw_stalls(program_generators& all) {
+    program_draft draft{all.undisturbed};
     all.stalls->add_stalls(draft.schedule, can_place_any(all));
-    for (program_draft::aim& each : draft.aims) each.is_exact = false;
     return draft;
 }
 
@@ -120,6 +116,9 @@ constexpr std::array shapes_of_programs{
     program_shape{"slow disks",
                   weight_if<program_odds.slow_disks, &programs::is_turn_of_slow_disks>,
                   of_programs<&programs::draw_slow_disks>},
+    program_shape{"stuck disk",
+                  weight_if<program_odds.stuck_disk, &programs::is_turn_of_stuck_disk>,
+                  of_programs<&programs::draw_stuck_disk>},
     program_shape{"together", weight_if<program_odds.together, &programs::can_fail_together>,
                   of_programs<&programs::draw_together>},
     program_shape{"for operations",
@@ -133,12 +132,7 @@ constexpr std::array shapes_of_programs{
     program_shape{"other kinds", weight_if<program_odds.other_kinds, &programs::has_other_kinds>,
                   of_programs<&programs::draw_other_kind>},
     // Threads.
-    program_shape{"stalls", weigh_stalls,
-                  [](program_generators& all) { return with_stalls(all, {all.undisturbed}); }},
-    program_shape{"stalls and a fault", weigh_stalls_and_fault,
-                  [](program_generators& all) {
-                      return with_stalls(all, all.faults->draw_one_point());
-                  }}};
+    program_shape{"stalls", weigh_stalls, draw_stalls}};
 // clang-format on
 
 /// Nothing if the workload consists of commands, which the shapes of actors draw or keep.
@@ -234,6 +228,8 @@ class program_shapes final : public shape_table {
         outcome.draws_lengths = generators_.faults.has_value();
         if (generators_.stalls && has_surveyed_) {
             outcome.stalls = generators_.stalls->coverage();
+            if (weigh_stalls(generators_) != 0 && can_place_any(generators_))
+                outcome.left_out.emplace_back("stalls in a trial with other drawn faults");
         } else if (generators_.stalls) {
             outcome.left_out.emplace_back("stalls, which begin after the first trials");
             outcome.left_out_kinds.push_back(fault_kind::stall);

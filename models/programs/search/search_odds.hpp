@@ -32,6 +32,7 @@ struct program_search_odds {
     std::uint32_t several_points = 22;
     std::uint32_t filled = 30;
     std::uint32_t slow_disks = 25;  ///< has few turns
+    std::uint32_t stuck_disk = 25;  ///< the same
     std::uint32_t together = 8;
     std::uint32_t repeated = 7;
     std::uint32_t for_operations = 4;
@@ -47,7 +48,6 @@ struct program_search_odds {
     std::uint32_t idle_reset = 3;
     std::uint32_t idle_reset_of_one_node = 40;  ///< whose connections are those of clients
     std::uint32_t stalls = 10;
-    std::uint32_t stalls_and_fault = 3;
     // Where the search draws the workload too, which is mostly that of a store.
     std::uint32_t after_reply = 10'000;  ///< has few turns, and takes them at once
     std::uint32_t each_sync_of_store = 100;
@@ -62,6 +62,8 @@ struct program_search_odds {
     std::uint64_t first_start_after = 20;
     std::uint64_t surveys_after = 32;
     std::uint64_t long_stalls_after = 200;
+    std::uint64_t stuck_disks_after = 32;
+    std::uint64_t trials_per_stuck_disk = 16;
     std::uint64_t trials_per_seed = 24;
     /// Between two worlds that repeat the set-up for another seed.
     std::uint64_t trials_per_setup = 72;
@@ -111,6 +113,7 @@ struct program_search_odds {
     std::array<duration, 3> repeat_gaps_max{milliseconds(200), seconds(1), seconds(3)};
     std::array<duration, 4> disk_delays{milliseconds(3), milliseconds(10), milliseconds(20),
                                         milliseconds(50)};
+    std::array<duration, 2> stuck_lengths{seconds(7), seconds(12)};  ///< outlast usual timeouts
     std::array<duration, 2> reaches_after_output{milliseconds(10), milliseconds(500)};
     /// One trial lasts this much longer than its clients, to see timers of up to a minute.
     duration idle_time = seconds(65);
