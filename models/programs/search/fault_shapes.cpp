@@ -413,7 +413,11 @@ program_draft program_generator::draw_stuck_disk() {
     const std::uint64_t turn = stuck_trials_++;
     if (syncs.empty()) return draw_one_point();
     const auto victim = std::next(syncs.begin(), static_cast<std::ptrdiff_t>(turn % syncs.size()));
-    const moment& place = *pick(victim->second, random_);
+    // The disk sticks at a random time, so the burst of syncs in a start gets few turns.
+    const std::vector<const moment*>& own = victim->second;
+    const duration time{
+        random_.between(trial.origin->work_begin.count(), own.back()->time.count())};
+    const moment& place = **std::ranges::lower_bound(own, time, {}, &moment::time);
     const duration length = pick(program_odds.stuck_lengths, random_);
     trial.faults.add_deviation(place.time, {"slow", place.site, {"by", to_text(length)}}, length);
     return follow_up(std::move(trial));
