@@ -175,7 +175,7 @@ class Go(CoverageCase):
             'package main\nimport ("index/kv/store"; "os")\n'
             "func main() { if len(os.Args) > 5 { store.Recover() } }\n")
         subprocess.run(["go", "build", "-o", "main"], check=True)
-        report = self.files("--trials=2", "--", "./main")["main"]
+        report = self.files("--trials=2", "--coverage", "--", "./main")["main"]
         self.assertEqual(names(report["never_entered"]), ["index/kv/store.Recover"])
 
 

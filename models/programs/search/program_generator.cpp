@@ -102,6 +102,9 @@ bool program_generator::learn_world(const shared_trial& world,
     const auto phase_of = [&](const moment& place) -> std::optional<site_phase> {
         const site_phase phase = phase_in(only ? *first_world_ : *world, place.time);
         if (phase != only.value_or(phase)) return std::nullopt;
+        // A client that keeps its connection after the last reply is still at work.
+        if (phase == site_phase::late && !only && place.connection_rank != 0)
+            return site_phase::work;
         // Heartbeats are the same at all times.
         const bool is_routine =
             place.kind == moment_kind::time ||

@@ -33,7 +33,7 @@ struct program_draft {
 /// first fault from there, and shares all that precedes it with the measured trial. The output
 /// depends only on the seed and the sequence of calls.
 ///
-/// program_generator.cpp learns from trials, and fault_shapes.cpp draws them.
+/// program_generator.cpp learns from trials, and the files of shapes draw them.
 class program_generator {
    public:
     /// The given lines and the application must outlive this.
@@ -137,8 +137,12 @@ class program_generator {
     void name_unused_kinds(explore_outcome&) const;
     void name_times_without_faults(std::vector<std::string>& lines) const;
 
-    // fault_shapes.cpp
+    // slow_disk_shapes.cpp
+    /// The nodes of the plan that use their disks.
+    [[nodiscard]] std::set<node_id> writers_in(const measured_trial&) const;
     [[nodiscard]] bool draws_disk_delays() const;
+
+    // fault_shapes.cpp
     [[nodiscard]] sketch begin_in_world();
     /// Requires: the filter has a point.
     [[nodiscard]] sketch begin_at_point(const point_filter&);
