@@ -95,7 +95,9 @@ std::vector<schedule> with_deviation_moved(const schedule& base, std::size_t ind
         if ((fits || label == own.text()) && distinct.insert(label).second) sites.push_back(label);
     }
     const std::ptrdiff_t position = std::ranges::find(sites, own.text()) - sites.begin();
-    std::vector<std::ptrdiff_t> distances{-2, 1, -4, 3, -8, 8, -16, 16, -32, 32, -1, 2};
+    // Slow trials get only the first four. Nearby sites often have the same time, and a crash there
+    // repeats a failure that depends on nothing but the timing, so half of those are far away.
+    std::vector<std::ptrdiff_t> distances{-2, 32, 1, 96, -4, 3, -8, 8, -16, 16, -32, -1};
     for (const std::ptrdiff_t each : distances_to_disk_operations(sites, position)) {
         if (std::ranges::count(distances, each) == 0) distances.push_back(each);
     }
@@ -141,7 +143,8 @@ bool fails_without_loss(const schedule& failing, const trial_report& report, run
     }
 }
 
-std::vector<schedule> with_crash_moved(schedule failing, const trial_report& report) {
+std::vector<schedule> with_crash_moved(schedule failing, const trial_report& report,
+                                       runner& trials) {
     remove_keeps(failing);
     for (std::size_t index = failing.steps.size(); index-- > 0;) {
         if (begins_fault_of(fault_kind::crash, failing.steps[index]))
@@ -156,7 +159,14 @@ std::vector<schedule> with_crash_moved(schedule failing, const trial_report& rep
         }
     }
     if (last == lines.size()) return {};
-    return with_deviation_moved(failing, last, report.sites);
+    // The sites that follow the crash are those of its recovery, which a moved crash never meets.
+    schedule without = failing;
+    without.deviations.erase(without.deviations.begin() + static_cast<std::ptrdiff_t>(last));
+    const trial_report calm = trials.run_one({&without, {}, wanted::sites});
+    bool has_own_site = false;
+    for (const std::string_view label : calm.sites)
+        has_own_site = has_own_site || label == lines[last].site.text();
+    return with_deviation_moved(failing, last, has_own_site ? calm.sites : report.sites);
 }
 
 }  // namespace partita::detail

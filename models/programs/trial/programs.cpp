@@ -34,7 +34,7 @@ void try_other_times(power_loss_need& need, const schedule& failing, const trial
                      runner& trials) {
     constexpr std::uint64_t times_min = 4;
     constexpr std::uint64_t work_max = 2'000'000;  // a few seconds
-    std::vector<schedule> moved = detail::with_crash_moved(failing, original);
+    std::vector<schedule> moved = detail::with_crash_moved(failing, original, trials);
     moved.resize(std::min(moved.size(), std::max(times_min, work_max / (original.work + 1))));
     // The moved schedules have no `keep` lines.
     std::ptrdiff_t unmet_lines = 0;
