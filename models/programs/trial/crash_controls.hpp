@@ -11,7 +11,7 @@ namespace partita::detail {
 /// Whether the trial fails in the same way if its crashes keep all unsynced changes.
 [[nodiscard]] bool fails_without_loss(const schedule& failing, const trial_report& report, runner&);
 
-/// Schedules with the last crash earlier or later, the most telling first, and without `keep` lines.
+/// Schedules with the last crash earlier or later, without `keep` lines. The best come first.
 [[nodiscard]] std::vector<schedule> with_crash_moved(schedule failing, const trial_report& report,
                                                      runner&);
 
