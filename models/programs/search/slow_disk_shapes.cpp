@@ -6,6 +6,7 @@
 
 #include <partita/text/duration.hpp>
 
+#include "actors/generate.hpp"
 #include "program_generator.hpp"
 #include "search_odds.hpp"
 
