@@ -14,6 +14,7 @@ set(partita_packages
     "prometheus-cpp::pull prometheus-cpp-dev   = prometheus-cpp CONFIG" # it states no version
     "Zydis::Zydis         libzydis-dev         = zydis 4.0 CONFIG"
     # Debian's packages of these have no CMake files.
+    "PkgConfig::libarchive libarchive-dev      = pkg-config libarchive>=3.4"
     "PkgConfig::libcares  libc-ares-dev        = pkg-config libcares>=1.18"
     "PkgConfig::libdw     libdw-dev            = pkg-config libdw>=0.188"
     "PkgConfig::libnghttp2 libnghttp2-dev      = pkg-config libnghttp2>=1.40"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include <CLI/CLI.hpp>
 
@@ -13,6 +14,7 @@
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/sensitivity.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
@@ -159,8 +161,11 @@ class system_identities {
         const schedule system{input.application, {}, {}};
         const auto [entry, is_new] = identities_.try_emplace(to_json(system));
         if (is_new) entry->second = system_identity(app, input, {});
+        for (const auto& [machine, digest] : images_of(app, input)) images[machine].insert(digest);
         return entry->second;
     }
+
+    std::map<std::string, std::set<std::string>> images;  ///< their digests, by machine
 
    private:
     std::map<std::string, std::string> identities_;  // by application and parameters
@@ -218,6 +223,8 @@ campaign parse_campaign(const session& invocation, std::string_view text, const 
                       ": expected a line such as 'explore kv --seeds 1..100 --trials 1000'");
     }
     result.digest = content_digest(all);
+    for (const auto& [machine, digests] : systems.images)
+        result.images[machine] = joined(digests, " ");
     return result;
 }
 

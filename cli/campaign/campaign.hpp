@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -61,6 +62,8 @@ struct campaign_line {
 struct campaign {
     std::vector<campaign_line> lines;
     std::filesystem::path directory;  ///< absolute; the paths in the lines are relative to it
+    /// By machine, the digests of the images that the lines need, separated by blanks.
+    std::map<std::string, std::string> images;
     /// Covers the lines, their schedules and their systems (see system_identity), but not comments
     /// or whitespace.
     std::string digest;

@@ -240,6 +240,8 @@ campaign_results run_shard(const session& invocation, const campaign& campaign,
                            const campaign_shard& shard, const isolation_options& isolation) {
     campaign_results all{campaign.digest, program_identity(), searches_of(campaign), {}, {}, {}};
     if (shard.count > 1) all.shards = {shard};
+    for (const auto& [machine, digests] : campaign.images)
+        all.inputs["image of " + machine] = digests;
     const working_directory within(campaign.directory);
     input_recorder inputs(campaign.directory);
     for (const std::uint64_t number : units_of(shard, campaign.units)) {

@@ -105,12 +105,16 @@ struct shard_report {
     std::string file;
     std::string shard;
     flattened<shard_work> work;  ///< absent if the shard had run before
+    std::optional<std::map<std::string, std::string>> images;  ///< see campaign::images
     bool up_to_date = !work.group;
 };
-PARTITA_PARTIAL_MESSAGE(shard_report, file, shard, up_to_date, work)
+PARTITA_PARTIAL_MESSAGE(shard_report, file, shard, up_to_date, work, images)
 
 void print_shard(const shard_report& report, std::string_view engine, bool json) {
     if (json) return print_json(report);
+    for (const auto& [machine, digests] :
+         report.images.value_or(std::map<std::string, std::string>{}))
+        print(std::string("image of ").append(machine).append(": ").append(digests).append("\n"));
     std::string line = report.file + ": shard " + report.shard;
     if (!engine.empty()) line += " (" + std::string(engine) + ")";
     if (report.up_to_date) return print(line + " is up to date\n");
@@ -122,8 +126,9 @@ int run_one_shard(const session& invocation, const campaign_arguments& args) {
     const campaign work = read_campaign(invocation, args.file);
     const auto [shard, engine] = select_shard(args);
     const fs::path file = result_path(args, shard);
+    const auto images = only_if(!work.images.empty(), work.images);
     if (is_done(file, work, shard)) {
-        print_shard({file.string(), to_text(shard), {}}, engine, args.json);
+        print_shard({file.string(), to_text(shard), {}, images}, engine, args.json);
         return exit_code::holds;
     }
     check_writable(file);
@@ -131,7 +136,7 @@ int run_one_shard(const session& invocation, const campaign_arguments& args) {
     const campaign_results result = run_shard(invocation, work, shard, isolation_of(args.workers));
     write_results(file, result);
     const shard_work done{result.units.size(), result.found.size()};
-    print_shard({file.string(), to_text(shard), {done}}, engine, args.json);
+    print_shard({file.string(), to_text(shard), {done}, images}, engine, args.json);
     return exit_code::holds;  // a finding is no reason to run it again
 }
 

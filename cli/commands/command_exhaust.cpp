@@ -100,6 +100,7 @@ struct exhaust_report : search_result {
     bounds_report bounds;
     std::vector<std::string> counterexamples;
     std::optional<std::string> not_controlled;
+    std::optional<std::vector<std::string>> notes;
     std::string application = args.trial.target;
     std::string space = args.space;
     flattened<certificate_report> counts{report_on<certificate_report>(&found, frame)};
@@ -114,7 +115,7 @@ struct exhaust_report : search_result {
 PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part, worklist,
                         minimal_failing, violations, power_loss, sometimes, counterexamples,
                         interrupted, jobs, seconds, trials_per_second, nondeterminism,
-                        not_controlled, first_inconclusive, defect)
+                        not_controlled, first_inconclusive, defect, notes)
 
 std::string text_of(const search_result& result, const certificate_frame& frame,
                     const findings& store) {
@@ -270,8 +271,13 @@ int exhaust(const session& invocation, exhaust_arguments args) {
     certificate_frame frame = frame_of(args, target, result, plan, scope);
     frame.expects_faults = expects_faults;
     if (args.json) {
-        print_json(exhaust_report{
-            result, args, frame, {scope, plan}, store.stored_ids(), uncontrolled_in(target.app)});
+        print_json(exhaust_report{result,
+                                  args,
+                                  frame,
+                                  {scope, plan},
+                                  store.stored_ids(),
+                                  uncontrolled_in(target.app),
+                                  remarks_in(target.app)});
     } else if (result.leak) {
         print(target.note + format_nondeterminism(invocation, *result.leak, args.trial.property));
     } else if (result.defect) {

@@ -265,6 +265,7 @@ struct explore_report {
     double seconds = result.seconds;
     double trials_per_second = static_cast<double>(trials) / std::max(seconds, 1e-6);
     std::optional<std::string> not_controlled = uncontrolled_in(target.app);
+    std::optional<std::vector<std::string>> notes = remarks_in(target.app);
     std::optional<std::vector<sensitive_report>> sensitive_to_time =
         only_if(is_judged_by_delay(target.app), sensitive_reports(result, invocation, target));
     std::optional<std::uint64_t> delay_max_us =
@@ -279,7 +280,7 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
                         out_of_time, shrink_seconds, assertions, reason, sensitive_to_time,
-                        delay_max_us, first_start_failures, unshared_setup, coverage)
+                        delay_max_us, first_start_failures, unshared_setup, coverage, notes)
 
 std::string workload_of(const subject& target, const explore_outcome& outcome,
                         std::size_t commands_max) {

@@ -74,6 +74,7 @@ constexpr auto script_projects = std::to_array<script_project>({
 
 struct new_arguments {
     std::string path;
+    bool is_compose = false;
     std::array<bool, script_projects.size()> has_flag{};  ///< for each of script_projects
 };
 
@@ -102,8 +103,33 @@ void write_project(const std::filesystem::path& directory, std::span<const proje
     }
 }
 
+/// Adds one file to a project that exists. The team's own files stay as they are.
+int create_override(const new_arguments& args) {
+    namespace fs = std::filesystem;
+    if (selected_project(args) != nullptr)
+        throw failure("--compose: expected no other kind of project");
+    const fs::path directory = args.path;
+    const auto names = words_in("compose.yaml compose.yml docker-compose.yml docker-compose.yaml");
+    const auto base =
+        std::ranges::find_if(names, [&](const auto& it) { return is_file(directory / it); });
+    if (base == names.end())
+        throw failure((args.path.empty() ? "." : args.path) +
+                      ": expected a directory with one of " + joined(names));
+    const auto& [name, text] = compose_files[0];
+    if (fs::exists(directory / name))
+        throw failure((directory / name).string() + ": already exists");
+    write_file(directory / name, std::string(text));
+    print("Created " + legible((directory / name).string()) +
+          ". Name your clients in it, and then:\n\n    " +
+          legible_command({"partita", "doctor", directory / *base}) + "\n    " +
+          legible_command({"partita", "explore", directory / *base}) + "\n");
+    return exit_code::holds;
+}
+
 int create_project(const new_arguments& args) {
     namespace fs = std::filesystem;
+    if (args.is_compose) return create_override(args);
+    if (args.path.empty()) throw failure("new: DIR is required");
     const std::string& path = args.path;
     const fs::path directory = (fs::current_path() / path / "").lexically_normal().parent_path();
     const std::string name = directory.filename();
@@ -131,8 +157,10 @@ void add_new(declaration& parser, session& invocation) {
     declaration command =
         parser.sub("new", "Create a project with an application, a property and a test", "my-app");
     auto& args = command.runs<new_arguments>(invocation, create_project);
-    command.path({"DIR", "", "The directory to create; its name is the application's", true},
-                 args.path);
+    command.path({"DIR", "", "The directory to create; its name is the application's"}, args.path);
+    command.toggle("--compose",
+                   "Add a file for clients and checks to the Compose project in DIR (default: .)",
+                   args.is_compose);
     for (std::size_t index = 0; index < script_projects.size(); ++index) {
         const script_project& each = script_projects.at(index);
         command.toggle(each.flag, each.help, args.has_flag.at(index));

@@ -36,13 +36,14 @@ struct run_report : outcome_fields {
     std::optional<cli::nondeterminism> nondeterminism;
     std::optional<std::string> not_controlled;
     std::optional<std::string> hint;
+    std::optional<std::vector<std::string>> notes;
     std::uint64_t events = result.counters.events;
     duration virtual_time_ns = result.counters.virtual_time;
     std::optional<keyed<keyed<std::uint64_t>>> operations = operations_in(result.trace);
 };
 PARTITA_PARTIAL_MESSAGE(run_report, application, verdict, violation, trace_hash, history,
                         operations, events, virtual_time_ns, not_met, schedule, as_expected,
-                        nondeterminism, not_controlled, hint, trace)
+                        nondeterminism, not_controlled, hint, notes, trace)
 
 /// The outcome of a trial without its trace.
 struct untraced_outcome {
@@ -123,8 +124,12 @@ std::optional<std::string> hint_for(const subject& target, const outcome& result
 int report_halted(const subject& target, const outcome& result, const run_arguments& args) {
     args.wrapper->deliver_files(target);
     if (args.json) {
-        print_json(run_report{
-            {target.base, result, args.debug.trace}, {}, {}, uncontrolled_in(target.app), {}});
+        print_json(run_report{{target.base, result, args.debug.trace},
+                              {},
+                              {},
+                              uncontrolled_in(target.app),
+                              {},
+                              remarks_in(target.app)});
     } else {
         const std::string table = table_if_wanted(target.app, target.base, result, args.debug);
         print_with_table(format_trial(target.app, result, target.base, table));
@@ -196,7 +201,8 @@ int run_command(const session& invocation, const run_arguments& args) {
                               as_expected,
                               leak,
                               uncontrolled_in(target.app),
-                              hint});
+                              hint,
+                              remarks_in(target.app)});
         return code;
     }
     print(target.note);

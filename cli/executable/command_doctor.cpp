@@ -8,6 +8,7 @@
 #include <span>
 
 #include <cli/options/application_files.hpp>
+#include <cli/options/input_files.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
@@ -24,6 +25,7 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/isolation.hpp>
 
+#include "compose_keys.hpp"
 #include "program_commands.hpp"
 
 namespace partita::cli {
@@ -36,6 +38,8 @@ struct doctor_arguments {
     duration time = 5s;
     worker_options workers;
     bool table = false;
+    bool checks_only_keys = false;
+    bool prints_cluster = false;
     bool json = false;
 };
 
@@ -198,9 +202,12 @@ struct doctor_report {
     std::set<std::string> limits;
     std::set<std::string> files;
     std::string uncontrolled{uncontrolled_in_programs};
+    std::optional<std::vector<std::string>> notes;
+    std::optional<std::map<std::string, std::string>> images;  ///< their digests, by machine
+    std::optional<compose_report> compose;
 };
 PARTITA_MESSAGE(doctor_report, verdict, ending, threads, simulated, absent, rows, levels, gaps,
-                crashes, limits, files, uncontrolled)
+                crashes, limits, files, uncontrolled, notes, images, compose)
 
 void add_calls(const trace& events, doctor_report& report) {
     std::set<std::pair<node_id, std::uint32_t>> threads;
@@ -262,8 +269,9 @@ int judge(const subject& target, const outcome& result, doctor_report& report) {
     return exit_code::inconclusive;
 }
 
+constexpr std::size_t label_columns = 17;
+
 void print_report(const doctor_report& report) {
-    constexpr std::size_t label_columns = 17;
     const auto row = [](std::string_view label, const std::string& text) {
         if (!text.empty()) print(hanging(std::string(label) + ":", text, label_columns));
     };
@@ -274,6 +282,11 @@ void print_report(const doctor_report& report) {
                        (each.text.empty() ? "" : ": " + each.text));
     }
     for (const std::string& each : report.crashes) row("child", each);
+    for (const auto& [machine, digest] :
+         report.images.value_or(std::map<std::string, std::string>{}))
+        row("image", std::string(machine).append(" ").append(digest));
+    for (const std::string& each : report.notes.value_or(std::vector<std::string>{}))
+        row("note", each);
     row("threads", std::to_string(report.threads));
     const std::vector<call_support> calls = supported_calls();
     std::set<std::string> limits = report.limits;  // those that no row below repeats
@@ -298,6 +311,29 @@ void print_report(const doctor_report& report) {
     row("not controlled", report.uncontrolled);
 }
 
+/// Prints what needs no image. Returns an exit code if the command ends with that.
+std::optional<int> examine_compose(const doctor_arguments& args,
+                                   std::optional<compose_report>& keys) {
+    const std::string& path = args.command.front();
+    if (args.command.size() != 1 || !compose::is_compose_file(path)) {
+        if (!args.checks_only_keys && !args.prints_cluster) return std::nullopt;
+        throw failure(path + ": --keys and --print expect a Compose file");
+    }
+    if (args.prints_cluster) {
+        if (args.json || args.checks_only_keys)
+            throw failure("--print: expected no --json or --keys");
+        print(value_or_throw(compose::cluster_text_of(path).value()));
+        return exit_code::holds;
+    }
+    const compose::translation file = value_or_throw(compose::translate_file(path));
+    keys = report_keys(file);
+    const bool ends = args.checks_only_keys || file.refusal();
+    if (!args.json) print(format_keys(*keys, label_columns));
+    if (args.json && ends) print_json(*keys);
+    (void)value_or_throw(compose::cluster_text_of(path).value());  // throws the refusal
+    return ends ? std::optional<int>(exit_code::holds) : std::nullopt;
+}
+
 int examine(const session& invocation, const doctor_arguments& args) {
     if (args.table) {
         if (!args.command.empty() || !args.set.empty() || !args.input.empty())
@@ -307,6 +343,8 @@ int examine(const session& invocation, const doctor_arguments& args) {
     }
     if (args.command.empty())
         throw failure("doctor: expected a program, a cluster file or --table");
+    std::optional<compose_report> keys;
+    if (const auto code = examine_compose(args, keys)) return *code;
     const bool is_cluster = args.command.size() == 1 &&
                             application_in_file(invocation, args.command.front()) != nullptr;
     subject target = is_cluster ? cluster_subject(invocation, args) : program_subject(args);
@@ -316,6 +354,10 @@ int examine(const session& invocation, const doctor_arguments& args) {
     const outcome first = run_once();
     refuse_bad_input(first);
     doctor_report report = report_of(target.app, first.trace);
+    const auto images = images_of(target.app, target.base);
+    report.images = only_if(!images.empty(), images);
+    report.notes = remarks_in(target.app);
+    report.compose = std::move(keys);
     int code = judge(target, first, report);
     // Real time finds the sites of loops, so the second run begins with those of the first.
     for (const auto& [name, value] : first.amendments)
@@ -343,8 +385,9 @@ void add_doctor(declaration& parser, session& invocation) {
         parser.sub("doctor", "Check whether a program or a cluster can run in the simulator",
                    "-- redis-server --port 7000");
     auto& args = command.runs<doctor_arguments>(invocation, examine);
-    command.words({"PROGRAM", "", "A cluster file, or a program and its arguments after --"},
-                  args.command);
+    command.words(
+        {"PROGRAM", "", "A cluster file, a Compose file, or a program and its arguments after --"},
+        args.command);
     command.words({"--input", "LINE", "A line for its standard input; may be repeated"},
                   args.input);
     command.words({"--set", "NAME=VALUE", "A parameter of the cluster; may be repeated"}, args.set);
@@ -352,6 +395,9 @@ void add_doctor(declaration& parser, session& invocation) {
                      args.time);
     command.toggle("--table", "Print the table of all simulated calls, by default as Markdown",
                    args.table);
+    command.toggle("--keys", "Only say which keys of a Compose file are honoured; needs no image",
+                   args.checks_only_keys);
+    command.toggle("--print", "Only print the cluster file of a Compose file", args.prints_cluster);
     declare(command, args.workers, false);
     command.toggle("--json", "Print JSON", args.json);
 }

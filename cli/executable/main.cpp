@@ -1,8 +1,10 @@
 #include <cli/full/full_parts.hpp>
+#include <cli/report/terminal.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/applications/maelstrom.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/cli/program.hpp>
+#include <partita/images/image.hpp>
 #include <partita/processes/code_map.hpp>
 
 #include "program_commands.hpp"
@@ -25,6 +27,9 @@ int main(int argc, char** argv) {
     parts.commands.push_back(partita::cli::add_maelstrom);
     parts.commands.push_back(partita::cli::add_doctor);
     parts.commands.push_back(partita::cli::add_debug);
+    parts.commands.push_back(partita::cli::add_images);
+    if (partita::cli::errors_on_terminal())
+        partita::images::progress_listener = partita::cli::complain;
     parts.run_wrapper = partita::cli::make_program_wrapper;
     parts.code_mapper = partita::detail::map_code;
     return partita::cli::run_command_line(argc, argv, std::move(applications), parts);

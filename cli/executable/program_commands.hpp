@@ -12,6 +12,7 @@ namespace partita::cli {
 void add_crash_test(declaration&, session&);
 void add_debug(declaration&, session&);
 void add_doctor(declaration&, session&);
+void add_images(declaration&, session&);
 void add_maelstrom(declaration&, session&);
 
 /// Adds the options for programs to `run`.

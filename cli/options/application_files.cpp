@@ -13,7 +13,7 @@
 namespace partita::cli {
 namespace {
 
-result<std::string> description_in(const std::string& path) {
+result<std::string> text_in(const std::string& path) {
     constexpr std::uintmax_t bytes_max = 1 << 20;
     const auto refuse = [&](const std::string& reason) {
         return fail(error_code::bad_input, path + ": " + reason);
@@ -27,6 +27,12 @@ result<std::string> description_in(const std::string& path) {
     const auto content = decode_text({std::istreambuf_iterator<char>(file), {}});
     if (!content) return refuse(content.error().message);
     return content->text;
+}
+
+/// The text for application::load.
+result<std::string> description_in(const application& blank, const std::string& path) {
+    auto translated = blank.translate ? blank.translate(path) : std::nullopt;
+    return translated ? std::move(*translated) : text_in(path);
 }
 
 /// Returns NAME if the first line that is not a comment is `app NAME`.
@@ -69,7 +75,7 @@ const application* loaded_before(const session& invocation, const std::string& p
 result<const application*> load_application(const session& invocation, const application& blank,
                                             const std::string& path) {
     if (const application* const app = loaded_before(invocation, path)) return app;
-    return description_in(path).and_then([&](const std::string& text) {
+    return description_in(blank, path).and_then([&](const std::string& text) {
         return remember_loaded(invocation, blank, {path, text});
     });
 }
@@ -77,7 +83,7 @@ result<const application*> load_application(const session& invocation, const app
 result<const application*> load_with_mistakes(const session& invocation, const application& blank,
                                               const std::string& path) {
     if (const application* const app = loaded_before(invocation, path, true)) return app;
-    const auto text = description_in(path);
+    const auto text = description_in(blank, path);
     if (!text) return tl::unexpected(text.error());
     auto strict = remember_loaded(invocation, blank, {path, *text});
     if (strict) return strict;
@@ -90,14 +96,19 @@ result<const application*> load_with_mistakes(const session& invocation, const a
     return app;
 }
 
-bool has_description(const std::string& path, const std::string& text) {
-    return description_in(path) == text;
+bool has_description(const application& blank, const std::string& path, const std::string& text) {
+    return description_in(blank, path) == text;
 }
 
 const application* application_in_file(const session& invocation, const std::string& target) {
     if (find_application(invocation, target)) return nullptr;
     if (const application* const app = loaded_before(invocation, target)) return app;
-    const auto text = description_in(target);
+    for (const application& each : invocation.applications) {
+        if (const auto translated = each.translate ? each.translate(target) : std::nullopt)
+            return value_or_throw(
+                remember_loaded(invocation, each, {target, value_or_throw(*translated)}));
+    }
+    const auto text = text_in(target);
     if (!text) return nullptr;
     const auto blank = find_application(invocation, application_named_in(*text));
     if (!blank || !(*blank)->load) return nullptr;

@@ -19,7 +19,8 @@ namespace partita::cli {
                                                             const std::string& path);
 
 /// Whether the file can be read and has this text.
-[[nodiscard]] bool has_description(const std::string& path, const std::string& text);
+[[nodiscard]] bool has_description(const application& blank, const std::string& path,
+                                   const std::string& text);
 
 /// Returns the application that `target` describes, or null if it is not such a file. Throws
 /// failure if the description is invalid.

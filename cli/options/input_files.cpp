@@ -83,19 +83,25 @@ input_recorder::input_recorder(const std::filesystem::path& directory)
       log_(::memfd_create("partita-inputs", MFD_CLOEXEC)) {
     if (log_ < 0) throw std::system_error(errno, std::generic_category(), "memfd_create");
     ::fcntl(log_, F_SETFL, O_APPEND);
-    outer_ = std::exchange(input_listener, [this](std::string_view path) { append(path); });
+    outer_ = std::exchange(input_listener, [this](std::string_view path) {
+        if (!logged_.contains(path)) append(path, stamp_of(std::string(path)));
+    });
+    outer_for_images_ =
+        std::exchange(image_file_listener, [this](std::string_view file, std::string_view path) {
+            if (!logged_.contains(file)) append(file, std::string(path));
+        });
 }
 
 input_recorder::~input_recorder() {
     input_listener = std::move(outer_);
+    image_file_listener = std::move(outer_for_images_);
     ::close(log_);
 }
 
 /// An entry is a path and its stamp, each followed by a null byte. One write keeps it in one piece.
-void input_recorder::append(std::string_view path) {
-    if (logged_.contains(path)) return;
-    const std::string& name = *logged_.emplace(path).first;
-    const std::string entry = name + '\0' + stamp_of(name) + '\0';
+/// A file of an image cannot change, and has its absolute path there in place of a stamp.
+void input_recorder::append(std::string_view path, const std::string& stamp) {
+    const std::string entry = *logged_.emplace(path).first + '\0' + stamp + '\0';
     if (::write(log_, entry.data(), entry.size()) != std::ssize(entry))
         throw std::system_error(errno, std::generic_category(), "recording the inputs of a trial");
 }
@@ -119,6 +125,10 @@ input_files input_recorder::take_new() {
     for (auto fields = std::ranges::count(bytes, '\0'); fields >= 2; fields -= 2) {
         const std::string path = take_field(log);
         const std::string stamp = take_field(log);
+        if (stamp.starts_with('/')) {
+            image_files_.emplace(stamp, path);
+            continue;
+        }
         const auto [entry, is_new] = stamps_.emplace(path, stamp);
         if (entry->second != stamp) refuse(path);
         if (is_new) files.emplace(portable_path(path, directory_), digest_of_file(path));
@@ -130,10 +140,25 @@ input_files input_recorder::take_new() {
     return files;
 }
 
+std::map<std::string, std::string> parse_images(const std::string& lines) {
+    std::map<std::string, std::string> images;
+    const std::vector<std::string> words = words_in(lines);
+    for (std::size_t index = 0; index + 1 < words.size(); index += 2)
+        images[words[index]] = words[index + 1];
+    return images;
+}
+
+std::map<std::string, std::string> images_of(const application& app, const schedule& input) {
+    const result<settings> config = settings_of(app, input.application);
+    if (!app.surroundings || !config) return {};
+    return parse_images(app.surroundings(*config)[images_input]);
+}
+
 std::optional<std::string> changed_input(const input_files& files,
                                          const std::filesystem::path& directory) {
     for (const auto& [path, digest] : files) {
-        if (digest_of_file(directory / path) != digest) return path;
+        const bool is_image = digest.starts_with("sha256:");
+        if (!is_image && digest_of_file(directory / path) != digest) return path;
     }
     return std::nullopt;
 }
@@ -148,6 +173,8 @@ std::string system_identity(const application& app, const schedule& input,
     std::multiset<std::string> digests;
     for (const auto& [path, digest] : recorder.take_new())
         digests.insert(std::filesystem::path(path).filename().string() + " " + digest);
+    for (const auto& [machine, digest] : images_of(app, input))
+        digests.insert(machine + " " + digest);
     return description + joined({digests.begin(), digests.end()});
 }
 

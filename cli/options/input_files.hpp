@@ -32,19 +32,32 @@ class input_recorder {
     /// Returns the files that trials have first read since the last call. Throws failure if one has
     /// changed since a trial read it.
     [[nodiscard]] input_files take_new();
+    /// The files of images that take_new() has met: their real files, by their paths in the images.
+    [[nodiscard]] const std::multimap<std::string, std::string>& image_files() const {
+        return image_files_;
+    }
 
    private:
-    void append(std::string_view path);
+    void append(std::string_view path, const std::string& stamp);
 
     std::filesystem::path directory_;
     int log_;                                    ///< shared with the workers, which append to it
     std::int64_t taken_ = 0;                     ///< bytes of the log
     std::set<std::string, std::less<>> logged_;  ///< by this process
     std::map<std::string, std::string> stamps_;  ///< of the files taken, by absolute path
+    std::multimap<std::string, std::string> image_files_;
     std::function<void(std::string_view)> outer_;
+    std::function<void(std::string_view, std::string_view)> outer_for_images_;
 };
 
-/// Returns the path of a file that now has another content, or none.
+/// The digest of the image of each machine that has one, by the name of the machine.
+[[nodiscard]] std::map<std::string, std::string> images_of(const application&, const schedule&);
+/// The same from the entry `images` of application::surroundings.
+[[nodiscard]] std::map<std::string, std::string> parse_images(const std::string& lines);
+inline constexpr const char* images_input = "images";
+
+/// Returns the path of a file that now has another content, or none. Skips the entries for
+/// images, whose digests begin with `sha256:`.
 [[nodiscard]] std::optional<std::string> changed_input(const input_files&,
                                                        const std::filesystem::path& directory);
 

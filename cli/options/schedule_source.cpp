@@ -91,8 +91,10 @@ std::string locate_file(const stored_schedule& read, const application& blank,
     if (!is_file(near)) return path;
     if (path.starts_with("../")) return near;
     const std::string* const text = stored_text(read, blank);
-    return text != nullptr && !has_description(near, *text) && has_description(path, *text) ? path
-                                                                                            : near;
+    return text != nullptr && !has_description(blank, near, *text) &&
+                   has_description(blank, path, *text)
+               ? path
+               : near;
 }
 
 result<const application*> load_for(const session& invocation, stored_schedule& read,

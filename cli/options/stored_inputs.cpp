@@ -78,6 +78,27 @@ bool programs_contain(const application& app, const input_files& files, const st
     });
 }
 
+/// Names the first machine whose image is not the stored one.
+std::string changed_image(const counterexample& finding,
+                          const std::map<std::string, std::string>& present) {
+    constexpr std::size_t shown_bytes = std::string_view("sha256:").size() + 12;
+    std::vector<std::string> machines;
+    std::string first;
+    for (const auto& [machine, digest] : parse_images(stored_input(finding, images_input))) {
+        const auto image = present.find(machine);
+        if (image != present.end() && image->second == digest) continue;
+        machines.push_back(escaped(machine));
+        if (!first.empty()) continue;
+        first = "the image of " + machines.front() + " was " +
+                escaped(digest.substr(0, shown_bytes)) +
+                " when the counterexample was stored, and " +
+                (image == present.end() ? "now it has none"
+                                        : "is now " + image->second.substr(0, shown_bytes));
+    }
+    if (machines.size() < 2) return first;
+    return first + " (the images of " + joined(machines) + " differ)";
+}
+
 /// The files of the project come first, because they change most often.
 std::string changed_file(const application& app, const counterexample& finding) {
     std::vector<std::string> changed;
@@ -135,6 +156,9 @@ void add_program_inputs(const application& app, counterexample& finding) try {
 
 bool stored_files_contain(const application& app, const counterexample& finding,
                           const std::string& text) {
+    // No counterexample lists the files of an image.
+    if (!images_of(app, finding.schedule).empty())
+        return trial_files_contain(app, finding.schedule, text, {});
     return programs_contain(app, stored_files(finding), text);
 }
 
@@ -142,7 +166,10 @@ bool trial_files_contain(const application& app, const schedule& input, const st
                          const isolation_options& isolation) {
     input_recorder recorder(project_directory(app));
     (void)run_isolated(app, input, isolation);
-    return programs_contain(app, recorder.take_new(), text);
+    if (programs_contain(app, recorder.take_new(), text)) return true;
+    return std::ranges::any_of(recorder.image_files(), [&](const auto& it) {
+        return !is_system_file(it.first) && file_contains(it.second, text);
+    });
 }
 
 void restore_surroundings(const application& app, const counterexample& finding, schedule& input) {
@@ -172,13 +199,15 @@ void fix_date(const application& app, schedule& input) {
 
 bool has_same_files(const application& app, const counterexample& finding) {
     return finding.inputs.contains(files_input) && changed_file(app, finding).empty() &&
+           changed_image(finding, images_of(app, finding.schedule)).empty() &&
            (!app.file || stored_input(finding, app.file_parameter.c_str()) == app.file->text);
 }
 
 std::vector<std::string> changed_inputs(const application& app, const counterexample& finding,
                                         const schedule& input) {
     std::map<std::string, std::string> present = surroundings_for(app, input);
-    std::vector<std::string> changes{changed_file(app, finding)};
+    std::vector<std::string> changes{changed_image(finding, images_of(app, input)),
+                                     changed_file(app, finding)};
     if (present.empty()) present = finding.inputs;
     changes.push_back(
         changed_feature(stored_input(finding, processor_input), present[processor_input]));

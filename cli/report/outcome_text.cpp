@@ -235,6 +235,10 @@ std::optional<std::string> uncontrolled_in(const application& app) {
     return only_if(!app.uncontrolled.empty(), app.uncontrolled);
 }
 
+std::optional<std::vector<std::string>> remarks_in(const application& app) {
+    return only_if(!app.remarks.empty(), app.remarks);
+}
+
 bool shows_uncontrolled(const application& app, const schedule& input) {
     if (app.uncontrolled.empty()) return false;
     const auto config = settings_of(app, input.application);
@@ -242,7 +246,10 @@ bool shows_uncontrolled(const application& app, const schedule& input) {
 }
 
 std::string format_uncontrolled(const application& app, const schedule& input) {
-    return shows_uncontrolled(app, input) ? wrapped("not controlled: " + app.uncontrolled) : "";
+    std::string text;
+    for (const std::string& each : app.remarks) text += wrapped("note: " + each);
+    return text +
+           (shows_uncontrolled(app, input) ? wrapped("not controlled: " + app.uncontrolled) : "");
 }
 
 std::string format_mismatch(const scenario& story, const outcome& result) {

@@ -41,9 +41,12 @@ namespace partita::cli {
 
 /// The JSON member for application::uncontrolled.
 [[nodiscard]] std::optional<std::string> uncontrolled_in(const application&);
+/// The JSON member for application::remarks.
+[[nodiscard]] std::optional<std::vector<std::string>> remarks_in(const application&);
 /// Whether text reports include it: always, or on request if the application has a parameter for
 /// it.
 [[nodiscard]] bool shows_uncontrolled(const application&, const schedule&);
+/// Also has application::remarks.
 [[nodiscard]] std::string format_uncontrolled(const application&, const schedule&);
 
 /// Formats the first difference from a scenario's expected output; empty if there is none.

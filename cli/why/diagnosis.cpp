@@ -283,6 +283,8 @@ diagnosis first_run_of(why_subject input) {
     mark_causal_past(why.run, why.result);
     why.headline = clipped(legible(headline_of(subject.app.name, why.result)), 300);
     why.replay = replay_command(subject);
+    for (const std::string& each : subject.app.remarks)
+        why.subject.notices.push_back("Note: " + each);
     if (shows_uncontrolled(subject.app, subject.schedule))
         why.subject.notices.push_back("Not controlled: " + subject.app.uncontrolled);
     if (why.result.violation)

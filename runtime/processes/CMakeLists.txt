@@ -1,5 +1,5 @@
 partita_add_library(
-    processes COLD PUBLIC partita::actors
+    processes COLD PUBLIC partita::actors partita::images
     PRIVATE Zydis::Zydis PkgConfig::libdw PkgConfig::libnghttp2 Library::http_parser
             OpenSSL::Crypto)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
@@ -33,6 +33,7 @@ foreach(folder protocol guest/base guest/host guest/tasks guest/files guest/tree
         OUTPUT ${unit}.o DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/${unit}.cpp DEPFILE ${unit}.d VERBATIM
         COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} ${CMAKE_CXX_COMPILER} ${guest_flags}
                 -I${CMAKE_CURRENT_SOURCE_DIR} -I${PROJECT_SOURCE_DIR}/text/include
+                -I${PROJECT_SOURCE_DIR}/runtime/images/include
                 -MD -MF ${unit}.d -c ${unit}.cpp -o ${unit}.o)
     list(APPEND guest_objects ${unit}.o)
 endforeach()
@@ -62,4 +63,4 @@ list(REMOVE_ITEM guest_sources ${table_sources})
 add_library(partita_guest_sources OBJECT EXCLUDE_FROM_ALL ${guest_sources})
 target_compile_options(partita_guest_sources PRIVATE ${guest_flags})
 target_include_directories(partita_guest_sources PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(partita_guest_sources PRIVATE partita::text)
+target_link_libraries(partita_guest_sources PRIVATE partita::images)

@@ -31,7 +31,8 @@ USES = {
     "schedules": set(),
     "runtime": set(),
     "runtime/discovery": {"runtime"},
-    "runtime/processes": {"runtime"},
+    "runtime/images": set(),
+    "runtime/processes": {"runtime", "images"},
     "runtime/sockets": {"runtime"},
     "runtime/sqlite": {"runtime"},
     "sim": {"runtime", "schedules"},
@@ -43,7 +44,7 @@ USES = {
     "models/exploration": TRIALS,
     "models/asking": TRIALS,
     "models/applications": TRIALS | {"sqlite"},
-    "models/programs": TRIALS | {"applications", "processes"},
+    "models/programs": TRIALS | {"applications", "processes", "images"},
     "cli/workers": TRIALS,
     "cli/report": TRIALS | {"corpus", "workers"},
     "cli/options": TRIALS | {"corpus", "workers", "report"},
@@ -64,7 +65,7 @@ USES = {
        "applications", "studies"},
     "cli/executable": TRIALS
     | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"}
-    | {"searches", "debug", "disks", "why"},
+    | {"searches", "debug", "disks", "why", "images"},
 }
 LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 
@@ -84,6 +85,7 @@ SEAM_HEADERS = ("models/trials/include/partita/trials/application.hpp",
 
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
+           "runtime/images/", "models/programs/compose/src/compose_file.cpp",
            "runtime/processes/src/machine/guest_process.cpp",
            "runtime/processes/src/machine/launch.cpp",
            "runtime/processes/src/machine/cycle_counter.cpp",
@@ -100,7 +102,9 @@ THIRD_PARTIES = {
     "pugixml.hpp": ("cli/report/",),
     "boost/asio": ("runtime/sockets/src/",),
     "boost/": ("runtime/",),
-    "openssl/": ("runtime/sockets/src/", "corpus/src/", "runtime/processes/src/machine/"),
+    "openssl/": ("runtime/sockets/src/", "corpus/src/", "runtime/processes/src/machine/",
+                 "runtime/images/src/"),
+    "archive": ("runtime/images/src/",),
     "ares": ("runtime/discovery/",),
     "nghttp2/": ("runtime/processes/src/requests/",),
     "http_parser.h": ("runtime/processes/src/requests/",),

@@ -4,6 +4,10 @@
 #include <optional>
 #include <utility>
 
+#include <partita/text/legible.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+
 namespace partita {
 namespace {
 
@@ -26,7 +30,37 @@ std::optional<std::string> take_quoted(std::string_view& text, char quote) {
     return std::nullopt;
 }
 
+/// The same for `$'...'`, in which a backslash begins an escape.
+std::optional<std::string> take_escaped(std::string_view& text) {
+    std::string content;
+    while (!text.empty() && text.front() != '\n' && text.front() != '\0') {
+        if (text.starts_with("\\'")) {
+            text.remove_prefix(1);
+            content += take_character(text);
+        } else if (const std::size_t size =
+                       text.starts_with('\\') ? take_escape(text, content) : 0) {
+            text.remove_prefix(size);
+        } else if (const char character = take_character(text); character != '\'') {
+            content += character;
+        } else {
+            return content;
+        }
+    }
+    return std::nullopt;
+}
+
 }  // namespace
+
+std::string one_line_of(const std::vector<std::string>& words) {
+    const auto spelling = [](const std::string& word) {
+        if (legible(word) == word && word.find('\n') == std::string::npos)
+            return shell_line({word});
+        std::string text = "$'";
+        for (const char each : escaped(word)) text += each == '\'' ? "\\'" : std::string{each};
+        return text + "'";
+    };
+    return joined_names(words, spelling, " ");
+}
 
 result<std::vector<std::vector<spelled_word>>> spelled_words(std::string_view text,
                                                              std::string_view source) {
@@ -66,6 +100,13 @@ result<std::vector<std::vector<spelled_word>>> spelled_words(std::string_view te
             in_word = false;
         } else if (character == '#' && !in_word) {
             text.remove_prefix(std::min(text.find('\n'), text.size()));
+        } else if (character == '$' && !in_word && text.starts_with('\'')) {
+            text.remove_prefix(1);
+            const auto content = take_escaped(text);
+            if (!content) return expected("a closing ' on this line");
+            if (content->find('\0') != std::string::npos)
+                return expected("text, found a null byte");
+            append(*content, true);
         } else if (character == '\'' || character == '"') {
             const auto content = take_quoted(text, character);
             if (!content) return expected(std::string("a closing ") + character + " on this line");

@@ -87,6 +87,8 @@ twin_answer answer_to(const application& application, const twin_question& quest
         const std::string_view entry(*each);
         if (entry.starts_with("LD_") || entry.find("SAN_OPTIONS=") != std::string_view::npos)
             variables.emplace_back(entry);
+        // The twin must not get or build an image again; see partita/images/image.hpp.
+        if (entry.starts_with("PARTITA_FOUND_IMAGES=")) variables.emplace_back(entry);
         // Nodes that are processes must find the same programs.
         if (entry.starts_with("PATH="))
             variables.push_back("PARTITA_ORIGINAL_" + std::string(entry));

@@ -23,7 +23,7 @@ struct configure {
     static constexpr record_kind kind = machine_record(1);
     std::uint32_t user = 0;  ///< of the node's program; see host/machine.hpp
     std::uint32_t group = 0;
-    std::uint32_t real_user = 0;  ///< who runs Partita
+    std::uint32_t real_user = 0;  ///< who runs Partita; for an image, who owns the project
     std::uint8_t traces_calls = 0;
     std::uint8_t reports_limits = 0;
     std::uint16_t is_first = 0;  ///< it sends `start_ended` when it first needs the simulator
@@ -33,10 +33,12 @@ struct configure {
     std::uint64_t is_debugged = 0;      ///< see debugger_records.hpp
 };
 
-/// One for each host, in the order of their addresses. Data: its name.
+/// One for each host, in the order of their numbers. Data: its name and its aliases, each followed
+/// by a null byte.
 struct add_host {
     static constexpr record_kind kind = machine_record(2);
-    std::uint8_t is_self = 0;
+    std::uint32_t is_self = 0;
+    std::uint32_t address = 0;  ///< IPv4
 };
 
 struct set_seed {
@@ -58,6 +60,8 @@ struct start_job {
     std::uint32_t job = 0;
     std::uint32_t arguments = 0;
     std::uint32_t is_program = 0;  ///< only the threads of the node's program have sites
+    std::uint32_t user = 0;
+    std::uint32_t group = 0;
 };
 
 struct signal_job {

@@ -9,9 +9,11 @@
 #include <partita/runtime/node.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
 #include "command_group.hpp"
+#include "containers/restart_timing.hpp"
 #include "disk_errors.hpp"
 #include "workload/adapter_server.hpp"
 #include "workload/workload_clients.hpp"
@@ -28,6 +30,8 @@ constexpr std::chrono::seconds restart_pause{1};
 
 struct restart_timeout {};
 PARTITA_MESSAGE(restart_timeout)
+struct policy_timeout {};
+PARTITA_MESSAGE(policy_timeout)
 struct job_timeout {};
 PARTITA_MESSAGE(job_timeout)
 struct probe_timeout {};
@@ -69,16 +73,21 @@ class cluster_actor final : public process_actor {
         const auto next = [this] { return next_job(); };
         const auto start = [this](context& self, const word_list& command, const job_options& job) {
             boot_once(self);
-            start_job(self, command, job);
+            start_job(self, command, clients_ ? job : with_usual_input(job));
         };
         const auto kill = [this](context& self, job_id job) { kill_job(self, job); };
         const auto write = [this](context& self, job_id job, std::string_view bytes) {
             write_job_input(self, job, bytes);
         };
         const auto inspect = [this](context& self, job_id job) { return inspect_job(self, job); };
+        const auto send = [this](node_id other, const machine_errand& errand) {
+            return send_errand(resources_, other, errand);
+        };
         const cluster_workload* const workload = options_.workload.get();
+        if (options_.template_node)
+            runner_.emplace(command_group::machine{next, start, kill, send});
         if (host().has_final_jobs()) {
-            group_.emplace(host(), command_group::machine{next, start, kill});
+            group_.emplace(host(), command_group::machine{next, start, kill, send});
         } else if (workload != nullptr && host().serves_operations) {
             server_.emplace(*workload, host().address.name,
                             [this](context& self, std::string_view it) { write_input(self, it); });
@@ -100,14 +109,15 @@ class cluster_actor final : public process_actor {
             };
         }
         if (options_.check) self.note(*options_.check);
+        if (options_.template_node) accept_errands(self);
         if (host().role == host_role::setup || host().role == host_role::checker) return;
         if (host().is_faulty && !options_.is_first_start) {
             // A second run would repeat its operations and values, which no history allows.
             boot_once(self);
             return self.note(program_exit{false, host().address.name + " ended in a power loss"});
         }
-        if (options_.is_first_start && !host().setup.empty()) return begin_setup(self);
-        after_setup(self);
+        if (resources_.finished.contains(self.node())) return boot_once(self);
+        if (!options_.is_first_start || host().after.empty()) begin(self);
     }
 
     handling on_envelope(context& self, const envelope& message) override {
@@ -122,6 +132,12 @@ class cluster_actor final : public process_actor {
             } else {
                 start(self);
             }
+        } else if (type == message_type_of<start_server>) {
+            begin(self);
+        } else if (type == message_type_of<machine_errand>) {
+            on_errand(self, content_of<machine_errand>(message));
+        } else if (type == message_type_of<policy_timeout>) {
+            start(self);
         } else if (type == message_type_of<start_probes>) {
             begin_probes(self, content_of<start_probes>(message).time_max);
         } else if (type == message_type_of<repeat_client>) {
@@ -137,13 +153,15 @@ class cluster_actor final : public process_actor {
         } else if (type == message_type_of<run_checker>) {
             begin_checker(self, content_of<run_checker>(message));
         } else if (type == message_type_of<inspect_waits>) {
+            if (group_ && group_->inspect_other_machine(self)) return handling::handled;
             const job_id job = group_ ? group_->oldest() : 0;
             note_waits(self, job != 0 ? inspect_job(self, job) : inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
             sync_disk(self);
             apply_late_seed();
+            resources_.has_ended_setup = true;
         } else if (type == message_type_of<probe_timeout>) {
-            run_job(self, probe_time_max);
+            run_probe(self);
         } else if (type == message_type_of<job_timeout>) {
             has_timed_out_ = true;
             kill_job(self, job_);
@@ -160,6 +178,17 @@ class cluster_actor final : public process_actor {
     [[nodiscard]] const cluster_host& host() const { return options_.host; }
     [[nodiscard]] const std::vector<word_list>& commands() const {
         return is_probing_ ? host().probes : host().setup;
+    }
+
+    /// In a container, only an adapter has a standard input that stays open.
+    [[nodiscard]] job_options with_usual_input(job_options options) const {
+        if (host().program.container && !options.input) options.input = "";
+        return options;
+    }
+
+    void begin(context& self) {
+        if (options_.is_first_start && !host().setup.empty()) return begin_setup(self);
+        after_setup(self);
     }
 
     void boot_once(context& self) {
@@ -200,13 +229,50 @@ class cluster_actor final : public process_actor {
             resources_.starting.insert(self.node());
         if (is_server || (host().role == host_role::client && !options_.waits_for_setup))
             start(self);
+        if (!host().hooks.empty() && !resources_.has_ended_setup) run_hook(self);
         // A power loss in the first start has also ended the probes.
         const bool is_awaited =
             options_.is_first_start || resources_.starting.contains(self.node());
         if (is_awaited && !host().probes.empty()) begin_probes(self, setup_time_max);
     }
 
+    // ---- the commands of templates ----
+
+    void accept_errands(context& self) {
+        resources_.errands[self.node()] =
+            [self, actor = std::weak_ptr(lifetime_)](const machine_errand& errand) mutable {
+                if (!actor.expired()) self.send_after(duration{0}, errand);
+            };
+        if (!options_.is_first_start)
+            send_errand(resources_, *options_.template_node,
+                        {machine_errand::lost, 0, self.node()});
+    }
+
+    void on_errand(context& self, const machine_errand& errand) {
+        if (errand.action == machine_errand::inspect)
+            return note_waits(self, inspect_job(self, runner_->oldest()));
+        if (errand.action < machine_errand::inspect) return runner_->on_errand(self, errand);
+        group_->on_errand(self, errand);
+    }
+
     // ---- jobs ----
+
+    /// Runs the next one, next to the program and its probes.
+    void run_hook(context& self) {
+        if (hook_ == host().hooks.size()) return self.note(hooks_done{});
+        const start_hook& hook = host().hooks[hook_++];
+        self.note(setup_start{shell_line(hook.command)});
+        hook_job_ = next_job();
+        start_job(self, hook.command, with_usual_input({.user = hook.user}));
+    }
+
+    void on_hook_exit(context& self, const program_end& end) {
+        if (end.status == 0) return run_hook(self);
+        const std::string subject =
+            "`" + shell_line(host().hooks[hook_ - 1].command) + "` on " + host().address.name;
+        self.note(job_failure{subject + " " + end.description});
+        attach_failure(self, end, host().address.name, subject);
+    }
 
     void begin_setup(context& self) {
         boot_once(self);
@@ -219,7 +285,23 @@ class cluster_actor final : public process_actor {
         pause_ = probe_pause_min;
         probes_end_ = later(self.now(), time_max);
         probes_time_max_ = time_max;
-        run_job(self, probe_time_max);
+        if (!host().health) return run_probe(self);
+        self.send_after(timing_.time_to_check(self.now(), true), probe_timeout{});
+    }
+
+    [[nodiscard]] duration probe_bound() const {
+        return host().health ? host().health->timeout : duration(probe_time_max);
+    }
+
+    void run_probe(context& self) {
+        // Docker checks only a container that runs, and begins again with each start.
+        const duration delay =
+            host().health ? timing_.time_to_check(self.now(), true) : duration{0};
+        if (host().health && self.now() < probes_end_ && (delay > duration{0} || !has_processes_)) {
+            self.send_after(has_processes_ ? delay : probe_pause_max, probe_timeout{});
+            return;
+        }
+        run_job(self, probe_bound());
     }
 
     void run_job(context& self, duration time_max) {
@@ -230,7 +312,7 @@ class cluster_actor final : public process_actor {
         job_timer_ = self.send_after(time_max, job_timeout{});
         // The job may end, and the next one begin, before start_job() returns.
         const std::uint64_t number = ++jobs_started_;
-        const job_id job = start_job(self, command);
+        const job_id job = start_job(self, command, with_usual_input({}));
         if (number == jobs_started_) job_ = job;
     }
 
@@ -253,6 +335,8 @@ class cluster_actor final : public process_actor {
     void on_job_exit(context& self, job_id job, const program_end& end) override {
         if (group_ && group_->owns(job)) return group_->on_exit(self, job, end);
         if (clients_ && clients_->owns(job)) return clients_->on_exit(self, job, end);
+        if (runner_ && runner_->owns(job)) return runner_->on_exit(self, job, end);
+        if (job == hook_job_) return on_hook_exit(self, end);
         if (checker_) {
             const program_end whole = with_last_output(end);
             const std::string command = checker_->description;
@@ -264,7 +348,7 @@ class cluster_actor final : public process_actor {
         if (!has_timed_out_) self.cancel(job_timer_);
         if (end.status != 0 || has_timed_out_) return handle_failure(self, end);
         if (++command_ < commands().size())
-            return run_job(self, is_probing_ ? duration(probe_time_max) : setup_time_max);
+            return run_job(self, is_probing_ ? probe_bound() : setup_time_max);
         if (is_probing_) {
             // A handler runs on after a power loss, but the next incarnation must probe again.
             if (resources_.starting.contains(self.node()) && !resources_.is_up(self.node())) return;
@@ -277,8 +361,13 @@ class cluster_actor final : public process_actor {
     }
 
     void handle_failure(context& self, const program_end& end) {
-        if (is_probing_ && self.now() < probes_end_) {
-            self.send_after(pause_, probe_timeout{});
+        // Compose gives up when a server that another one waits for becomes unhealthy.
+        const bool is_unhealthy = is_probing_ && host().health &&
+                                  timing_.on_failed_check(self.now()) && host().must_be_healthy &&
+                                  !resources_.has_ended_setup && !options_.has_start_sites;
+        if (is_probing_ && self.now() < probes_end_ && !is_unhealthy) {
+            self.send_after(host().health ? timing_.time_to_check(self.now(), false) : pause_,
+                            probe_timeout{});
             pause_ = std::min<duration>(2 * pause_, probe_pause_max);
             return;
         }
@@ -286,9 +375,11 @@ class cluster_actor final : public process_actor {
         std::string text =
             "`" + shell_line(commands().at(command_)) + "` on " + host().address.name;
         if (is_probing_) {
-            text += " did not succeed within " + bound + "; the last attempt";
-            if (has_timed_out_)
-                text += " took more than " + to_text(duration(probe_time_max)) + " and";
+            text += is_unhealthy
+                        ? " failed " + counted(host().health->retries, "time") + " in a row"
+                        : " did not succeed within " + bound;
+            text += "; the last attempt";
+            if (has_timed_out_) text += " took more than " + to_text(probe_bound()) + " and";
         } else if (has_timed_out_) {
             text += " did not end within " + bound + " and";
         }
@@ -303,6 +394,9 @@ class cluster_actor final : public process_actor {
         constexpr std::size_t lines_max = 3;
         constexpr std::size_t line_bytes_max = 200;
         check_line(self, line);
+        if (runner_ && runner_->owns(job) && options_.has_checks &&
+            stream == output_stream::standard_output)
+            return self.note(history_line{std::string(line)});
         if (options_.logs) self.note(program_output{std::string(line)});
         if (clients_ && clients_->owns(job)) {
             if (stream == output_stream::standard_output) clients_->on_output(self, job, line);
@@ -342,9 +436,22 @@ class cluster_actor final : public process_actor {
     void on_end(context& self, const program_end& end) override {
         const bool is_server = host().role == host_role::server;
         const bool is_excused = end_run(end);
+        const bool has_finished =
+            end.status == 0 && host().may_finish() &&
+            (host().is_task ||
+             (options_.waits_for_setup && !resources_.has_ended_setup && !is_listening_));
+        const std::optional<duration> pause = has_finished || has_crashed(end)
+                                                  ? std::nullopt
+                                                  : timing_.on_exit(self.now(), end.status);
         if (is_excused && is_server) {
             self.note(program_killed{end.description});
             self.send_after(restart_pause, restart_timeout{});
+        } else if (has_finished) {
+            resources_.finished.insert(self.node());
+            self.note(task_done{});
+        } else if (pause) {
+            self.note(policy_exit{end.status != 0, end.description});
+            self.send_after(*pause, policy_timeout{});
         } else {
             note_exit(self, end, !is_excused && (end.status != 0 || is_server));
         }
@@ -379,6 +486,8 @@ class cluster_actor final : public process_actor {
     /// Also precedes the first start of a server.
     void on_restart(context& self) override {
         self.note(program_start{host().address.name});
+        if (host().is_task) self.note(setup_start{shell_line(host().program.command)});
+        timing_.on_start(self.now());
         is_listening_ = false;
         has_processes_ = true;
         if (server_) server_->on_start();
@@ -392,9 +501,14 @@ class cluster_actor final : public process_actor {
     cluster_actor_options options_;
     supervised_resources& resources_;
     std::optional<command_group> group_;
+    std::optional<command_runner> runner_;
     std::optional<workload_clients> clients_;
     std::optional<adapter_server> server_;
     std::optional<checker_verdict> checker_;  // of the last one that has started
+    restart_timing timing_{options_.host};
+    std::shared_ptr<void> lifetime_ = std::make_shared<bool>();  // for those that call from outside
+    std::size_t hook_ = 0;                                       // how many have started
+    job_id hook_job_ = 0;
     bool has_run_finals_ = false;
     bool has_forbidden_line_ = false;
     bool has_processes_ = false;  // of the program, even if a fault is ending it
@@ -415,6 +529,13 @@ class cluster_actor final : public process_actor {
 };
 
 }  // namespace
+
+bool send_errand(const supervised_resources& resources, node_id receiver,
+                 const machine_errand& errand) {
+    if (!resources.is_up(receiver) || !resources.errands.contains(receiver)) return false;
+    resources.errands.at(receiver)(errand);
+    return true;
+}
 
 supervised_resources& resources_of(const node& host) {
     if (host.resources() == nullptr) throw bound_reached{"programs run only in the simulator"};

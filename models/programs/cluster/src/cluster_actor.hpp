@@ -61,6 +61,30 @@ struct run_checker {
     std::string history;
 };
 PARTITA_MESSAGE(run_checker, check, command, history)
+/// Starts a server whose `after` lines are met.
+struct start_server {};
+PARTITA_MESSAGE(start_server)
+
+/// Between the machine that starts the commands of templates and another that has one.
+struct machine_errand {
+    enum kind : std::uint8_t {
+        run,
+        kill,
+        inspect,  ///< like inspect_waits
+        ended,    ///< the answer to `run`
+        lost,     ///< in a power loss, all commands of `node` have ended
+    };
+    std::uint32_t action = run;
+    std::uint32_t number = 0;  ///< of the command, among those that have started
+    node_id node{};            ///< the sender
+    std::string name{};
+    std::string path{};
+    std::uint64_t seed = 0;
+};
+PARTITA_MESSAGE(machine_errand, action, number, node, name, path, seed)
+/// Returns false if the machine is down.
+bool send_errand(const supervised_resources&, node_id, const machine_errand&);
+
 struct sync_files {};
 PARTITA_MESSAGE(sync_files)
 
@@ -85,6 +109,18 @@ struct program_killed {
     std::string description;
 };
 PARTITA_MESSAGE(program_killed, description)
+/// The program has ended without a fault, and its restart policy starts it again.
+struct policy_exit {
+    bool is_failure = false;
+    std::string description;
+};
+PARTITA_MESSAGE(policy_exit, is_failure, description)
+/// A server has done its work during the set-up; see cluster_host::may_finish().
+struct task_done {};
+PARTITA_MESSAGE(task_done)
+/// All `post-start` commands of the machine have succeeded.
+struct hooks_done {};
+PARTITA_MESSAGE(hooks_done)
 /// This run of the program is now impaired; see disk_errors.hpp.
 struct disk_error_met {};
 PARTITA_MESSAGE(disk_error_met)
@@ -131,10 +167,12 @@ struct cluster_actor_options {
     cluster_host host;
     std::optional<history_check> check{};  ///< to note; only on the first client
     std::shared_ptr<const cluster_workload> workload{};
+    std::optional<node_id> template_node{};  ///< see cluster_layout::template_host()
     bool is_first_start = true;
     bool waits_for_setup = false;  ///< a client starts only at start_client
     bool logs = false;
     bool prints_history = true;         ///< if it is a client
+    bool has_checks = false;            ///< the commands of a template print a history
     bool tolerates_disk_exits = false;  ///< `disk-exits=restart`
     bool has_start_sites = false;       ///< `first-start=on`, in a file with a set-up
     std::uint64_t late_seed = 0;        ///< `late-seed`, in such a file

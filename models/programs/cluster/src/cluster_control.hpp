@@ -64,7 +64,8 @@ inline bool has_probes(const cluster_host& host) { return !host.probes.empty(); 
 /// The actors bound each command, so this bound is reached only if one of them is stuck.
 inline duration time_for_jobs(const cluster_layout& cluster) {
     std::size_t commands = 1;
-    for (const cluster_host& each : cluster.hosts) commands += each.setup.size();
+    for (const cluster_host& each : cluster.hosts)
+        commands += each.setup.size() + each.hooks.size() + (each.after.empty() ? 0 : 1);
     return 2 * static_cast<std::int64_t>(commands) * setup_time_max;
 }
 

@@ -151,10 +151,11 @@ result<cluster_layout> cluster_file::with_checked_programs(cluster_layout layout
     for (const auto& [line, target] : layout.requirements) {
         std::vector<word_list> key{
             target.command, target.environment, {target.user, layout.search_path}};
-        if (checked_programs_.contains(key)) continue;
+        // The files of a container depend on all its mounts.
+        if (!target.container && checked_programs_.contains(key)) continue;
         if (const auto status = check_program(target); !status)
             return fail_at_line(path_, line, status.error().message);
-        checked_programs_.insert(std::move(key));
+        if (!target.container) checked_programs_.insert(std::move(key));
     }
     return layout;
 }

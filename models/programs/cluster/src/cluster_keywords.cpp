@@ -7,24 +7,23 @@
 #include <partita/processes/dates.hpp>
 #include <partita/sim/link_model.hpp>
 #include <partita/text/encoding.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/kind_list.hpp>
 
+#include "containers/container_lines.hpp"
+#include "containers/life_cycle_lines.hpp"
 #include "layout_builder.hpp"
 #include "program_assertions.hpp"
+#include "template_lines.hpp"
 #include "workload/workload_lines.hpp"
 
 namespace partita::detail {
 namespace {
 
 auto bad_input(std::string message) { return fail(error_code::bad_input, std::move(message)); }
-
-auto bad_values(const cluster_line& line) {
-    return bad_input("found " + shown(shell_line(line.words)) + ", expected `" +
-                     line.keyword->usage() + "`");
-}
 
 /// Returns the name in `NAME=value`.
 result<std::string> assigned_name(const std::string& word) {
@@ -104,18 +103,38 @@ result<void> apply_faulty(layout_builder& builder, const cluster_line& line) {
     return {};
 }
 
+result<void> apply_spare(layout_builder& builder, const cluster_line& line) {
+    for (const std::string& each : line.words) builder.mark_spared(lower_case(each), line);
+    return {};
+}
+
 result<void> apply_node(layout_builder& builder, const cluster_line& line) {
-    return builder.add_host(host_role::server, line.name, line.words).map([&](cluster_host* it) {
-        builder.add_command(line, it->address.name, line.words);
+    const result<word_list> command = builder.containers.main_command(line.name, line);
+    if (!command) return tl::unexpected(command.error());
+    return builder.add_host(host_role::server, line.name, *command).map([&](cluster_host* it) {
+        builder.add_command(line, it->address.name, *command);
     });
+}
+
+result<void> apply_task(layout_builder& builder, const cluster_line& line) {
+    builder.mark_spared(line.name, line);
+    builder.layout.has_setup = true;
+    return apply_node(builder, line).map([&] { builder.find(line.name)->is_task = true; });
 }
 
 /// Clients with one name share a machine.
 result<void> add_client(layout_builder& builder, const cluster_line& line, host_role role) {
+    const result<word_list> command = builder.containers.main_command(line.name, line);
+    if (!command) return tl::unexpected(command.error());
+    if (role == host_role::final_client && builder.is_faulty(line.name)) {
+        // The `client` line adds the machine, and may follow this one.
+        builder.add_command(line, line.name, *command, &cluster_host::final_clients);
+        return {};
+    }
     cluster_host* host = builder.find(line.name);
     if (host == nullptr || host->role == host_role::server || builder.is_faulty(line.name) ||
-        !host->tests.commands.empty()) {
-        const auto added = builder.add_host(role, line.name, line.words);
+        builder.is_made_by_template(line.name)) {
+        const auto added = builder.add_host(role, line.name, *command);
         if (!added) return tl::unexpected(added.error());
         host = *added;
     } else {
@@ -123,7 +142,7 @@ result<void> add_client(layout_builder& builder, const cluster_line& line, host_
         if (role == host_role::client) host->role = role;
     }
     builder.add_command(
-        line, host->address.name, line.words,
+        line, host->address.name, *command,
         role == host_role::client ? &cluster_host::clients : &cluster_host::final_clients);
     return {};
 }
@@ -133,26 +152,7 @@ result<void> apply_client(layout_builder& builder, const cluster_line& line) {
 }
 
 result<void> apply_final(layout_builder& builder, const cluster_line& line) {
-    if (!builder.is_faulty(line.name)) return add_client(builder, line, host_role::final_client);
-    // The `client` line adds the machine, and may follow this one.
-    builder.add_command(line, line.name, line.words, &cluster_host::final_clients);
-    return {};
-}
-
-result<void> apply_template(layout_builder& builder, const cluster_line& line) {
-    if (builder.layout.template_host() != nullptr)
-        return bad_input("a second template: expected one");
-    if (line.words.size() != 1) return bad_values(line);
-    if (builder.is_faulty(line.name)) return bad_input("a template cannot be faulty");
-    auto tests = test_template::read(line.words[0], builder.directory());
-    if (!tests) return tl::unexpected(tests.error());
-    const std::string name = line.name.empty() ? builder.unless_taken("tests") : line.name;
-    return builder.add_host(host_role::client, name).map([&](cluster_host* host) {
-        host->is_group = builder.layout.has_setup = true;
-        host->tests = std::move(*tests);
-        for (const template_command& each : host->tests.commands)
-            builder.add_command(line, host->address.name, {each.path});
-    });
+    return add_client(builder, line, host_role::final_client);
 }
 
 // ---- phases and checks -------------------------------------------------------------------------
@@ -205,7 +205,11 @@ result<void> apply_checker(layout_builder& builder, const cluster_line& line) {
 
 result<void> apply_env(layout_builder& builder, const cluster_line& line) {
     for (const std::string& each : line.words) {
-        const auto name = assigned_name(each);
+        // Images often take settings such as `discovery.type`, which no shell could name.
+        const std::size_t sign = each.find('=');
+        const bool is_free = sign != 0 && sign != std::string::npos && !line.name.empty() &&
+                             builder.find(line.name)->program.container;
+        const auto name = is_free ? each.substr(0, sign) : assigned_name(each);
         if (!name) return tl::unexpected(name.error());
         for (cluster_host& host : builder.hosts_of(line)) {
             std::erase_if(host.program.environment,
@@ -219,9 +223,18 @@ result<void> apply_env(layout_builder& builder, const cluster_line& line) {
 result<void> apply_user(layout_builder& builder, const cluster_line& line) {
     if (line.words.size() != 1 || line.words[0].empty()) return bad_values(line);
     for (cluster_host& host : builder.hosts_of(line)) host.program.user = line.words[0];
-    // Checked before the commands, so that an unknown user is reported at its own line.
-    builder.layout.requirements.emplace_back(
-        line.number, program{.command = {"/bin/sh"}, .user = line.words[0]});
+    // Checked before the commands, so that an unknown user is reported at its own line. An image
+    // need not have a shell.
+    if (std::ranges::any_of(builder.hosts_of(line),
+                            [](const cluster_host& it) { return !it.program.container; })) {
+        builder.layout.requirements.emplace_back(
+            line.number, program{.command = {"/bin/sh"}, .user = line.words[0]});
+    }
+    return {};
+}
+
+result<void> apply_note(layout_builder& builder, const cluster_line& line) {
+    builder.layout.remarks.push_back(legible(joined(line.words, " ")));
     return {};
 }
 
@@ -281,14 +294,15 @@ constexpr auto keyword_table = [] {
     constexpr bool unnamed = false;
     constexpr bool single = true;
     constexpr bool many = false;
+    constexpr bool or_nothing = true;
     return std::to_array<cluster_keyword>({
-        {"node", named, "COMMAND", command, many, machines, apply_node},
-        {"client", named, "COMMAND", command, many, machines, apply_client},
-        {"final", named, "COMMAND", command, many, machines, apply_final},
+        {"node", named, "COMMAND", command, many, machines, apply_node, "[NAME]", or_nothing},
+        {"client", named, "COMMAND", command, many, machines, apply_client, "[NAME]", or_nothing},
+        {"final", named, "COMMAND", command, many, machines, apply_final, "[NAME]", or_nothing},
         {"template", named, "DIRECTORY", words, many, machines, apply_template},
         {"workload", unnamed, "NAME [OPTION ...]", words, single, workload, apply_workload},
         {"op", named, "COMMAND", command, single, operations, apply_op, "FUNCTION"},
-        {"adapter", named, "COMMAND", command, many, machines, apply_adapter},
+        {"adapter", named, "COMMAND", command, many, machines, apply_adapter, "[NAME]", or_nothing},
         {"faulty", unnamed, "NAME ...", words, many, roles, apply_faulty},
         {"setup", named, "COMMAND", command, many, phases, apply_setup},
         {"ready", named, "COMMAND", command, many, phases, apply_ready},
@@ -303,10 +317,37 @@ constexpr auto keyword_table = [] {
         {"processors", unnamed, "N", words, single, defaults, apply_processors},
         {"date", unnamed, "YYYY-MM-DD|today", words, single, defaults, apply_date},
         {"children", unnamed, "on|off", words, single, defaults, apply_children},
+        {"note", unnamed, "TEXT", words, many, settings, apply_note},
+        // The life cycle and the names of any machine.
+        {"task", named, "COMMAND", command, many, machines, apply_task, "NAME", or_nothing},
+        {"spare", unnamed, "NAME ...", words, many, roles, apply_spare},
+        {"after", named, "SERVER [started|ready|done]", words, many, settings, apply_after, "NAME"},
+        {"restart", named, "no|always|on-failure[:N]", words, single, settings, apply_restart},
+        {"health", named, "[OPTION ...] [COMMAND]", command, single, settings, apply_health,
+         "NAME"},
+        {"post-start", named, "[--user=USER] COMMAND", command, many, settings, apply_post_start,
+         "NAME"},
+        {"alias", named, "HOST ...", words, many, settings, apply_alias, "NAME"},
+        {"address", named, "IPV4", words, single, settings, apply_address, "NAME"},
+        // Machines from images.
+        {"image", named, "REFERENCE", words, single, roles, apply_image},
+        {"build", named, "DIRECTORY [OPTION ...]", words, single, roles, apply_build},
+        {"entrypoint", named, "[COMMAND]", command, single, roles, apply_entrypoint, "NAME",
+         or_nothing},
+        {"container", named, "OPTION ...", words, many, roles, apply_container, "NAME"},
+        {"mount", named, "SOURCE PATH [OPTION ...]", words, many, roles, apply_mount, "NAME"},
+        {"volume", named, "[VOLUME] PATH [OPTION ...]", words, many, roles, apply_volume, "NAME"},
+        {"tmpfs", named, "PATH [OPTION ...]", words, many, roles, apply_tmpfs, "NAME"},
+        {"file", named, "PATH TEXT [OPTION ...]", words, many, roles, apply_file, "NAME"},
     });
 }();
 
 }  // namespace
+
+tl::unexpected<error> bad_values(const cluster_line& line) {
+    return bad_input("found " + shown(shell_line(line.words)) + ", expected `" +
+                     line.keyword->usage() + "`");
+}
 
 std::string cluster_keyword::usage() const {
     return std::string(word) + (takes_name ? " " + std::string(name) : "") + ": " +

@@ -27,7 +27,7 @@ enum class value_syntax : std::uint8_t {
 /// machine that a later line declares.
 enum class keyword_stage : std::uint8_t {
     defaults,  ///< of parameters; these lines cannot use one
-    roles,     ///< what decides how a machine is numbered
+    roles,     ///< what decides how a machine is numbered, including all lines for its container
     machines,
     workload,    ///< adds machines, according to the others
     operations,  ///< need the workload
@@ -45,11 +45,15 @@ struct cluster_keyword {
     keyword_stage stage;
     /// The error needs no file and line. In the stage `settings`, the named machine exists.
     result<void> (*apply)(layout_builder&, const cluster_line&);
-    std::string_view name = "[NAME]";  ///< its form, for messages
+    std::string_view name = "[NAME]";  ///< its form, for messages; without brackets, it is needed
+    bool may_be_empty = false;         ///< no word follows the colon
 
     /// `client [NAME]: COMMAND`.
     [[nodiscard]] std::string usage() const;
 };
+
+/// The error for a line whose words do not have the form of its keyword.
+[[nodiscard]] tl::unexpected<error> bad_values(const cluster_line&);
 
 [[nodiscard]] std::span<const cluster_keyword> cluster_keywords();
 /// Returns null for an unknown word.

@@ -33,6 +33,10 @@ std::vector<node_id> cluster_layout::final_nodes() const {
     return nodes;
 }
 
+bool cluster_layout::has_clients() const {
+    return !nodes_with(host_role::client).empty() || !final_nodes().empty();
+}
+
 const cluster_host* cluster_layout::template_host() const {
     const auto has_tests = [](const cluster_host& it) { return !it.tests.commands.empty(); };
     const auto host = std::ranges::find_if(hosts, has_tests);

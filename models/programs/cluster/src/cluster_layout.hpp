@@ -33,6 +33,26 @@ struct cluster_workload;
 /// `idle` is the one node that every trial needs, if the file has none. These have no program.
 enum class host_role { server, client, final_client, setup, checker, idle };
 
+/// What follows an exit of a server that no fault has caused.
+struct restart_policy {
+    enum class condition : std::uint8_t { never, on_failure, always };
+    condition when = condition::never;
+    std::uint32_t restarts_max = 0;  ///< 0: no limit
+};
+
+/// What another server must have reached before the first start of a server.
+struct dependency {
+    enum class state : std::uint8_t { started, ready, done };
+    node_id node;
+    state awaited = state::started;
+};
+
+/// A command that runs next to a server, after its first start.
+struct start_hook {
+    std::string user;  ///< empty: that of the machine
+    word_list command;
+};
+
 /// One machine.
 struct cluster_host {
     host_role role = host_role::server;
@@ -46,15 +66,32 @@ struct cluster_host {
     bool is_group = false;
     std::vector<word_list> clients{};
     std::vector<word_list> final_clients{};
-    test_template tests{};
-    // These three are set only next to a generated workload.
+    test_template tests{};  ///< those of all machines; only one machine has them
+    // Unless it has an image, these three are set only next to a generated workload.
     bool serves_operations = false;   ///< its program is an adapter, or runs the commands
     bool awaits_connections = false;  ///< it is ready when it listens, because it has no probes
     bool may_print_logs = false;      ///< only those of its lines that are events are history
 
+    // The life cycle of a server; see docs/phases.md.
+    bool is_spared = false;  ///< it has no faults
+    bool is_task = false;    ///< the set-up waits until it has exited with 0
+    /// Without one, any exit violates `exits`.
+    std::optional<restart_policy> restart{};
+    std::vector<dependency> after{};
+    std::vector<start_hook> hooks{};
+    /// The times of its one probe, if that is a health check. None of its numbers is 0, except
+    /// `start_period`.
+    std::optional<images::health_check> health{};
+    bool must_be_healthy = false;  ///< another server is `after` that
+
     /// Whether it is one of `n1`, `n2`, ..., which can have faults.
     [[nodiscard]] bool is_node() const {
-        return role == host_role::server || role == host_role::idle || is_faulty;
+        return (role == host_role::server && !is_spared) || role == host_role::idle || is_faulty;
+    }
+    /// Whether an exit with 0 during the set-up means that it has done its work.
+    [[nodiscard]] bool may_finish() const {
+        return is_task ||
+               (restart && restart->when != restart_policy::condition::always && probes.empty());
     }
     /// Whether start_final_clients starts them, rather than start_client.
     [[nodiscard]] bool has_final_jobs() const { return is_group || !final_clients.empty(); }
@@ -70,16 +107,20 @@ struct cluster_layout {
     declared_faults faults;
     std::shared_ptr<const cluster_workload> workload;  ///< null without a line `workload`
     bool has_setup = false;  ///< the file has a `setup`, `ready`, `template` or `workload` line
-    bool awaits_announcement = false;  ///< `ready: announced`
+    bool awaits_announcement = false;     ///< `ready: announced`
+    bool hopes_for_announcement = false;  ///< an image has test commands
     bool limits_memory = false;
-    bool is_one_program = false;  ///< there is no file; see cluster_file::of_one_program()
-    std::string search_path;      ///< see program::search_path
+    std::vector<std::string> remarks;  ///< see application::remarks
+    bool is_one_program = false;       ///< there is no file; see cluster_file::of_one_program()
+    std::string search_path;           ///< see program::search_path
     /// Every command and user of the file, with the number of its line.
     std::vector<std::pair<std::size_t, program>> requirements;
 
     [[nodiscard]] std::vector<node_id> nodes_with(host_role) const;
     [[nodiscard]] std::vector<node_id> final_nodes() const;
-    /// The machine of the `template` line, or null.
+    /// Whether a client, a workload or a template does anything with the servers.
+    [[nodiscard]] bool has_clients() const;
+    /// The machine that starts the commands of all templates, or null.
     [[nodiscard]] const cluster_host* template_host() const;
     /// The machine to which steps hand work: that of the template or of the workload.
     [[nodiscard]] std::optional<node_id> stepped_client() const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <partita/compose/compose.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -75,7 +76,9 @@ result<cluster_line> labelled(const std::vector<spelled_word>& source) {
                         joined_names(cluster_keywords(), &cluster_keyword::word));
     }
     const std::size_t label_words_max = keyword->takes_name ? 2 : 1;
-    if (label.size() > label_words_max || rest == words.end() ||
+    const bool needs_name = keyword->takes_name && keyword->name == "NAME";
+    if (label.size() > label_words_max || (needs_name && label.size() == 1) ||
+        (rest == words.end() && !keyword->may_be_empty) ||
         (!has_colon && keyword->syntax != value_syntax::assignments))
         return fail(error_code::bad_input, found + ", expected `" + keyword->usage() + "`");
     return cluster_line{.number = source.front().line,
@@ -115,6 +118,11 @@ result<std::vector<cluster_line>> read_cluster_lines(std::string_view text,
 
 tl::unexpected<error> fail_at_line(const std::string& path, std::size_t line,
                                    const std::string& message) {
+    if (compose::has_compose_name(path)) {
+        return fail(error_code::bad_input, path + ": " + message + " (line " +
+                                               std::to_string(line) +
+                                               " of `partita doctor --print`)");
+    }
     return fail(error_code::bad_input,
                 path.empty() ? message : path + ":" + std::to_string(line) + ": " + message);
 }

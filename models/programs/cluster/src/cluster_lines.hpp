@@ -18,7 +18,7 @@ struct cluster_line {
     std::size_t number = 0;
     const cluster_keyword* keyword = nullptr;  ///< a row of the table
     std::string name{};                        ///< in lower case; may be empty
-    std::vector<std::string> words{};          ///< at least one
+    std::vector<std::string> words{};          ///< at least one, unless the row allows none
     /// The same words as they were written. Empty for a pattern that was read as words of a shell,
     /// because the line above seemed to continue.
     std::vector<spelled_word> spelled{};

@@ -9,6 +9,7 @@
 
 #include "cluster_layout.hpp"
 #include "cluster_lines.hpp"
+#include "containers/container_drafts.hpp"
 
 /// Turns the lines of a cluster file into what they describe. `path` is that of the file, and is
 /// empty if there is none. Errors name the line.
@@ -23,6 +24,14 @@ namespace partita::detail {
 
 struct workload_draft;
 
+/// A directory of test commands on one machine.
+struct template_draft {
+    std::size_t line = 0;
+    std::string host;
+    std::string directory;
+    bool has_made_host = false;
+};
+
 /// What the function of a keyword works on. It names and numbers the machines.
 class layout_builder {
    public:
@@ -35,6 +44,11 @@ class layout_builder {
     std::shared_ptr<workload_draft> workload;  ///< null until a line of a workload needs it
     /// The server that a workload has added because the file has none; otherwise empty.
     std::string unnamed_store;
+    container_drafts containers;
+    std::vector<template_draft> templates;
+    bool has_template_line = false;  ///< otherwise the templates are those of the images
+    /// The `after` lines, which need all the settings of the machines that they name.
+    std::vector<cluster_line> orders;
 
     [[nodiscard]] const std::string& path() const { return path_; }
     /// The working directory of the programs.
@@ -58,6 +72,12 @@ class layout_builder {
     /// Call before the client is added. finish() requires that it has been.
     void mark_faulty(const std::string& name, const cluster_line&);
     [[nodiscard]] bool is_faulty(const std::string& name) const { return faulty_.contains(name); }
+    /// The same for a server without faults.
+    void mark_spared(const std::string& name, const cluster_line&);
+    [[nodiscard]] bool is_made_by_template(const std::string& name) const;
+    /// Gives each machine its id. Call after a change of cluster_host::is_node(), and before the
+    /// first line that stores an id.
+    void number_hosts();
 
     /// Makes the command a requirement, and appends it to the machine's list, if one is given. That
     /// happens in finish(), when all machines exist and have their settings.
@@ -76,9 +96,13 @@ class layout_builder {
 
     /// Adds an idle node if the file has only clients without faults.
     [[nodiscard]] result<void> ensure_node();
+    /// Requires of `faulty` and `spare` that they name the right kind of machine.
+    [[nodiscard]] result<void> check_marks();
+    [[nodiscard]] result<void> add_requirements();
 
     std::string path_;
     std::map<std::string, std::size_t> faulty_;  // with the lines that name them
+    std::map<std::string, std::size_t> spared_;  // the same
     std::vector<host_command> commands_;
 };
 

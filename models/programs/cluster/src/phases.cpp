@@ -12,6 +12,7 @@
 #include <partita/trials/host_names.hpp>
 
 #include "cluster_control.hpp"
+#include "containers/start_order.hpp"
 #include "disk_errors.hpp"
 #include "noted_failures.hpp"
 #include "recovery.hpp"
@@ -46,25 +47,44 @@ bool run_setup_until(live_trial& trial, const std::function<bool()>& is_over, du
     return is_over();
 }
 
-/// Waits until each node has made a Note, and returns whether they have; an empty node_id stands
-/// for any node. Throws bound_reached at a failed job or a failed program.
-template <described Note>
-bool await_notes(live_trial& trial, std::vector<node_id> nodes, duration time_max) {
+/// Waits until `is_over`, which follows a call of `read` for each new note. Returns whether that has
+/// happened in time. Throws bound_reached at a failed job or a failed program.
+bool await_in_setup(live_trial& trial,
+                    const std::function<void(const trace&, const traced_event&)>& read,
+                    const std::function<bool()>& is_over, duration time_max) {
     note_cursor notes(trial);
     bool has_failed = false;
-    const auto is_over = [&] {
+    const auto is_decided = [&] {
         notes.advance([&](const trace& log, const traced_event& event) {
-            if (note_in<Note>(log, event))
-                std::erase_if(nodes,
-                              [&](node_id it) { return it == event.node || it == node_id{}; });
+            if (read) read(log, event);
             has_failed = has_failed || note_in<job_failure>(log, event).has_value() ||
                          is_failed_exit(log, event);
         });
-        return nodes.empty() || has_failed;
+        return is_over() || has_failed;
     };
-    const bool has_ended = run_setup_until(trial, is_over, time_max);
+    const bool has_ended = run_setup_until(trial, is_decided, time_max);
     if (has_failed) throw bound_reached{setup_failed};
     return has_ended;
+}
+
+/// Waits in that way until each node has made one of the Notes; an empty node_id stands for any
+/// node.
+template <described... Notes>
+bool await_notes(live_trial& trial, std::vector<node_id> nodes, duration time_max) {
+    const auto read = [&](const trace& log, const traced_event& event) {
+        if ((note_in<Notes>(log, event) || ...))
+            std::erase_if(nodes, [&](node_id it) { return it == event.node || it == node_id{}; });
+    };
+    return await_in_setup(
+        trial, read, [&] { return nodes.empty(); }, time_max);
+}
+
+void start_in_order(live_trial& trial, const cluster_layout& cluster) {
+    for (start_order order(trial, cluster); order.has_waiting(); order.start_due()) {
+        if (!await_in_setup(
+                trial, nullptr, [&] { return order.is_due(); }, time_for_jobs(cluster)))
+            throw bound_reached{setup_failed};
+    }
 }
 
 template <described Note>
@@ -74,17 +94,20 @@ void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<n
         throw bound_reached{failure};
 }
 
-/// For the servers of a workload that have no `ready` line.
+/// For the servers that have no probes, if they have an image or belong to a workload.
 void await_connections(live_trial& trial, const cluster_layout& cluster) {
     // A node may be a worker that never listens, so this bound is no failure.
     constexpr duration listen_time_max = std::chrono::seconds(30);
-    const auto is_unprobed = [](const cluster_host& it) {
-        return it.role == host_role::server && it.probes.empty();
+    const auto is_unprobed = [&](const cluster_host& it) {
+        return it.role == host_role::server && it.probes.empty() &&
+               (cluster.workload || it.awaits_connections);
     };
     if (std::ranges::none_of(cluster.hosts, is_unprobed)) return;
-    const auto listeners =
-        nodes_where(cluster, [](const cluster_host& it) { return it.awaits_connections; });
-    (void)await_notes<server_listens>(trial, listeners, listen_time_max);
+    // A server that carries test commands announces when it is ready.
+    const auto listeners = nodes_where(cluster, [&](const cluster_host& it) {
+        return it.awaits_connections && !(it.is_spared && cluster.hopes_for_announcement);
+    });
+    (void)await_notes<server_listens, task_done>(trial, listeners, listen_time_max);
     // Servers often listen before they have opened their data, and an adapter gives no sign at all.
     trial.take("wait 1s");
     (void)await_notes<server_listens>(trial, {node_id{}}, duration{0});  // throws after an exit
@@ -138,12 +161,34 @@ void judge_first_start(live_trial& trial, const cluster_layout& cluster,
     trial.take("check recovers");
 }
 
+void run_first_command(live_trial& trial, const cluster_layout& cluster,
+                       const settings& parameters) {
+    const cluster_host* const starter = cluster.template_host();
+    if (starter == nullptr) return;
+    const test_template tests = selected_template(starter->tests, parameters);
+    const std::vector<std::string> firsts = tests.names_with(command_role::first);
+    if (firsts.empty()) return;
+    // The parameter may name the command of another template.
+    const template_command* first = tests.find(parameters.value(first_command_parameter));
+    if (first == nullptr) first = tests.find(firsts.front());
+    request(trial, {starter->address.node}, start_command{first->name});
+    await_setup<command_end>(trial, cluster, {first->node}, "the first_ command did not end");
+}
+
 void run_setup(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
+    // The harnesses for Antithesis announce the end of their set-up. Other images need not.
+    constexpr duration announcement_time_max = std::chrono::minutes(2);
+    start_in_order(trial, cluster);
     await_setup<setup_done>(trial, cluster, nodes_where(cluster, [](const cluster_host& it) {
                                 return it.role != host_role::setup && !it.setup.empty();
                             }));
     await_setup<server_ready>(trial, cluster, nodes_where(cluster, has_probes));
-    if (cluster.workload) await_connections(trial, cluster);
+    await_setup<hooks_done>(trial, cluster, nodes_where(cluster, [](const cluster_host& it) {
+                                return !it.hooks.empty();
+                            }));
+    await_setup<task_done>(trial, cluster,
+                           nodes_where(cluster, [](const cluster_host& it) { return it.is_task; }));
+    await_connections(trial, cluster);
     if (parameters.is(first_start_parameter, "on")) end_first_start(trial, cluster, parameters);
     request<start_client>(trial, cluster.nodes_with(host_role::setup));
     await_setup<setup_done>(trial, cluster, cluster.nodes_with(host_role::setup));
@@ -152,12 +197,10 @@ void run_setup(live_trial& trial, const cluster_layout& cluster, const settings&
         request<start_client>(trial, cluster.nodes_with(host_role::client));
         await_setup<setup_announcement>(trial, cluster, {node_id{}},
                                         "no program has announced the end of the set-up");
+    } else if (cluster.hopes_for_announcement) {
+        (void)await_notes<setup_announcement>(trial, {node_id{}}, announcement_time_max);
     }
-    if (parameters.has(first_command_parameter)) {
-        const node_id tests = cluster.template_host()->address.node;
-        request(trial, {tests}, start_command{parameters.value(first_command_parameter)});
-        await_setup<command_end>(trial, cluster, {tests}, "the first_ command did not end");
-    }
+    run_first_command(trial, cluster, parameters);
     if (cluster.workload && !cluster.workload->row().first_read.empty())
         make_first_read(trial, cluster);
     const auto nodes = nodes_where(cluster, [](const cluster_host& it) { return it.is_node(); });
@@ -169,7 +212,18 @@ void run_setup(live_trial& trial, const cluster_layout& cluster, const settings&
     request<start_client>(trial, cluster.nodes_with(host_role::client));
 }
 
+std::string exits_text(const name_map& hosts, const std::map<node_id, std::string>& exits) {
+    std::string text;
+    for (const auto& [id, description] : exits)
+        text += "; " + host_name(hosts, id) + " has been restarted after it " + description;
+    return text;
+}
+
 }  // namespace
+
+test_template selected_template(const test_template& all, const settings& parameters) {
+    return parameters.has(suite_parameter) ? all.only(parameters.value(suite_parameter)) : all;
+}
 
 void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
     try {
@@ -187,18 +241,23 @@ std::optional<std::string> setup_problem(const name_map& hosts, const trace& log
     // Within a set-up, only judge_first_start() checks these.
     if (failure.property == "exits" || failure.property == "recovers") return std::nullopt;
     std::map<node_id, std::string> running;
+    std::map<node_id, std::string> last_exits;  // under a restart policy
     for (const traced_event& each : log.events()) {
         if (const auto job = note_in<job_failure>(log, each))
-            return description_of(log, each, job->description);
+            return description_of(log, each, job->description) + exits_text(hosts, last_exits);
         if (const auto end = note_in<program_exit>(log, each); end && end->is_failure)
             return description_of(log, each, end->description) + " (before the set-up had ended)";
         if (const auto job = note_in<setup_start>(log, each)) running[each.node] = job->command;
-        if (note_in<setup_done>(log, each)) running.erase(each.node);
+        if (note_in<setup_done>(log, each) || note_in<task_done>(log, each) ||
+            note_in<hooks_done>(log, each))
+            running.erase(each.node);
+        if (const auto end = note_in<policy_exit>(log, each))
+            last_exits[each.node] = description_of(log, each, end->description);
     }
     std::string text = failure.explanation;
     for (const auto& [id, command] : running)
         text += "; `" + command + "` on " + host_name(hosts, id) + " had not ended";
-    return text;
+    return text + exits_text(hosts, last_exits);
 }
 
 }  // namespace partita::detail

@@ -10,6 +10,9 @@
 /// The part of a cluster's trial before the steps of its schedule.
 namespace partita::detail {
 
+/// The commands that a trial with these parameters can start.
+[[nodiscard]] test_template selected_template(const test_template& all, const settings&);
+
 /// A note: the set-up has ended, and the clients start.
 struct setup_end {};
 PARTITA_MESSAGE(setup_end)

@@ -8,8 +8,10 @@
 #include <iterator>
 
 #include <partita/applications/program_nodes.hpp>
+#include <partita/compose/compose.hpp>
 #include <partita/partita.hpp>
 #include <partita/processes/assertions.hpp>
+#include <partita/processes/dates.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
@@ -75,6 +77,7 @@ std::optional<history_check> check_to_note(const cluster_layout& cluster) {
 void start_host(const cluster_layout& cluster, node& here, const settings& parameters) {
     const auto first_client = std::ranges::find_if(
         cluster.hosts, [](const cluster_host& it) { return it.role != host_role::server; });
+    const cluster_host* const tests = cluster.template_host();
     for (const cluster_host& each : cluster.hosts) {
         if (each.address.node != here.id() || each.role == host_role::idle) continue;
         const bool notes_checker = first_client != cluster.hosts.end() && &each == &*first_client &&
@@ -83,15 +86,18 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
             .host = each,
             .check = notes_checker ? check_to_note(cluster) : std::nullopt,
             .workload = cluster.workload,
+            .template_node = tests != nullptr ? std::optional(tests->address.node) : std::nullopt,
             .is_first_start = here.incarnation() == 1,
             .waits_for_setup = cluster.has_setup,
             .logs = parameters.is("logs", "on"),
             .prints_history =
                 !cluster.is_one_program && (each.tests.commands.empty() || !cluster.checks.empty()),
+            .has_checks = !cluster.checks.empty(),
             .tolerates_disk_exits =
                 !cluster.is_one_program && parameters.is(disk_exits_parameter, "restart"),
             .has_start_sites = cluster.has_setup && parameters.is(first_start_parameter, "on"),
             .late_seed = cluster.has_setup ? parameters.number(late_seed_parameter) : 0};
+        options.host.tests = selected_template(each.tests, parameters);
         apply_settings(parameters, options.host.program);
         here.spawn_behaviour(cluster_actor_name, make_cluster_actor(here, std::move(options)));
     }
@@ -165,10 +171,18 @@ command_definition start_command_of(const test_template& tests) {
 void add_template(application& app, const test_template& tests) {
     const application with_start = define_application(app.name).command(start_command_of(tests));
     app.commands.push_back(with_start.commands.front());
-    app.workload = tests.usual_steps();
-    app.draw_workload = [tests](schedule& draft, random_source& random) {
-        tests.draw_steps(draft, random);
+    const std::vector<std::string> suites = tests.suites();
+    app.workload = tests.only(suites.front()).usual_steps();
+    app.draw_workload = [tests, suites](schedule& draft, random_source& random) {
+        if (suites.size() == 1) return tests.draw_steps(draft, random);
+        const std::string& drawn = suites.at(random.below(suites.size()));
+        const auto suite = draft.application.parameters.try_emplace(suite_parameter, drawn).first;
+        tests.only(suite->second).draw_steps(draft, random);
     };
+    if (suites.size() > 1) {
+        app.parameters.push_back(
+            {suite_parameter, suites.front(), "the template whose commands can start", suites});
+    }
     if (const auto firsts = tests.names_with(command_role::first); !firsts.empty()) {
         app.parameters.push_back({first_command_parameter, firsts.front(),
                                   "the command of the template that runs in the set-up", firsts});
@@ -183,6 +197,30 @@ name_map host_names_of(const cluster_layout& cluster) {
         if (can_name_node(each.address.name)) names[each.address.node.name()] = each.address.name;
     }
     return names;
+}
+
+/// An image can have a certificate that was made with it. Like `today`, the result is at 23:00, so
+/// it is the same for most builds of one day.
+std::chrono::sys_seconds date_after_images(const cluster_layout& cluster) {
+    using namespace std::chrono;
+    constexpr hours before_midnight(1);
+    sys_seconds newest = usual_start_date;
+    for (const cluster_host& each : cluster.hosts) {
+        if (each.program.container) newest = std::max(newest, each.program.container->image->date);
+    }
+    if (newest == usual_start_date) return newest;
+    return floor<days>(newest + before_midnight) + days(1) - before_midnight;
+}
+
+/// For application::surroundings: a line `NAME DIGEST` for each machine that has an image.
+std::map<std::string, std::string> image_surroundings(const cluster_layout& cluster) {
+    std::vector<std::string> lines;
+    for (const cluster_host& each : cluster.hosts) {
+        if (each.program.container)
+            lines.push_back(each.address.name + " " + each.program.container->image->digest);
+    }
+    if (lines.empty()) return {};
+    return {{"images", joined(lines, "\n")}};
 }
 
 /// The parts that the application has even without a file, in which case `file` is empty.
@@ -226,6 +264,8 @@ application cluster_application(const shared_file& file) {
             .tells<recovery_failure>([](const recovery_failure&) { return "does not recover"; })
             .tells<program_start>([](const program_start&) { return "starts"; })
             .tells<program_killed>([](const program_killed& it) { return it.description; })
+            .tells<policy_exit>([](const policy_exit& it) { return it.description; })
+            .tells<task_done>([](const task_done&) { return "has done its work"; })
             .tells<disk_error_met>([](const disk_error_met&) { return "meets a disk error"; })
             .tells<impaired_stop>(
                 [](const impaired_stop&) { return "is stopped because of its disk error"; })
@@ -254,8 +294,9 @@ application cluster_application(const shared_file& file) {
     app.log_parameter = "logs";
     std::ranges::find(app.parameters, processors_parameter, &parameter::name)->usual =
         file->processors();
-    if (!file->date().empty())
-        std::ranges::find(app.parameters, date_parameter, &parameter::name)->usual = file->date();
+    std::ranges::find(app.parameters, date_parameter, &parameter::name)->usual =
+        file->date().empty() ? start_date_text(date_after_images(cluster)) : file->date();
+    app.translate = compose::cluster_text_of;
     app.file_parameter = "cluster";
     return app;
 }
@@ -267,6 +308,7 @@ application runnable_cluster(const shared_file& file) {
                           file->parameters().end());
     app.varied_values = file->varied_values();
     app.host_names = host_names_of(usual);
+    app.remarks = usual.remarks;
     if (const cluster_host* const host = usual.template_host()) add_template(app, host->tests);
     if (usual.workload) add_workload(app, *usual.workload);
     // All other functions get only settings that have passed this one, so their layout is valid.
@@ -280,6 +322,7 @@ application runnable_cluster(const shared_file& file) {
     app.surroundings = [file](const settings& it) {
         auto all = surroundings_of(file->layout(it)->search_path);
         all.merge(date_surroundings(it));
+        all.merge(image_surroundings(*file->layout(it)));
         return all;
     };
     app.start = [file](node& here, const settings& it) { start_host(*file->layout(it), here, it); };
@@ -328,6 +371,7 @@ application single_program() {
     app.workload.clear();
     app.commands.clear();
     app.file_parameter.clear();
+    app.translate = nullptr;
     std::erase_if(app.parameters, [](const parameter& it) {
         return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
                it.name == detail::first_start_parameter || it.name == detail::late_seed_parameter;
@@ -361,6 +405,8 @@ result<application> load_cluster(const std::string& path) {
     const auto refuse = [&](const std::string& reason) {
         return fail(error_code::bad_input, path + ": " + reason);
     };
+    if (const auto text = compose::cluster_text_of(path))
+        return text->and_then([&](const std::string& it) { return detail::load_file({path, it}); });
     std::error_code status;
     const std::uintmax_t size = std::filesystem::file_size(original_path(path), status);
     if (status) return refuse(status.message());

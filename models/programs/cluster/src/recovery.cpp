@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 
 #include <partita/checkers/operation_counts.hpp>
 #include <partita/processes/assertions.hpp>
@@ -15,6 +16,7 @@
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_control.hpp"
+#include "containers/steady_servers.hpp"
 #include "disk_errors.hpp"
 #include "noted_failures.hpp"
 #include "program_assertions.hpp"
@@ -96,7 +98,8 @@ class recovery {
         const std::vector<node_id> finals = cluster_.final_nodes();
         const cluster_workload* const workload = cluster_.workload.get();
         if (workload != nullptr) refuse_bad_answers(trial_.trace(), trial_.is_disturbed());
-        if (workload == nullptr && finals.empty() && !supervisor_.has_impaired() &&
+        const bool needs_steady = needs_steady_servers(trial_, cluster_);
+        if (workload == nullptr && finals.empty() && !supervisor_.has_impaired() && !needs_steady &&
             std::ranges::none_of(cluster_.hosts, has_probes))
             return;
         control_.allow_deviations(false);
@@ -105,6 +108,8 @@ class recovery {
             trial_.settle();  // waits for delayed packets
             if (!wait_for_healthy_servers()) return;
             wait(wait_for_round_time(control_.now().time_since_epoch()));
+        } else if (needs_steady && !wait_for_steady_servers()) {
+            return;
         }
         if (workload != nullptr && !run_final_calls(*workload)) return;
         if (!finals.empty()) run_final_clients(finals);
@@ -312,9 +317,15 @@ class recovery {
 
     // ---- servers ----
 
+    bool wait_for_steady_servers() {
+        const auto failure = await_steady_servers(trial_, cluster_, bound_);
+        return !failure || give_up(failure->first, failure->second);
+    }
+
     bool wait_for_healthy_servers() {
         const bool restarts = supervisor_.has_impaired();
         supervisor_.restart_impaired();
+        if (needs_steady_servers(trial_, cluster_) && !wait_for_steady_servers()) return false;
         if (!wait_for_servers()) return false;
         // Without a probe, nothing shows whether the server has opened its data.
         if (restarts) wait(std::chrono::seconds(1));
@@ -324,7 +335,10 @@ class recovery {
     /// Waits until all servers run again and are ready. A server that has exited may keep the
     /// others from becoming ready, so then it does not wait: the properties judge the exit.
     bool wait_for_servers() {
-        const std::vector<node_id> servers = cluster_.nodes_with(host_role::server);
+        const std::set<node_id>& finished = resources_of(trial_, cluster_).finished;
+        const std::vector<node_id> servers = nodes_where(cluster_, [&](const cluster_host& it) {
+            return it.role == host_role::server && !finished.contains(it.address.node);
+        });
         std::vector<node_id> probing;
         std::optional<std::pair<node_id, std::string>> failure;
         std::map<node_id, bool> is_listening;  // of those that have listened at some time

@@ -6,6 +6,7 @@
 #include <array>
 #include <filesystem>
 #include <optional>
+#include <set>
 
 #include <partita/processes/process_actor.hpp>
 #include <partita/text/list.hpp>
@@ -38,13 +39,14 @@ step start_step(const std::string& name, std::uint64_t seed = 0) {
 
 }  // namespace
 
-result<test_template> test_template::read(const std::string& directory,
-                                          const std::string& working_directory) {
+result<test_template> test_template::read(const std::string& directory, const program& machine) {
     constexpr std::size_t commands_max = 1'000;
     const auto refuse = [&](const std::string& reason) {
         return fail(error_code::bad_input, "the template " + shown(directory) + ": " + reason);
     };
-    const auto folder = std::filesystem::path(original_path(working_directory)) / directory;
+    const std::filesystem::path folder = real_file_of(machine, directory);
+    const std::string suite =
+        (std::filesystem::path(directory) / "").lexically_normal().parent_path().filename();
     std::error_code status;
     std::vector<std::string> names;
     for (std::filesystem::directory_iterator it(folder, status);
@@ -70,14 +72,35 @@ result<test_template> test_template::read(const std::string& directory,
             return refuse(shown(name) + " has the prefix of a command, but is not executable: " +
                           "use `chmod +x`, or another name");
         }
-        tests.commands.push_back({name, *role, std::filesystem::path(".") / directory / name});
+        tests.commands.push_back(
+            {name, *role, std::filesystem::path(".") / directory / name, suite});
     }
+    if (tests.commands.empty()) return refuse("expected a driver or an anytime_ command");
+    return tests;
+}
+
+result<void> test_template::check_work() const {
     const auto does_work = [](const template_command& it) {
         return it.is_driver() || it.role == command_role::anytime;
     };
-    if (std::ranges::none_of(tests.commands, does_work))
-        return refuse("expected a driver or an anytime_ command");
-    return tests;
+    for (const std::string& each : suites()) {
+        if (std::ranges::any_of(only(each).commands, does_work)) continue;
+        return fail(error_code::bad_input,
+                    "the template " + shown(each) + ": expected a driver or an anytime_ command");
+    }
+    return {};
+}
+
+std::vector<std::string> test_template::suites() const {
+    std::set<std::string> names;
+    for (const template_command& each : commands) names.insert(each.suite);
+    return {names.begin(), names.end()};
+}
+
+test_template test_template::only(const std::string& suite) const {
+    test_template part = *this;
+    std::erase_if(part.commands, [&](const template_command& it) { return it.suite != suite; });
+    return part;
 }
 
 const template_command* test_template::find(std::string_view name) const {

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include <partita/processes/process_actor.hpp>
 #include <partita/runtime/random_source.hpp>
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/result.hpp>
@@ -26,7 +27,9 @@ enum class command_role : std::uint8_t {
 struct template_command {
     std::string name;
     command_role role = command_role::parallel;
-    std::string path;  ///< as a command of the cluster file
+    std::string path;   ///< as a command of the cluster file
+    std::string suite;  ///< the name of its directory. A trial runs the commands of one.
+    node_id node{};     ///< the machine that has it
 
     bool operator==(const template_command&) const = default;
     [[nodiscard]] bool is_last() const { return role >= command_role::eventually; }
@@ -38,9 +41,15 @@ struct template_command {
 struct test_template {
     std::vector<template_command> commands{};  ///< by name; empty if there is no template
 
-    /// `directory` is relative to `working_directory`.
-    [[nodiscard]] static result<test_template> read(const std::string& directory,
-                                                    const std::string& working_directory);
+    /// `directory` is a path on the program's machine.
+    [[nodiscard]] static result<test_template> read(const std::string& directory, const program&);
+    /// Requires of each suite that it has a command which does work.
+    [[nodiscard]] result<void> check_work() const;
+
+    /// Sorted.
+    [[nodiscard]] std::vector<std::string> suites() const;
+    /// The commands of one. All functions below are meant for such a result.
+    [[nodiscard]] test_template only(const std::string& suite) const;
 
     [[nodiscard]] const template_command* find(std::string_view name) const;
     [[nodiscard]] std::vector<std::string> names_with(command_role) const;
@@ -54,6 +63,8 @@ struct test_template {
     void draw_steps(schedule&, random_source&) const;
 };
 
+/// The parameter that selects the suite, if there are several.
+inline constexpr const char* suite_parameter = "test-template";
 /// The parameter that selects the `first_` command.
 inline constexpr const char* first_command_parameter = "first-command";
 

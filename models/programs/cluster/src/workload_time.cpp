@@ -21,7 +21,6 @@ std::optional<time_range> time_of_commands(const cluster_host& host, const trace
     std::optional<time_range> range;
     std::size_t running = 0;
     for (const traced_event& each : log.events()) {
-        if (each.node != host.address.node) continue;
         if (const auto start = note_in<command_start>(log, each); start && does_work(start->name)) {
             range = time_range(range ? range->first : each.at, time_point::max());
             ++running;

@@ -13,6 +13,9 @@ namespace partita {
 
 class machine_inspector;
 struct program_failure;
+namespace detail {
+class shared_volumes;
+}  // namespace detail
 
 /// What the machines of one trial keep for later trials. It changes only what a trial costs.
 struct trial_cache {
@@ -45,6 +48,9 @@ struct trial_resources {
     /// Called only if the trial does not hold. Each returns what its machine has met that may be
     /// the cause. Unlike notes, warnings are no part of the trace hash.
     std::vector<std::function<std::vector<std::string>()>> warnings{};
+    /// False from the moment of a power loss, although the handler of the node runs on.
+    std::function<bool(node_id)> is_up{};
+    std::shared_ptr<detail::shared_volumes> volumes{};  ///< set by the first machine that has one
 };
 
 }  // namespace partita

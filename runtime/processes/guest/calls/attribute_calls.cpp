@@ -2,6 +2,7 @@
 
 #include <linux/magic.h>
 #include <linux/securebits.h>
+#include <sys/statvfs.h>
 #include <utime.h>
 
 #include "../files/descriptor_table.hpp"
@@ -86,6 +87,7 @@ long extended_status_at(int directory, user<char> path, int flags, unsigned mask
 long copy_system_status(const directory_entry& entry, user<struct statfs> answer) {
     const inode& node = *entry.node;
     struct statfs status = status_of(node.system);
+    if (check_writable_mount(node) != 0) status.f_flags |= ST_RDONLY;
     if (node.foreign) {
         status.f_type = node.type() == S_IFIFO    ? PIPEFS_MAGIC
                         : node.type() == S_IFSOCK ? SOCKFS_MAGIC

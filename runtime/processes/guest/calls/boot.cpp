@@ -11,6 +11,7 @@
 #include "../host/machine.hpp"
 #include "../memory/address_space.hpp"
 #include "../memory/futex.hpp"
+#include "../memory/ipc.hpp"
 #include "../memory/loader.hpp"
 #include "../net/network.hpp"
 #include "../proc/generated.hpp"
@@ -74,6 +75,7 @@ class job_stream final : public description {
 
 /// By job, the simulator's end of standard input. It stays open until the simulator ends the input.
 constinit shared_state<std::map<unsigned, std::shared_ptr<pipe_end>>> job_inputs;
+constinit shared_state<bool> has_had_program;
 
 std::array<rlimit, RLIM_NLIMITS> usual_limits() {
     constexpr rlim_t descriptors = 65536;
@@ -119,14 +121,43 @@ void open_standard_streams(process& owner) {
     }
 }
 
-void start_job(const protocol::start_job& header, std::string_view words) {
+process& add_first_process(bool is_program) {
+    const bool starts_container = machine().container && is_program && !find_process(init_id);
+    // It gets new namespaces, unless it would take them from other jobs.
+    if (starts_container && all_processes().empty() && std::exchange(*has_had_program, true)) {
+        empty_container_memory();
+        remove_all_segments();
+        remove_all_semaphores();
+        release_closed_ports();
+    }
+    if (starts_container && !machine().container->has_init) {
+        process& init = add_init_process();
+        init.group = init.session = init_id;
+        return init;
+    }
     // As if a shell had started it, the process does not lead its group, and may call setsid.
     const int session = new_id();
     process& first = add_process();
-    first.parent = init_id;
     first.group = first.session = session;
-    first.credentials = login_credentials(machine().user, machine().group);
+    return first;
+}
+
+void confine(process& first, const container_settings& container) {
+    if (first.credentials.user.real == machine().user) first.credentials.groups = container.groups;
+    capability_sets& capabilities = first.credentials.capabilities;
+    capabilities.bounding = container.capabilities;
+    capabilities.effective = capabilities.permitted &= container.capabilities;
+    first.has_no_new_privileges = container.has_no_new_privileges != 0;
+    for (const protocol::set_limit& each : container.limits)
+        first.limits[each.resource] = {each.soft, each.hard};
+}
+
+void start_job(const protocol::start_job& header, std::string_view words) {
+    process& first = add_first_process(header.is_program != 0);
+    first.parent = outside_id();
+    first.credentials = login_credentials(header.user, header.group);
     first.limits = usual_limits();
+    if (machine().container) confine(first, *machine().container);
     first.carrier = new_carrier(false);
     first.memory = std::make_shared<address_space>();
     first.descriptors = std::make_shared<descriptor_table>();
@@ -161,6 +192,31 @@ void configure_machine(const protocol::configure& settings, std::string_view hom
     machine().reports_limits = settings.reports_limits != 0;
 }
 
+/// Removes a text and its null byte from the data of a record.
+std::string take_field(std::string_view& data) {
+    std::string text(data.substr(0, data.find('\0')));
+    data.remove_prefix(text.size() + 1);
+    return text;
+}
+
+void configure_container(const protocol::configure_container& record, std::string_view data) {
+    container_settings& container = machine().container.emplace();
+    static_cast<protocol::configure_container&>(container) = record;
+    container.working_directory = take_field(data);
+    machine().host_name = take_field(data);
+    container.groups.resize(data.size() / sizeof(unsigned));
+    data.copy(as<char*>(container.groups.data()), data.size());
+}
+
+void add_host(const protocol::add_host& record, std::string_view data) {
+    known_host& host = machine().hosts.emplace_back();
+    host.address = record.address;
+    while (!data.empty()) host.names.push_back(take_field(data));
+    if (record.is_self == 0) return;
+    machine().own_host = machine().hosts.size();
+    machine().host_name = host.names.front();
+}
+
 void receive_machine_record(const protocol::record& next) {
     if (next.is<protocol::run>()) {
         set_time(next.as<protocol::run>());
@@ -185,10 +241,13 @@ void receive_machine_record(const protocol::record& next) {
         seed_random(next.as<protocol::set_seed>().random);
         machine().listing_seed = next.as<protocol::set_seed>().listing;
     } else if (next.is<protocol::add_host>()) {
-        machine().hosts.emplace_back(next.data);
-        if (next.as<protocol::add_host>().is_self == 0) return;
-        machine().own_host = machine().hosts.size();
-        machine().host_name = next.data;
+        add_host(next.as<protocol::add_host>(), next.data);
+    } else if (next.is<protocol::configure_container>()) {
+        configure_container(next.as<protocol::configure_container>(), next.data);
+    } else if (next.is<protocol::add_mount>()) {
+        add_container_mount(next.as<protocol::add_mount>(), next.data);
+    } else if (next.is<protocol::set_limit>()) {
+        machine().container->limits.push_back(next.as<protocol::set_limit>());
     } else {
         GUEST_ASSERT(next.is<protocol::configure>());
         configure_machine(next.as<protocol::configure>(), next.data);

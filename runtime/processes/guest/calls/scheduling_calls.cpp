@@ -22,7 +22,7 @@ constinit shared_state<thread> init_thread;
 
 result<thread*> thread_named(int id) {
     if (id < 0) return -EINVAL;
-    if (id == init_id) return &*init_thread;
+    if (id == init_id && find_thread(id) == nullptr) return &*init_thread;
     thread* const target = id == 0 ? &this_thread() : find_thread(id);
     if (target == nullptr) return -ESRCH;
     return target;

@@ -83,8 +83,9 @@ long check_sending(const process& target, int signal) {
 
 long signal_process(int id, const siginfo_t& details) {
     // The first process of a machine has no handlers here, so root's signals do nothing to it.
-    if (id == init_id) return this_process().credentials.can(CAP_KILL) ? 0 : -EPERM;
     process* target = find_process(id);
+    if (id == init_id && target == nullptr)
+        return this_process().credentials.can(CAP_KILL) ? 0 : -EPERM;
     if (const thread* const member = find_thread(id)) target = member->owner;
     if (target == nullptr) return -ESRCH;
     TRY(check_sending(*target, details.si_signo));
@@ -98,7 +99,7 @@ long signal_processes(int target, int signal) {
     const long group = target == 0 ? self.group : -long{target};
     long outcome = -ESRCH;
     for (const auto& [id, each] : all_processes()) {
-        if (target == -1 ? id == self.id : each.group != group) continue;
+        if (target == -1 ? id == self.id || id == init_id : each.group != group) continue;
         const long status = signal_process(id, details);
         if (outcome != 0) outcome = status;
     }

@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include <protocol/container_records.hpp>
+
 #include "../base/real_file.hpp"
 #include "description.hpp"
 
@@ -15,6 +17,11 @@ class inode;
 
 /// Call once during the boot, before the simulator's first record. Sets the disk's record receiver.
 void start_file_tree();
+
+/// Call for each, after machine_settings::container has been set.
+void add_container_mount(const protocol::add_mount&, std::string_view data);
+/// Empties /dev/shm and each tmpfs before any thread continues.
+void empty_container_memory();
 
 /// The context of a new job: the working directory, `/` and the umask 022. Needs no current thread.
 std::shared_ptr<file_context> new_file_context();

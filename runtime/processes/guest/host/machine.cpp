@@ -2,6 +2,7 @@
 
 #include <protocol/machine_records.hpp>
 
+#include <partita/images/index_format.hpp>
 #include <partita/text/hash.hpp>
 
 #include "../base/heap.hpp"
@@ -21,7 +22,30 @@ bool is_within(std::string_view path, std::string_view directory) {
            (path.size() == directory.size() || path[directory.size()] == '/');
 }
 
+const mount_point* mount_at(std::string_view path) {
+    if (!machine().container) return nullptr;
+    const mount_point* innermost = &machine().container->mounts.front();
+    for (const mount_point& each : machine().container->mounts) {
+        if (is_within(path, each.path)) innermost = &each;
+    }
+    return innermost;
+}
+
+std::string_view path_below(const mount_point& mount, std::string_view path) {
+    return path == mount.path ? "" : path.substr(mount.path == "/" ? 0 : mount.path.size());
+}
+
 std::string real_path(std::string_view path) {
+    if (const mount_point* mount = mount_at(path)) {
+        if (mount->source == protocol::mount_source::computer)
+            return std::string(mount->origin).append(path_below(*mount, path));
+        // No other file has real content, but none may be taken for a file of the real machine.
+        if (mount->source != protocol::mount_source::image) mount = mount_at("/");
+        return (mount->origin + "/")
+            .append(images::root_directory)
+            .append(mount->inner_path)
+            .append(path_below(*mount, path));
+    }
     std::string_view shown = protocol::working_directory;
     std::string_view original = machine().real_home;
     if (original == "/") original = {};

@@ -1,8 +1,12 @@
 #pragma once
 
+#include <list>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
+
+#include <protocol/container_records.hpp>
 
 #include "../base/abi.hpp"
 
@@ -16,11 +20,33 @@ inline constexpr long clock_tick = 10 * millisecond;
 inline constexpr std::string_view kernel_release = "5.10.0";
 inline constexpr std::string_view kernel_version = "#1 SMP Partita";
 
+struct known_host {
+    std::vector<std::string> names;  ///< its own, and then its aliases
+    std::uint32_t address = 0;       ///< IPv4
+};
+
+/// See protocol::add_mount.
+struct mount_point : protocol::add_mount {
+    std::string path;
+    std::string origin;
+    std::string inner_path;
+    dev_t device = 0;
+};
+
+/// What a machine from an image has in addition.
+struct container_settings : protocol::configure_container {
+    std::string working_directory;
+    std::vector<unsigned> groups;  ///< supplementary
+    std::vector<protocol::set_limit> limits;
+    std::list<mount_point> mounts;
+};
+
 /// What the simulator has configured.
 struct machine_settings {
-    std::string real_home;           ///< the directory that protocol::working_directory shows
-    std::vector<std::string> hosts;  ///< host N, from 1, has the address 10.0.0.N
-    std::size_t own_host = 0;        ///< from 1; 0 if the node has no network
+    std::string real_home;          ///< the directory that protocol::working_directory shows
+    std::vector<known_host> hosts;  ///< numbered from 1
+    std::size_t own_host = 0;       ///< from 1; 0 if the node has no network
+    std::optional<container_settings> container;
     std::string host_name = "localhost";
     /// The user and group of each job. Unless that is root, it owns all files of the real machine,
     /// so that a server can use its usual directories. Root sees their real owners, except that the
@@ -40,6 +66,10 @@ struct machine_settings {
 machine_settings& machine();
 /// Whether the absolute path is the directory or lies below it.
 bool is_within(std::string_view path, std::string_view directory);
+/// The innermost mount that has the absolute path. Null on a machine without an image.
+const mount_point* mount_at(std::string_view path);
+/// The part of the path below the mount: empty, or it begins with a slash.
+std::string_view path_below(const mount_point&, std::string_view path);
 /// The file of the real machine that an absolute path without links shows.
 std::string real_path(std::string_view path);
 

@@ -18,4 +18,8 @@ long open_semaphores(key_t, int count, int flags);
 long operate_semaphores(int id, user<sembuf>, unsigned count, user<timespec> timeout);
 long control_semaphores(int id, int index, int command, long argument);
 
+// A container starts each time without such objects.
+void remove_all_segments();
+void remove_all_semaphores();
+
 }  // namespace partita::guest

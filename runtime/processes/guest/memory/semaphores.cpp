@@ -205,4 +205,6 @@ long control_semaphores(int id, int index, int command, long argument) {
     }
 }
 
+void remove_all_semaphores() { semaphore_sets->objects.clear(); }
+
 }  // namespace partita::guest

@@ -154,4 +154,6 @@ long control_segment(int id, int command, user<shmid_ds> argument) {
     }
 }
 
+void remove_all_segments() { segments->objects.clear(); }
+
 }  // namespace partita::guest

@@ -10,8 +10,7 @@
 namespace partita::guest {
 namespace {
 
-constexpr std::uint32_t ipv4_subnet = 0x0a000000;  // 10.0.0.0
-constexpr std::uint8_t ipv6_subnet_byte = 0xfd;    // fd00::
+constexpr std::uint8_t ipv6_subnet_byte = 0xfd;  // fd00::
 
 network_interface loopback_interface() {
     return {.index = network_interface::loopback_index,
@@ -128,7 +127,10 @@ long control_interfaces(unsigned request, long argument) {
 }
 
 ip_address host_address(std::size_t host, bool is_ipv6) {
-    if (!is_ipv6) return ip_address::ipv4(ipv4_subnet + as<std::uint32_t>(host));
+    // Number 0, which no host has, has the address of the usual subnet.
+    constexpr std::uint32_t usual_subnet = 0x0a000000;  // 10.0.0.0
+    if (!is_ipv6)
+        return ip_address::ipv4(host == 0 ? usual_subnet : machine().hosts[host - 1].address);
     ip_address address;
     address.bytes.front() = ipv6_subnet_byte;
     address.bytes.back() = as<std::uint8_t>(host);
@@ -136,9 +138,10 @@ ip_address host_address(std::size_t host, bool is_ipv6) {
 }
 
 std::size_t host_with(const ip_address& address) {
-    const std::size_t host = address.bytes.back();
-    const bool exists = host <= machine().hosts.size();
-    return exists && address == host_address(host, address.is_ipv6()) ? host : 0;
+    for (std::size_t host = 1; host <= machine().hosts.size(); ++host) {
+        if (address == host_address(host, address.is_ipv6())) return host;
+    }
+    return 0;
 }
 
 reach reach_of(const ip_address& address) {

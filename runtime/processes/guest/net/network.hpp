@@ -10,6 +10,9 @@ namespace partita::guest {
 /// receiver.
 void start_network();
 
+/// Ends TIME_WAIT for all ports, as a new network namespace does.
+void release_closed_ports();
+
 /// The content of /etc/hosts and /etc/resolv.conf.
 std::string hosts_file();
 std::string resolver_file();

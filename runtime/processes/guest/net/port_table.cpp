@@ -21,6 +21,10 @@ void port_table::release_later(const key& entry) {
     closed_.emplace_back(now() + time_wait, entry);
 }
 
+void port_table::release_closed() {
+    for (const auto& [deadline, entry] : std::exchange(closed_, {})) claims_.erase(entry);
+}
+
 port_table::claim_range port_table::claims_of(std::uint16_t port) {
     for (; !closed_.empty() && closed_.front().first <= now(); closed_.pop_front()) {
         claims_.erase(closed_.front().second);

@@ -49,6 +49,9 @@ class port_table {
     /// Keeps the claim of a closed socket for the length of TIME_WAIT.
     void release_later(const key&);
 
+    /// Ends TIME_WAIT for all claims.
+    void release_closed();
+
     /// By the age of their sockets. Valid until the next use of the table.
     claim_range claims_of(std::uint16_t port);
     /// Whether the claims of other sockets exclude this one.

@@ -33,8 +33,9 @@ struct named_host {
 
 std::vector<named_host> named_hosts() {
     std::vector<named_host> hosts{{"localhost", ip_address::loopback(false)}};
-    for (const std::string& name : machine().hosts) {
-        hosts.push_back({name, host_address(hosts.size(), false)});
+    for (const known_host& host : machine().hosts) {
+        for (const std::string& name : host.names)
+            hosts.push_back({name, ip_address::ipv4(host.address)});
     }
     return hosts;
 }
@@ -85,21 +86,32 @@ bool is_same_dns_name(std::string_view one, std::string_view other) {
                       [&](char left, char right) { return lower(left) == lower(right); });
 }
 
-/// The data of the record of that type: empty if the name has none, nothing for an unknown name.
-std::optional<std::string> find_dns_record(std::string_view name, unsigned type) {
+/// The data of the records of that type; nothing for an unknown name. Hosts can share an alias.
+std::optional<std::vector<std::string>> find_dns_records(std::string_view name, unsigned type) {
+    constexpr std::size_t records_max = 24;  // so that the response has at most 512 bytes
+    std::optional<std::vector<std::string>> records;
     for (const named_host& host : named_hosts()) {
         if (is_same_dns_name(name, dns_name(host.name))) {
-            return std::string(type == dns_type_address ? host.address.packed() : "");
+            if (!records) records.emplace();
+            if (type == dns_type_address && records->size() < records_max)
+                records->emplace_back(host.address.packed());
         }
         if (is_same_dns_name(name,
                              dns_name(dotted_decimal(host.address, true) + ".in-addr.arpa"))) {
-            return type == dns_type_pointer ? dns_name(host.name) : "";
+            return std::vector<std::string>(type == dns_type_pointer ? 1 : 0, dns_name(host.name));
         }
     }
-    return std::nullopt;
+    return records;
 }
 
 }  // namespace
+
+ip_endpoint resolver_endpoint() {
+    constexpr std::uint16_t port = 53;
+    constexpr std::uint32_t usual_address = 0x7f000035;      // 127.0.0.53
+    constexpr std::uint32_t container_address = 0x7f00000b;  // 127.0.0.11
+    return {port, ip_address::ipv4(machine().container ? container_address : usual_address)};
+}
 
 std::string answer_query(std::string_view query) {
     if (query.size() < dns_header_bytes) return {};
@@ -120,12 +132,14 @@ std::string answer_query(std::string_view query) {
         return header(dns_format_error, 0, 0);
     }
     const unsigned type = dns_word_at(question, name.size());
-    const std::optional<std::string> data = find_dns_record(name, type);
-    if (!data) return header(dns_no_such_name, 1, 0) + question;
-    if (data->empty()) return header(0, 1, 0) + question;
-    return header(0, 1, 1) + question + dns_word(dns_name_of_question) + dns_word(type) +
-           dns_word(dns_class_internet) + dns_word(0) + dns_word(dns_lifetime_s) +
-           dns_word(data->size()) + *data;
+    const auto records = find_dns_records(name, type);
+    if (!records) return header(dns_no_such_name, 1, 0) + question;
+    std::string response = header(0, 1, records->size()) + question;
+    for (const std::string& data : *records) {
+        response += dns_word(dns_name_of_question) + dns_word(type) + dns_word(dns_class_internet) +
+                    dns_word(0) + dns_word(dns_lifetime_s) + dns_word(data.size()) + data;
+    }
+    return response;
 }
 
 std::string hosts_file() {
@@ -137,7 +151,7 @@ std::string hosts_file() {
 }
 
 std::string resolver_file() {
-    return "nameserver " + dotted_decimal(resolver_endpoint.address) + "\n";
+    return "nameserver " + dotted_decimal(resolver_endpoint().address) + "\n";
 }
 
 }  // namespace partita::guest

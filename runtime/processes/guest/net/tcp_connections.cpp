@@ -5,6 +5,7 @@
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
+#include "network.hpp"
 #include "tcp_socket.hpp"
 
 namespace partita::guest {
@@ -26,6 +27,8 @@ struct tcp_tables {
 constinit shared_state<tcp_tables> tcp_state;
 
 }  // namespace
+
+void release_closed_ports() { tcp_state->ports.release_closed(); }
 
 tcp_socket::tcp_socket(int address_family, unsigned owner)
     : ip_socket({address_family, SOCK_STREAM, IPPROTO_TCP}, owner, tcp_state->ports) {

@@ -123,7 +123,7 @@ long udp_socket::transmit(packet outgoing) {
     const reach distance = reach_of(sent.peer.address);
     if (distance == reach::remote) {
         send(protocol::datagram{route_of(sent)}, outgoing.payload);
-    } else if (sent.peer == resolver_endpoint) {
+    } else if (sent.peer == resolver_endpoint()) {
         std::string answer = answer_query(outgoing.payload);
         if (!answer.empty()) deliver({sent, std::move(answer)});
     } else if (distance == reach::group) {

@@ -26,7 +26,7 @@ namespace {
 std::string endpoint_text(const ip_endpoint& endpoint) {
     const std::string port = ":" + std::to_string(endpoint.port);
     if (const std::size_t host = host_with(endpoint.address))
-        return machine().hosts[host - 1] + port;
+        return machine().hosts[host - 1].names.front() + port;
     if (endpoint.address.is_loopback()) return "localhost" + port;
     if (endpoint.address.is_ipv6()) return "an IPv6 address" + port;
     std::string text;

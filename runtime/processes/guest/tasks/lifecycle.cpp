@@ -75,10 +75,11 @@ void hang_up_if_orphaned(int group) {
 
 void give_children_away(process& parent) {
     process* reaper = find_process(parent.parent);
-    while (reaper != nullptr && !reaper->is_subreaper) reaper = find_process(reaper->parent);
+    while (reaper != nullptr && !reaper->is_subreaper && reaper->id != init_id)
+        reaper = find_process(reaper->parent);
     for (const int id : std::exchange(parent.children, {})) {
         process& child = *find_process(id);
-        child.parent = reaper != nullptr ? reaper->id : init_id;
+        child.parent = reaper != nullptr ? reaper->id : outside_id();
         child.exit_signal = SIGCHLD;
         if (reaper != nullptr) reaper->children.push_back(id);
         if (controls_group_of(&parent, child)) hang_up_if_orphaned(child.group);
@@ -119,6 +120,8 @@ void leave_job(const process& member, int handled_fault) {
 
 }  // namespace
 
+int outside_id() { return machine().container && !machine().container->has_init ? 0 : init_id; }
+
 void set_exit_hook(void (*hook)(thread&)) { exit_hook = hook; }
 void set_death_hook(void (*hook)(int status)) { death_hook = hook; }
 
@@ -137,7 +140,7 @@ void signal_job(unsigned number, int signal, bool to_all) {
     if (job == jobs->end()) return;
     siginfo_t details = signal_from_kernel(signal);
     details.si_code = SI_USER;
-    details.si_pid = init_id;
+    details.si_pid = outside_id();
     for (auto& [id, each] : all_processes()) {
         if (each.job == number && (to_all || id == job->second.first)) send_signal(each, details);
     }

@@ -7,8 +7,9 @@
 // How threads, processes and jobs begin, stop and end.
 namespace partita::guest {
 
-/// The parent of the first process of a job, and of orphans. It is not in all_processes().
-inline constexpr int init_id = 1;
+/// What stands for a process outside all jobs. That has no id in a container without an init.
+int outside_id();
+
 /// The status of wait() after SIGCONT.
 inline constexpr int continued_status = 0xffff;
 

@@ -17,6 +17,16 @@ struct task_table {
 };
 constinit shared_state<task_table> tasks;
 
+process& add_process_with(int id) {
+    constexpr std::size_t processes_max = 4096;
+    if (tasks->processes.size() == processes_max)
+        reach_limit("process limit: a node has more than 4,096 processes");
+    process& added = tasks->processes[id];
+    added.id = id;
+    added.start_time = now();
+    return added;
+}
+
 }  // namespace
 
 bool credentials::is_in_group(unsigned id) const {
@@ -39,22 +49,22 @@ std::size_t thread_count() { return tasks->threads.size(); }
 
 int new_id() {
     constexpr int id_max = 4 << 20;  // pid_max
-    // Programs derive seeds from their process id, so the first one differs between nodes.
+    // Programs derive seeds from their process id, so the first one differs between nodes. In a
+    // container it does not: the runtime's threads have used the few ids after 1.
+    constexpr int last_runtime_id = 6;
+    if (tasks->last_id == 0 && machine().container) tasks->last_id = last_runtime_id;
     if (tasks->last_id == 0) tasks->last_id = 1000 + as<int>(next_random() % 8000);
     if (++tasks->last_id == id_max)
         reach_limit("process limit: a node has started 4 million threads and processes");
     return tasks->last_id;
 }
 
-process& add_process() {
-    constexpr std::size_t processes_max = 4096;
-    if (tasks->processes.size() == processes_max)
-        reach_limit("process limit: a node has more than 4,096 processes");
-    const int id = new_id();
-    process& added = tasks->processes[id];
-    added.id = id;
-    added.start_time = now();
-    return added;
+process& add_process() { return add_process_with(new_id()); }
+
+process& add_init_process() {
+    // Each start of a container has the same ids, which a stale pid file may name.
+    if (tasks->processes.empty()) tasks->last_id = 0;
+    return add_process_with(init_id);
 }
 
 thread& add_thread(process& owner) {

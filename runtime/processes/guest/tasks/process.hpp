@@ -237,6 +237,7 @@ struct process {
     std::map<int, long> settings;  ///< by option of prctl: values that are only read back
     bool has_executed = false;     ///< has called execve since its fork
     bool has_sanitizer = false;
+    bool has_ignored_abort = false;  ///< only process 1 can
 
     bool is_stopped = false;
     int first_thread_status = 0;    ///< its status if the other threads exit one by one
@@ -261,8 +262,14 @@ process* find_process(int id);
 thread* find_thread(int id);
 std::size_t thread_count();
 
+/// The parent of the first process of a job, and of orphans. It is in all_processes() only in a
+/// container, while it is the program.
+inline constexpr int init_id = 1;
+
 /// Adds a process with a new id and no threads.
 process& add_process();
+/// The same for the program of a container. Requires: no process has `init_id`.
+process& add_init_process();
 /// Adds a thread that waits until it is woken. The first thread has the id of its process.
 thread& add_thread(process&);
 /// Gives the thread the id of its process, whose first thread has exited.

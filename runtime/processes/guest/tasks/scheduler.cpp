@@ -28,6 +28,7 @@ constexpr long pause_max = 64 * millisecond;
 constexpr long short_work_pauses = 96;
 
 struct scheduler_state {
+    std::vector<void (*)()> root_work;
     thread* current = nullptr;
     std::deque<thread*> runnable;  ///< without the current thread
     long slice = 0;                ///< traps since the last switch
@@ -98,9 +99,27 @@ void take_break_if_busy() {
     let_simulator_run(now() + busy_traps * microsecond);
 }
 
+/// Requires: no thread is current.
+void run_root_work() {
+    while (!scheduler->root_work.empty()) {
+        const auto root = std::make_unique<process>();
+        root->credentials = login_credentials(0, 0);
+        root->limits.fill({RLIM_INFINITY, RLIM_INFINITY});
+        const auto worker = std::make_unique<thread>();
+        worker->owner = root.get();
+        scheduler->current = worker.get();
+        for (const auto work : std::exchange(scheduler->root_work, {})) work();
+        scheduler->current = nullptr;
+    }
+}
+
 }  // namespace
 
 thread* current_thread() { return scheduler->current; }
+
+void run_as_root_soon(void (*work)()) {
+    if (std::ranges::count(scheduler->root_work, work) == 0) scheduler->root_work.push_back(work);
+}
 
 thread& this_thread() {
     GUEST_ASSERT(scheduler->current != nullptr);
@@ -212,10 +231,12 @@ void switch_thread() {
     free_removed();
     stop_at_crash_point();
     take_break_if_busy();
+    run_root_work();
     for (long deadline = fire_timers(); state.runnable.empty(); deadline = fire_timers()) {
         if (skip_to(deadline)) continue;
         state.traps = state.traps_at_last_break = 0;
         let_simulator_run(deadline);
+        run_root_work();
     }
     state.current = state.runnable.front();
     state.runnable.pop_front();

@@ -33,6 +33,10 @@ void count_trap(bool uses_slice);
 /// Makes the next runnable thread current. While there is none, the simulator runs.
 void switch_thread();
 
+/// Calls the function once before any thread continues. Unlike a record's receiver, it may ask()
+/// and use the functions of system calls: it runs as a thread of root that never waits.
+void run_as_root_soon(void (*work)());
+
 /// Lets the time of a clock read pass for the current thread.
 void count_clock_read();
 /// Makes the next clock read of the node take this much longer, in place of a computation.

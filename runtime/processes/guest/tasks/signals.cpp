@@ -37,10 +37,18 @@ const signal_action& action_of(const process& owner, int signal) {
     return owner.actions[as<std::size_t>(signal)];
 }
 
+/// Process 1 gets only the signals for which it has a handler; see pid_namespaces(7).
 bool is_ignored(const process& owner, int signal) {
     const long handler = action_of(owner, signal).handler;
+    const signal_set harmless = owner.id == init_id ? ~unblockable : ignored_by_default;
     return handler == ignoring_handler ||
-           (handler == default_handler && has(ignored_by_default, signal_bit(signal)));
+           (handler == default_handler && has(harmless, signal_bit(signal)));
+}
+
+/// Only a sender outside the container can kill or stop its process 1.
+bool is_immune(const process& target, const siginfo_t& details) {
+    return target.id == init_id && details.si_pid != 0 &&
+           has(unblockable, signal_bit(details.si_signo));
 }
 
 void discard(pending_signals& pending, signal_set signals) {
@@ -85,6 +93,8 @@ long enqueue(pending_signals& pending, const thread& receiver, const siginfo_t& 
         discard_everywhere(owner, stopping);
         continue_process(owner);
     }
+    if (signal == SIGABRT && owner.id == init_id && details.si_pid == init_id)
+        owner.has_ignored_abort = true;
     if (is_ignored(owner, signal) && !has(receiver.mask | receiver.awaited, bit)) return 0;
     if (has(pending.set, bit) && signal < first_real_time_signal) return 0;
     if (signal >= first_real_time_signal &&
@@ -168,6 +178,7 @@ siginfo_t signal_from_caller(int signal, int code) {
 }
 
 long send_signal(thread& target, const siginfo_t& details) {
+    if (is_immune(*target.owner, details)) return 0;
     if (details.si_signo == SIGKILL) return kill_process(*target.owner, details);
     TRY(enqueue(target.pending, target, details));
     if (wants(target, target.pending.set)) wake(target);
@@ -175,7 +186,7 @@ long send_signal(thread& target, const siginfo_t& details) {
 }
 
 long send_signal(process& target, const siginfo_t& details) {
-    if (target.threads.empty()) return 0;
+    if (target.threads.empty() || is_immune(target, details)) return 0;
     if (details.si_signo == SIGKILL) return kill_process(target, details);
     if (details.si_signo == SIGSTOP) {
         discard_everywhere(target, signal_bit(SIGCONT));
@@ -267,6 +278,9 @@ void deliver_signal(thread& self, const siginfo_t& details) {
 
 void deliver_fault(thread& self, const siginfo_t& details) {
     const int signal = details.si_signo;
+    // abort() falls back on a privileged instruction. Only the simulator sees this status, and it
+    // must not take the deliberate end for a memory error.
+    if (self.owner->has_ignored_abort && details.si_code == SI_KERNEL) return exit_process(SIGABRT);
     if (!has_handler(*self.owner, signal) || has(self.mask, signal_bit(signal)))
         return exit_process(signal);
     // The delivery resets this unless it blocks the signal; a jump would go unnoticed otherwise.

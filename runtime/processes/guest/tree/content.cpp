@@ -4,6 +4,7 @@
 #include "../host/link.hpp"
 #include "../tasks/signals.hpp"
 #include "disk.hpp"
+#include "shared_volumes.hpp"
 #include "stores.hpp"
 
 namespace partita::guest::tree {
@@ -81,6 +82,7 @@ long write_piece(inode& node, std::string_view bytes, long offset, bool is_direc
     node.pages.add(offset, end);
     mark_modified(node, time);
     mark_clean(node, offset, end);
+    publish_write(node, offset, bytes);
     return std::ssize(bytes);
 }
 
@@ -95,6 +97,7 @@ long set_size(inode& node, long size, bool allocates) {
     node.size = size;
     mark_modified(node, time);
     mark_clean(node, common_size, never);
+    publish(node, {.action = protocol::shared_action::resize, .offset = size});
     return 0;
 }
 
@@ -110,6 +113,7 @@ long punch_hole(inode& node, long start, long end) {
         if (node.content) node.content->punch_hole(start, bytes);
         mark_modified(node, time);
         mark_clean(node, start, end);
+        publish(node, {.action = protocol::shared_action::punch, .offset = start, .bytes = bytes});
     }
     node.pages.remove(start, end);
     return 0;

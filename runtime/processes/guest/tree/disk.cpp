@@ -3,11 +3,13 @@
 #include <protocol/file_use_records.hpp>
 
 #include "../base/heap.hpp"
+#include "../host/machine.hpp"
 #include "../tasks/crash_points.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/scheduler.hpp"
 #include "content.hpp"
 #include "mounts.hpp"
+#include "shared_volumes.hpp"
 #include "stores.hpp"
 
 namespace partita::guest::tree {
@@ -59,6 +61,9 @@ long adopt_one(inode& node) {
         node.is_link() ? join_data(node.origin, node.link_target) : node.origin;
     node.take_number(as<std::uint64_t>(TRY(node.system.store_new(record, data))));
     if (source) copy_content(node, *source);
+    // As on overlayfs, a change separates the file from its other names.
+    if (std::exchange(node.other_names, 0) != 0) node.serial = serial_of_own(node.number);
+    if (!node.extended.empty()) store_extended(node);
     if (node.origin_directory) hide_image(node.origin);
     node.origin_directory.reset();
     if (!node.is_directory()) node.origin.clear();
@@ -72,6 +77,7 @@ void restore(const protocol::restore_inode& record, std::string_view data) {
         has_origin ? disk.make_image(std::string(data), record.attributes)
                    : std::make_shared<inode>(disk, record.attributes, serial_of_own(record.inode));
     if (node->is_link()) node->link_target = data;
+    if (has_origin) node->mount = mount_at(data);
     if (node->is_regular()) {
         node->size = as<long>(record.size);
         node->pages.add(0, node->size);
@@ -102,6 +108,12 @@ void restore(const protocol::restore_entry& record, std::string_view name) {
                                         : restored->directories[record.directory].lock();
     GUEST_ASSERT(directory != nullptr);
     inode& node = restored_inode(record.inode);
+    if (machine().container && node.mount == nullptr) {
+        // A single file can be a mount of its own.
+        const std::string path = join_path(directory->node->origin, name);
+        const bool is_mount = !directory->node->origin.empty() && mount_at(path)->path == path;
+        node.mount = is_mount ? mount_at(path) : directory->node->mount;
+    }
     if (!node.is_directory()) {
         add_entry(directory, name, node.shared_from_this());
         restored->unnamed.erase(record.inode);
@@ -117,16 +129,7 @@ void restore(const protocol::restore_entry& record, std::string_view name) {
 using value_size = std::uint32_t;
 
 void restore(const protocol::restore_extended& record, std::string_view data) {
-    inode& node = restored_inode(record.inode);
-    while (!data.empty()) {
-        const std::string name(data.substr(0, data.find('\0')));
-        data.remove_prefix(name.size() + 1);
-        value_size size = 0;
-        data.remove_prefix(data.copy(as<char*>(&size), sizeof size));
-        GUEST_ASSERT(size <= data.size());
-        node.extended[name] = data.substr(0, size);
-        data.remove_prefix(size);
-    }
+    load_extended(restored_inode(record.inode), data);
 }
 
 /// Completes a sync even if its thread has been killed in the meantime.
@@ -161,6 +164,18 @@ long adopt(inode& node) {
         images.push_back(step);
     for (auto it = images.rbegin(); it != images.rend(); ++it) TRY(adopt_one(**it));
     return 0;
+}
+
+void load_extended(inode& node, std::string_view data) {
+    while (!data.empty()) {
+        const std::string name(data.substr(0, data.find('\0')));
+        data.remove_prefix(name.size() + 1);
+        value_size size = 0;
+        data.remove_prefix(data.copy(as<char*>(&size), sizeof size));
+        GUEST_ASSERT(size <= data.size());
+        node.extended[name] = data.substr(0, size);
+        data.remove_prefix(size);
+    }
 }
 
 void store_extended(const inode& node) {
@@ -205,6 +220,8 @@ std::string join_data(std::string_view first, std::string_view rest) {
 void receive_disk_record(const protocol::record& record) {
     if (record.is<protocol::file_content>()) {
         receive_content(record.as<protocol::file_content>(), record.data);
+    } else if (record.is<protocol::shared_change>()) {
+        receive_shared_change(record.as<protocol::shared_change>(), record.data);
     } else if (record.is<protocol::disk_time>()) {
         wait_for_disk(record.as<protocol::disk_time>());
     } else if (record.is<protocol::report_file_uses>()) {

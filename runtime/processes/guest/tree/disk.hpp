@@ -9,6 +9,8 @@ namespace partita::guest::tree {
 long adopt(inode&);
 /// Repeats the extended attributes on the disk.
 void store_extended(const inode&);
+/// The reverse. The index of an image has the same format.
+void load_extended(inode&, std::string_view data);
 
 /// fsync and fdatasync.
 long sync_inode(inode&, bool data_only);

@@ -80,8 +80,9 @@ class file_system {
     const storage kind;
     const long type;  ///< as from statfs()
     const dev_t device;
-    long used_bytes = 0;   ///< by its own inodes
-    long used_inodes = 0;  ///< its own ones
+    bool is_of_partita = false;  ///< it has the files through which programs report
+    long used_bytes = 0;         ///< by its own inodes
+    long used_inodes = 0;        ///< its own ones
 
    private:
     long last_number_ = 0;
@@ -94,6 +95,12 @@ inline ino_t serial_of_own(std::uint64_t number) { return number + 1; }
 
 /// Returns a real descriptor of a file with these bytes, for file_system::open_image().
 long open_bytes(std::string_view);
+
+/// The names and types in a directory of the real machine, without `.`, `..` and the default corpus.
+/// Empty if it does not exist.
+result<std::vector<listed_entry>> list_real_directory(const std::string& original);
+/// Gives an image the size of a regular file, or the target of a link, of the real machine.
+long describe_real_file(inode& image, const std::string& original, const struct stat&);
 
 /// A file system whose images are the files of the real machine.
 std::unique_ptr<file_system> make_overlay(file_system::storage, long type);

@@ -7,6 +7,7 @@
 #include "content.hpp"
 #include "disk.hpp"
 #include "inotify.hpp"
+#include "shared_volumes.hpp"
 
 namespace partita::guest {
 
@@ -36,7 +37,7 @@ namespace {
 constexpr long access_time_lag_max = 24L * 60 * 60 * second;
 
 nlink_t link_count(const inode& node) {
-    if (!node.is_directory() || node.links == 0) return node.links;
+    if (!node.is_directory() || node.links == 0) return node.links + node.other_names;
     // As on overlayfs, 1 means that the number of subdirectories is not known.
     return node.origin.empty() ? 2 + node.subdirectories : 1;
 }
@@ -62,7 +63,7 @@ protocol::inode_attributes image_attributes(unsigned mode) {
 struct stat status_of(inode& node) {
     if (node.foreign) return node.foreign->status();
     struct stat status {};
-    status.st_dev = node.system.device;
+    status.st_dev = node.mount != nullptr ? node.mount->device : node.system.device;
     status.st_ino = node.serial;
     status.st_nlink = link_count(node);
     status.st_mode = node.attributes.mode;
@@ -84,11 +85,18 @@ bool is_owner(const inode& node) {
     return caller().can(CAP_FOWNER) || caller().user.files == node.attributes.user;
 }
 
+long check_writable_mount(const inode& node) {
+    const bool is_read_only = node.mount != nullptr && node.mount->is_read_only != 0;
+    return is_read_only && !is_applying_shared_changes() ? -EROFS : 0;
+}
+
 long check_access(const inode& node, int wanted) {
     constexpr unsigned owner_shift = 6;
     constexpr unsigned group_shift = 3;
     const credentials& user = caller();
     unsigned mode = node.attributes.mode;
+    if (has(wanted, W_OK) && (node.is_regular() || node.is_directory()))
+        TRY(check_writable_mount(node));
     const bool is_constant = !node.system.accepts_changes() && !has(mode, S_IWUSR);
     if (has(wanted, W_OK) && node.is_regular() && is_constant) return -EACCES;
     const bool can_execute = node.is_directory() || has(mode, S_IXUSR | S_IXGRP | S_IXOTH);
@@ -106,6 +114,7 @@ long check_access(const inode& node, int wanted) {
 long change_attributes(const entry_pointer& entry, protocol::inode_attributes attributes) {
     inode& node = *entry->node;
     if (!node.system.accepts_changes()) return -EPERM;
+    TRY(check_writable_mount(node));
     TRY(adopt(node));
     const protocol::inode_attributes& old = node.attributes;
     if (!node.system.is_durable()) {
@@ -125,6 +134,7 @@ long change_attributes(const entry_pointer& entry, protocol::inode_attributes at
         status.st_gid = attributes.group;
     }
     report_event(*entry, IN_ATTRIB);
+    publish(node, {.action = protocol::shared_action::attributes});
     return 0;
 }
 
@@ -140,7 +150,7 @@ unsigned without_set_id(unsigned mode) {
 
 void mark_accessed(inode& node) {
     // Reading does not adopt a file, and so the access time of an image never changes.
-    if (!node.origin.empty()) return;
+    if (!node.origin.empty() || check_writable_mount(node) != 0) return;
     protocol::inode_attributes& times = node.attributes;
     const long time = wall_time();
     const bool is_stale = times.access_time <= std::max(times.modify_time, times.change_time) ||
@@ -162,6 +172,7 @@ void attach(const entry_pointer& directory, std::string_view name, const entry_p
     entry->name = name;
     entry->parent = directory;
     directory->node->children.insert_or_assign(entry->name, entry);
+    if (is_shared(*entry->node)) entry->node->shared_name = entry;
     if (entry->node->is_directory()) ++directory->node->subdirectories;
 }
 

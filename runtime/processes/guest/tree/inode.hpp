@@ -35,6 +35,8 @@ struct directory_entry {
 
 namespace partita::guest {
 
+struct mount_point;
+
 /// A file of any type. It starts either as the node's own file, or as an image of something outside
 /// the tree, usually a file of the real machine. Before its first change, an image is adopted: the
 /// same object becomes the node's own file.
@@ -58,7 +60,7 @@ class inode : public std::enable_shared_from_this<inode> {
 
     tree::file_system& system;
     protocol::inode_attributes attributes;
-    const ino_t serial;        ///< st_ino
+    ino_t serial;              ///< st_ino
     std::uint64_t number = 0;  ///< in its file system; 0 for an image
     long size = 0;
     unsigned links = 0;        ///< how many names it has
@@ -68,6 +70,15 @@ class inode : public std::enable_shared_from_this<inode> {
     /// The absolute path of an image. An adopted directory keeps it, and still shows its entries.
     std::string origin;
     tree::inode_pointer origin_directory;  ///< contains the image
+    /// Of an image with hard links, each of whose names has an inode of its own here.
+    unsigned other_names = 0;
+
+    // ---- in a container ----
+    const mount_point* mount = nullptr;  ///< null for /proc, /dev and the like
+    /// In a shared volume: its newest name, by which the other machines know it.
+    std::weak_ptr<tree::directory_entry> shared_name;
+    /// Another machine has made this socket or FIFO, or has mapped this file for writing.
+    bool is_used_elsewhere = false;
 
     // ---- a directory ----
     /// A null entry records that the origin has no such name.
@@ -114,7 +125,9 @@ struct stat status_of(inode&);
 inline const credentials& caller() { return this_process().credentials; }
 /// Whether the caller owns the file or may act as its owner.
 bool is_owner(const inode&);
-/// `wanted` has bits of R_OK, W_OK and X_OK. Fails with -EACCES.
+/// Fails with -EROFS in a read-only mount.
+long check_writable_mount(const inode&);
+/// `wanted` has bits of R_OK, W_OK and X_OK. Fails with -EACCES or -EROFS.
 long check_access(const inode&, int wanted);
 
 /// Adopts the file, applies the attributes and sets its change time.

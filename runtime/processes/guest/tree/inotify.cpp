@@ -4,6 +4,7 @@
 
 #include "../base/heap.hpp"
 #include "file_system.hpp"
+#include "shared_volumes.hpp"
 
 namespace partita::guest::tree {
 namespace {
@@ -79,6 +80,7 @@ long inotify_instance::add_watch(inode& node, unsigned mask) {
     inotify_watch& watch = watches_[id] = {.instance = this, .node = &node, .id = id, .mask = mask};
     if (!node.system.accepts_changes()) watch.generated = node.shared_from_this();
     node.watches.push_back(&watch);
+    if (is_shared(node)) await_shared_changes();
     return id;
 }
 

@@ -8,6 +8,7 @@
 #include "../base/heap.hpp"
 #include "../files/descriptor_table.hpp"
 #include "../tasks/gaps.hpp"
+#include "shared_volumes.hpp"
 
 namespace partita::guest::tree {
 
@@ -16,7 +17,8 @@ struct file_lock {
     int process = -1;  ///< -1 if a description owns it
     short type = F_UNLCK;
     long first = 0;
-    long last = never;  ///< inclusive
+    long last = never;          ///< inclusive
+    std::uint64_t machine = 0;  ///< unless 0, it is the lock of that host in a shared volume
 
     [[nodiscard]] bool overlaps(const file_lock& other) const {
         return first <= other.last && other.first <= last;
@@ -31,6 +33,7 @@ struct lock_table {
     std::vector<file_lock> ranges;
     std::vector<file_lock> whole;
     wait_queue releases;
+    std::weak_ptr<inode> shared_file;  ///< set in a shared volume
 };
 
 namespace {
@@ -100,9 +103,43 @@ void apply_lock(std::vector<file_lock>& locks, file_lock request) {
     locks = std::move(changed);
 }
 
+/// Call after each change of this machine's locks.
+void publish_locks(const lock_table& table) {
+    const inode_pointer file = table.shared_file.lock();
+    if (!file) return;
+    std::string data;
+    for (const auto* const locks : {&table.ranges, &table.whole}) {
+        for (const file_lock& each : *locks) {
+            const protocol::shared_lock lock{locks == &table.whole, each.type, each.first,
+                                             each.last};
+            if (each.machine == 0) data.append(as<const char*>(&lock), sizeof lock);
+        }
+    }
+    publish(*file, {.action = protocol::shared_action::locks, .offset = as<long>(file->serial)},
+            data);
+}
+
+long wait_for_release(lock_table& table) {
+    if (!table.shared_file.expired()) await_shared_changes();
+    return wait_for(table.releases);
+}
+
 void release_owner(lock_table& table, std::vector<file_lock>& locks, const void* owner) {
-    if (std::erase_if(locks, [&](const file_lock& lock) { return lock.owner == owner; }) > 0)
-        table.releases.wake();
+    if (std::erase_if(locks, [&](const file_lock& lock) { return lock.owner == owner; }) == 0)
+        return;
+    table.releases.wake();
+    publish_locks(table);
+}
+
+/// The tables that have locks of other machines, by the machine and its number for the file. A
+/// lock file is often removed before it is unlocked, so its path does not suffice.
+constinit shared_state<std::map<std::pair<std::uint64_t, long>, std::shared_ptr<lock_table>>>
+    mirrored_locks;
+
+void remove_locks_of(std::uint64_t machine, lock_table& table) {
+    for (auto* const locks : {&table.ranges, &table.whole})
+        std::erase_if(*locks, [&](const file_lock& it) { return it.machine == machine; });
+    table.releases.wake();
 }
 
 void release_description(lock_table& table, const description& owner) {
@@ -147,6 +184,7 @@ const std::shared_ptr<lock_table>& locks_of(description& target) {
     std::shared_ptr<lock_table>& table =
         file != nullptr ? file->node().locks : foreign_locks->tables[key_of(target)];
     if (!table) table = std::make_shared<lock_table>();
+    if (file != nullptr && is_shared(file->node())) table->shared_file = file->entry->node;
     if (file == nullptr && !foreign_locks->users.contains(target.identity)) {
         foreign_user& added = foreign_locks->users[target.identity];
         added.target = &target;
@@ -217,6 +255,7 @@ long set_lock(description& file, user<struct flock> argument, bool of_descriptio
     if (obstacle == nullptr) {
         apply_lock(table.ranges, request);
         if (request.type != F_WRLCK) table.releases.wake();
+        publish_locks(table);
         return 0;
     }
     if (!waits) return wait_until(0, -EAGAIN);
@@ -224,7 +263,7 @@ long set_lock(description& file, user<struct flock> argument, bool of_descriptio
         if (would_deadlock(request, obstacle)) return -EDEADLK;
         this_thread().call.scratch = std::make_shared<blocked_lock>(locks_of(file), request);
     }
-    return wait_for(table.releases);
+    return wait_for_release(table);
 }
 
 long add_seals(open_file& file, unsigned seals) {
@@ -254,9 +293,41 @@ long lock_whole_file(description& file, int operation) {
     release_owner(table, table.whole, request.owner);
     if (kind == LOCK_UN) return 0;
     if (find_conflict(table.whole, request) != nullptr)
-        return has(operation, LOCK_NB) ? wait_until(0, -EWOULDBLOCK) : wait_for(table.releases);
+        return has(operation, LOCK_NB) ? wait_until(0, -EWOULDBLOCK) : wait_for_release(table);
     table.whole.push_back(request);
+    publish_locks(table);
     return 0;
+}
+
+void mirror_locks(const protocol::shared_change& change, inode* file, std::string_view data) {
+    const std::pair key(change.sender, change.offset);
+    if (!mirrored_locks->contains(key)) {
+        if (file == nullptr) return;
+        if (!file->locks) file->locks = std::make_shared<lock_table>();
+        mirrored_locks->emplace(key, file->locks);
+    }
+    lock_table& table = *mirrored_locks->at(key);
+    remove_locks_of(change.sender, table);
+    if (data.empty()) mirrored_locks->erase(key);
+    while (!data.empty()) {
+        protocol::shared_lock lock;
+        data.remove_prefix(data.copy(as<char*>(&lock), sizeof lock));
+        // No object has so low an address. A process in another container has the id 0.
+        (lock.is_whole != 0 ? table.whole : table.ranges)
+            .push_back({.owner = as<const void*>(change.sender),
+                        .process = 0,
+                        .type = as<short>(lock.type),
+                        .first = lock.first,
+                        .last = lock.last,
+                        .machine = change.sender});
+    }
+}
+
+void end_mirrored_locks(std::uint64_t machine) {
+    std::erase_if(*mirrored_locks, [&](const auto& it) {
+        if (it.first.first == machine) remove_locks_of(machine, *it.second);
+        return it.first.first == machine;
+    });
 }
 
 void release_description_locks(open_file& file) {

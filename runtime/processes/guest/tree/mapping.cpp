@@ -4,6 +4,7 @@
 #include "disk.hpp"
 #include "file_uses.hpp"
 #include "open_file.hpp"
+#include "shared_volumes.hpp"
 #include "stores.hpp"
 
 namespace partita::guest::tree {
@@ -37,6 +38,7 @@ class content_mapping final : public file_mapping {
         if (!may_write || allows_stores_) return;
         allows_stores_ = true;
         begin_stores(*node_);
+        publish(*node_, {.action = protocol::shared_action::map});
     }
 
    private:

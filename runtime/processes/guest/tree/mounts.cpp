@@ -37,12 +37,17 @@ result<inode_pointer> find_image(const inode_pointer& directory, const std::stri
     return image;
 }
 
+/// Scripts in images empty /run, and compare /usr/lib with their packages.
+bool is_listed(const file_system& system) { return !system.is_of_partita || !machine().container; }
+
 void list_mount_points(const inode& directory, std::vector<listed_entry>& entries) {
     const std::string prefix = join_path(directory.origin, "");
     for (auto it = mounts->systems.upper_bound(prefix);
          it != mounts->systems.end() && it->first.starts_with(prefix); ++it) {
         const std::string name = it->first.substr(prefix.size());
-        if (name.find('/') != std::string::npos || directory.children.contains(name)) continue;
+        if (name.find('/') != std::string::npos || directory.children.contains(name) ||
+            !is_listed(*it->second))
+            continue;
         auto image = it->second->find(it->first);
         if (image.ok())
             entries.push_back(
@@ -70,7 +75,9 @@ std::string type_name(const file_system& system) {
 file_system::file_system(storage own_storage, long type_number)
     : kind(own_storage),
       type(type_number),
-      device(own_storage == storage::disk ? disk_device : mounts->next_device++) {}
+      device(own_storage == storage::disk ? disk_device : new_device()) {}
+
+dev_t new_device() { return mounts->next_device++; }
 
 void file_system::mark_memory_change() const {
     // A file that never has a name ends with its processes.
@@ -101,6 +108,11 @@ void mount(std::string_view path, std::unique_ptr<file_system> system) {
     mounts->systems.insert_or_assign(std::string(path), std::move(system));
 }
 
+void unmount_real_machine() {
+    GUEST_ASSERT(!mounts->root);
+    for (const char* const each : {"/", "/dev/shm", "/run"}) mounts->systems.erase(each);
+}
+
 bool has_mount_within(std::string_view path) {
     return std::ranges::any_of(mounts->systems,
                                [&](const auto& it) { return is_within(it.first, path); });
@@ -111,7 +123,9 @@ const entry_pointer& root_entry() {
     if (root) return root;
     // It is created at its first use, when the user of the jobs is known.
     root = std::make_shared<directory_entry>();
-    root->node = mounts->systems["/"]->make_image("/", image_attributes(S_IFDIR | 0755));
+    file_system& disk = *mounts->systems["/"];
+    root->node = machine().container ? *disk.find("/")
+                                     : disk.make_image("/", image_attributes(S_IFDIR | 0755));
     root->node->take_number(protocol::root_inode);
     root->node->links = 1;
     return root;
@@ -135,6 +149,17 @@ result<entry_pointer> find_child(const entry_pointer& directory, std::string_vie
     return entry;
 }
 
+result<entry_pointer> find_entry(std::string_view path) {
+    entry_pointer entry = root_entry();
+    while (path.size() > 1) {
+        const std::string_view name = path.substr(1, path.find('/', 1) - 1);
+        path.remove_prefix(name.size() + 1);
+        if (!entry->node->is_directory()) return -ENOTDIR;
+        entry = TRY(find_child(entry, name));
+    }
+    return entry;
+}
+
 result<std::vector<listed_entry>> list_children(const inode& directory) {
     std::vector<listed_entry> entries;
     if (!directory.origin.empty()) {
@@ -145,13 +170,14 @@ result<std::vector<listed_entry>> list_children(const inode& directory) {
             const auto it = directory.children.find(image.name);
             if (it != directory.children.end() && (!it->second || it->second->node->is_own()))
                 continue;
-            image.serial = serial_of(path);
+            if (image.serial == 0) image.serial = serial_of(path);
             entries.push_back(std::move(image));
         }
     }
     for (const auto& [name, entry] : directory.children) {
         // An image that was only looked up is listed if its file system lists it.
-        if (!entry || (!entry->node->is_own() && !is_mount_root(*entry))) continue;
+        if (!entry || !is_listed(entry->node->system)) continue;
+        if (!entry->node->is_own() && &entry->node->system == &directory.system) continue;
         entries.push_back(
             {name, as<unsigned char>(IFTODT(entry->node->type())), entry->node->serial});
     }
@@ -213,18 +239,29 @@ void start_file_tree() {
 }
 
 std::string describe_mounts(bool detailed) {
+    std::map<std::string, const tree::file_system*> all;
+    for (const auto& [path, system] : tree::mounts->systems) all[path] = system.get();
+    if (machine().container) {
+        for (const mount_point& each : machine().container->mounts)
+            all.emplace(each.path, all["/"]);
+    }
     std::string text;
     int id = 0;
-    for (const auto& [path, system] : tree::mounts->systems) {
+    for (const auto& [path, system] : all) {
+        const mount_point* mount = mount_at(path);
+        if (mount != nullptr && mount->path != path) mount = nullptr;
+        const dev_t device = mount != nullptr ? mount->device : system->device;
+        const std::string options =
+            mount != nullptr && mount->is_read_only != 0 ? " ro,relatime" : " rw,relatime";
         const std::string type = tree::type_name(*system);
         const std::string source = system->type == EXT4_SUPER_MAGIC ? "/dev/sda1" : type;
         if (!detailed) {
-            text += source + " " + path + " " + type + " rw,relatime 0 0\n";
+            text += source + " " + path + " " + type + options + " 0 0\n";
             continue;
         }
-        text += std::to_string(++id) + " 1 " + std::to_string(system->device >> tree::minor_bits) +
-                ":" + std::to_string(system->device % (1 << tree::minor_bits)) + " / " + path +
-                " rw,relatime - " + type + " " + source + " rw\n";
+        text += std::to_string(++id) + " 1 " + std::to_string(device >> tree::minor_bits) + ":" +
+                std::to_string(device % (1 << tree::minor_bits)) + " / " + path + options + " - " +
+                type + " " + source + " rw\n";
     }
     return text;
 }

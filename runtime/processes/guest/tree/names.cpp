@@ -5,6 +5,7 @@
 #include "disk.hpp"
 #include "inotify.hpp"
 #include "mounts.hpp"
+#include "shared_volumes.hpp"
 
 namespace partita::guest::tree {
 namespace {
@@ -69,6 +70,7 @@ result<inode_pointer> create_inode(inode& directory, std::string_view name, cons
         is_link ? join_data(name, file.link_target) : std::string(name)));
     inode_pointer node = directory.system.make_inode(number, attributes);
     node->link_target = file.link_target;
+    node->mount = directory.mount;
     count_own_progress();
     return node;
 }
@@ -89,6 +91,7 @@ long remove_name(const location& place) {
     const long time = wall_time();
     TRY(adopt(*place.entry->node));
     TRY(directory.system.store(protocol::remove_entry{directory.number, time}, place.name));
+    publish(*place.entry, {.action = protocol::shared_action::remove});
     drop_entry(*place.entry, time);
     mark_modified(directory, time);
     report_name_event(*place.entry, IN_DELETE);
@@ -104,7 +107,7 @@ bool lies_within(const directory_entry& entry, const entry_pointer& ancestor) {
 
 long check_rename_paths(const location& from, const location& to, unsigned flags) {
     const bool exchanges = has(flags, RENAME_EXCHANGE);
-    if (&from.directory->node->system != &to.directory->node->system) return -EXDEV;
+    if (!is_same_mount(*from.directory->node, *to.directory->node)) return -EXDEV;
     if (!from.is_plain()) return -EBUSY;
     if (!to.is_plain()) return has(flags, RENAME_NOREPLACE) ? -EEXIST : -EBUSY;
     if (!from.entry || (exchanges && !to.entry)) return -ENOENT;
@@ -149,6 +152,7 @@ result<entry_pointer> create_file(const location& place, const new_file& file) {
         add_entry(place.directory, place.name, TRY(create_inode(directory, place.name, file)));
     mark_modified(directory, entry->node->attributes.change_time);
     report_name_event(*entry, IN_CREATE);
+    publish(*entry, {.action = protocol::shared_action::create}, file.link_target);
     return entry;
 }
 
@@ -175,7 +179,7 @@ entry_pointer create_memory_file(std::string_view name) {
 long link_file(const entry_pointer& source, const location& target) {
     inode& node = *source->node;
     inode& directory = *target.directory->node;
-    if (!target.entry && &node.system != &directory.system) return -EXDEV;
+    if (!target.entry && !is_same_mount(node, directory)) return -EXDEV;
     TRY(check_new_name(target, false));
     if (node.is_directory()) return -EPERM;
     if (node.links == 0 && !node.is_linkable) return -ENOENT;
@@ -191,6 +195,11 @@ long link_file(const entry_pointer& source, const location& target) {
     mark_modified(directory, time);
     report_own_event(node, IN_ATTRIB);
     report_name_event(*entry, IN_CREATE);
+    if (source->is_removed) {
+        publish_tree(entry);  // the other machines know nothing of a file without a name
+    } else {
+        publish_new_name(*source, target, {.action = protocol::shared_action::link});
+    }
     return 0;
 }
 
@@ -212,6 +221,22 @@ long remove_directory(const location& place) {
     return remove_name(place);
 }
 
+long remove_tree(const entry_pointer& entry) {
+    const location place{entry->parent, entry->name, entry};
+    if (!entry->node->is_directory()) return unlink_file(place);
+    TRY(remove_children(entry));
+    return remove_directory(place);
+}
+
+long remove_children(const entry_pointer& directory) {
+    for (const listed_entry& each : TRY(list_children(*directory->node))) {
+        const entry_pointer child = TRY(find_child(directory, each.name));
+        const long error = is_mount_root(*child) ? 0 : remove_tree(child);
+        if (error != -ENOTEMPTY) TRY(error);  // it leads to a mount
+    }
+    return 0;
+}
+
 long rename_file(const location& from, const location& to, unsigned flags) {
     const bool exchanges = has(flags, RENAME_EXCHANGE);
     TRY(check_rename_paths(from, to, flags));
@@ -227,6 +252,7 @@ long rename_file(const location& from, const location& to, unsigned flags) {
                                                           .time = time,
                                                           .exchanges = exchanges},
                                    join_data(from.name, to.name)));
+    publish_new_name(*from.entry, to, {.action = protocol::shared_action::rename, .offset = flags});
     detach(*from.entry);
     if (exchanges) {
         detach(*to.entry);
@@ -254,6 +280,7 @@ result<std::shared_ptr<inode>> find_socket_file(const std::string& path) {
     tree::inode_pointer node = TRY(tree::resolve(AT_FDCWD, path))->node;
     TRY(tree::check_access(*node, W_OK));
     if (node->type() != S_IFSOCK) return -ECONNREFUSED;
+    tree::check_sharing(*node);
     return node;
 }
 

@@ -21,6 +21,9 @@ entry_pointer create_memory_file(std::string_view name);
 long link_file(const entry_pointer& source, const location& target);
 long unlink_file(const location&);
 long remove_directory(const location&);
+/// These remove all that is below the entry too, except other mounts.
+long remove_tree(const entry_pointer&);
+long remove_children(const entry_pointer& directory);
 /// `flags` are those of renameat2.
 long rename_file(const location& from, const location& to, unsigned flags);
 

@@ -8,6 +8,7 @@
 #include "file_uses.hpp"
 #include "inotify.hpp"
 #include "locks.hpp"
+#include "shared_volumes.hpp"
 #include "walk.hpp"
 
 namespace partita::guest::tree {
@@ -73,6 +74,7 @@ open_file::~open_file() {
     if (has(flags, O_PATH)) return;
     release_description_locks(*this);
     report_event(*entry, is_writable() ? IN_CLOSE_WRITE : IN_CLOSE_NOWRITE);
+    if (is_writable()) publish(node(), {.action = protocol::shared_action::close});
 }
 
 long open_file::seek(long offset, int whence) {
@@ -119,7 +121,7 @@ void open_file::mark_read() {
 }
 
 result<std::shared_ptr<description>> file_system::open(const entry_pointer& entry, int flags) {
-    if (has(flags, O_DIRECT) && !is_durable()) return -EINVAL;
+    if (has(flags, O_DIRECT) && type != EXT4_SUPER_MAGIC) return -EINVAL;
     // The real machine may refuse what the image's permissions allow.
     if (!entry->node->is_own()) TRY(open_content(*entry->node));
     return std::make_shared<open_regular_file>(entry, flags);

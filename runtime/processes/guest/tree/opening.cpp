@@ -2,6 +2,7 @@
 
 #include "names.hpp"
 #include "open_file.hpp"
+#include "shared_volumes.hpp"
 
 namespace partita::guest::tree {
 namespace {
@@ -70,6 +71,7 @@ result<std::shared_ptr<description>> open_entry(const entry_pointer& entry, int 
     inode& node = *entry->node;
     flags = (flags & lasting_flags) | large_file_flag;
     if (node.foreign) return open_foreign(node, flags);
+    check_sharing(node);
     if (node.is_regular()) return node.system.open(entry, flags);
     if (has(flags, O_DIRECT)) return -EINVAL;
     if (node.is_directory()) return std::make_shared<open_directory>(entry, flags);

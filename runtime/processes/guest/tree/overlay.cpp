@@ -97,14 +97,7 @@ class overlay final : public file_system {
         if (S_ISLNK(status.st_mode) || is_within(path, protocol::working_directory))
             send(protocol::input_used{}, original);
         inode_pointer image = make_image(path, attributes_of(status));
-        if (image->is_regular()) {
-            image->size = status.st_size;
-            image->pages.add(0, image->size);
-        } else if (image->is_link()) {
-            char target[PATH_MAX];
-            const long size = TRY(real(SYS_readlink, original.c_str(), target, sizeof target));
-            image->link_target.assign(target, as<std::size_t>(size));
-        }
+        TRY(describe_real_file(*image, original, status));
         return image;
     }
 
@@ -119,16 +112,8 @@ class overlay final : public file_system {
                 entries.push_back({file.substr(slash + 1), DT_REG});
         }
         if (is_scratch_directory(original) && path != protocol::working_directory) return entries;
-        const long opened = real(SYS_open, original.c_str(), O_DIRECTORY | O_NOFOLLOW);
-        if (opened == -ENOENT) return entries;
-        const real_file directory(TRY(check_real_descriptor(opened)));
-        alignas(dirent64) char buffer[2 * page_bytes];
-        while (const long size = TRY(real(SYS_getdents64, *directory, buffer, sizeof buffer))) {
-            for (long position = 0; position < size;) {
-                const auto* const entry = as<const dirent64*>(buffer + position);
-                if (next != entry->d_name) add_listed(path, *entry, entries);
-                position += entry->d_reclen;
-            }
+        for (const listed_entry& each : TRY(list_real_directory(original))) {
+            if (next != each.name) add_listed(path, each, entries);
         }
         return entries;
     }
@@ -148,25 +133,53 @@ class overlay final : public file_system {
         return image;
     }
 
-    void add_listed(const std::string& directory, const dirent64& entry,
+    void add_listed(const std::string& directory, const listed_entry& entry,
                     std::vector<listed_entry>& entries) {
-        const std::string_view name(entry.d_name);
-        if (name == "." || name == ".." || name.starts_with(corpus_prefix)) return;
-        const std::string path = join_path(directory, name);
+        const std::string path = join_path(directory, entry.name);
         if (substitutes->contains(path)) return;
-        auto file_type = as<unsigned>(DTTOIF(entry.d_type));
+        auto file_type = as<unsigned>(DTTOIF(entry.type));
         const std::string original = real_path(path);
-        if (entry.d_type == DT_UNKNOWN || is_link_to_home(path, original)) {
+        if (entry.type == DT_UNKNOWN || is_link_to_home(path, original)) {
             auto image = find(path);
             if (!image.ok()) return;
             file_type = (*image)->type();
         }
         if (is_visible(path, original, file_type))
-            entries.push_back({std::string(name), as<unsigned char>(IFTODT(file_type))});
+            entries.push_back({entry.name, as<unsigned char>(IFTODT(file_type))});
     }
 };
 
 }  // namespace
+
+result<std::vector<listed_entry>> list_real_directory(const std::string& original) {
+    std::vector<listed_entry> entries;
+    const long opened = real(SYS_open, original.c_str(), O_DIRECTORY | O_NOFOLLOW);
+    if (opened == -ENOENT) return entries;
+    const real_file directory(TRY(check_real_descriptor(opened)));
+    alignas(dirent64) char buffer[2 * page_bytes];
+    while (const long size = TRY(real(SYS_getdents64, *directory, buffer, sizeof buffer))) {
+        for (long position = 0; position < size;) {
+            const auto* const entry = as<const dirent64*>(buffer + position);
+            const std::string_view name(entry->d_name);
+            if (name != "." && name != ".." && !name.starts_with(corpus_prefix))
+                entries.push_back({std::string(name), entry->d_type});
+            position += entry->d_reclen;
+        }
+    }
+    return entries;
+}
+
+long describe_real_file(inode& image, const std::string& original, const struct stat& status) {
+    if (image.is_regular()) {
+        image.size = status.st_size;
+        image.pages.add(0, image.size);
+    } else if (image.is_link()) {
+        char target[PATH_MAX];
+        const long size = TRY(real(SYS_readlink, original.c_str(), target, sizeof target));
+        image.link_target.assign(target, as<std::size_t>(size));
+    }
+    return 0;
+}
 
 long file_system::open_image(const inode& image) {
     const std::string original = real_path(image.origin);

@@ -137,7 +137,7 @@ class open_message_file final : public open_file {
 /// Serves the directory, which takes other files too, and the library.
 class report_file_system final : public file_system {
    public:
-    report_file_system() : file_system(storage::memory, TMPFS_MAGIC) {}
+    report_file_system() : file_system(storage::memory, TMPFS_MAGIC) { is_of_partita = true; }
 
     result<inode_pointer> find(const std::string& path) override {
         if (path == protocol::report_directory)

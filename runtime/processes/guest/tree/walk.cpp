@@ -152,8 +152,10 @@ namespace partita::guest {
 std::shared_ptr<file_context> new_file_context() {
     auto context = std::make_shared<file_context>();
     context->root = context->directory = tree::root_entry();
-    auto home = tree::path_walk(context->root, false)
-                    .run(context->root, protocol::working_directory, tree::last_link::follows);
+    const std::string_view path =
+        machine().container ? machine().container->working_directory : protocol::working_directory;
+    auto home =
+        tree::path_walk(context->root, false).run(context->root, path, tree::last_link::follows);
     // A program may have removed it.
     if (home.ok() && home->entry && home->entry->node->is_directory())
         context->directory = home->entry;

@@ -125,12 +125,11 @@ debug_tables& tables_of(const code_file& file) {
 }
 
 /// Returns the file and the address in it, or a null file.
-std::pair<const code_file*, std::uint64_t> locate(const machine_files& files,
-                                                  const thread_position& position,
+std::pair<const code_file*, std::uint64_t> locate(const thread_position& position,
                                                   std::uint64_t address) {
     const thread_position::range* const range = position.range_at(address);
     const code_file* const file =
-        range == nullptr ? nullptr : code_file::open(files, range->path, range->bounds.file_bytes);
+        range == nullptr ? nullptr : code_file::open(range->path, range->bounds.file_bytes);
     const auto own = file == nullptr
                          ? std::nullopt
                          : file->address_of(address - range->bounds.start + range->bounds.offset);
@@ -161,16 +160,15 @@ std::string generated_place(std::uint32_t first_bytes, std::uint64_t offset) {
            offset_text(offset);
 }
 
-std::string place_at(const machine_files& files, const thread_position& position,
-                     std::uint32_t first_bytes) {
+std::string place_at(const thread_position& position, std::uint32_t first_bytes) {
     const thread_position::range* const range = position.range_at(position.instruction());
     if (range != nullptr && range->path.empty())
         return generated_place(first_bytes, position.instruction() - range->bounds.start);
-    const auto [file, address] = locate(files, position, position.instruction());
+    const auto [file, address] = locate(position, position.instruction());
     return file == nullptr ? "" : file->place_of(address);
 }
 
-std::vector<stack_frame> call_stack(const machine_files& files, const thread_position& position) {
+std::vector<stack_frame> call_stack(const thread_position& position) {
     constexpr std::size_t frames_max = 24;
     const std::uint64_t top = position.header.registers[stack_pointer_index];
     const auto word_at = [&](std::uint64_t address) {
@@ -185,7 +183,7 @@ std::vector<stack_frame> call_stack(const machine_files& files, const thread_pos
     std::uint64_t frame_pointer = position.header.registers[frame_pointer_index];
     std::vector<stack_frame> frames;
     while (frames.size() < frames_max) {
-        const auto [file, address] = locate(files, position, next);
+        const auto [file, address] = locate(position, next);
         if (file == nullptr) {
             const thread_position::range* const range = position.range_at(next);
             if (range != nullptr && range->path.empty())

@@ -31,11 +31,10 @@ struct thread_position {
 inline constexpr std::string_view generated_prefix = "generated@";
 
 /// The place of the thread's instruction. Empty if its file is not one of this machine.
-[[nodiscard]] std::string place_at(const machine_files&, const thread_position&,
-                                   std::uint32_t first_bytes);
+[[nodiscard]] std::string place_at(const thread_position&, std::uint32_t first_bytes);
 
 /// The thread's function and its callers, innermost first, as far as the tables for exceptions or
 /// debugging and the copy of the stack allow. Uses only what the program's own files contain.
-[[nodiscard]] std::vector<stack_frame> call_stack(const machine_files&, const thread_position&);
+[[nodiscard]] std::vector<stack_frame> call_stack(const thread_position&);
 
 }  // namespace partita::detail

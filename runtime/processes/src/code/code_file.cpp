@@ -14,6 +14,8 @@
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
 
+#include "machine/machine_files.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -124,17 +126,15 @@ Elf* map_elf(const std::string& path) {
 
 }  // namespace
 
-const code_file* code_file::open(const machine_files& machine, const std::string& real_file,
-                                 std::int64_t bytes) {
-    using identity = std::tuple<std::string, std::string, std::int64_t, std::int64_t, std::int64_t>;
+const code_file* code_file::open(const std::string& real_file, std::int64_t bytes) {
+    using identity = std::tuple<std::string, std::int64_t, std::int64_t, std::int64_t>;
     static thread_local std::map<identity, std::unique_ptr<code_file>> files;
     struct stat status {};
     if (::stat(real_file.c_str(), &status) != 0 || status.st_size != bytes) return nullptr;
-    const std::string path = machine.path_of(real_file);
     const auto [entry, is_new] =
-        files.try_emplace({real_file, path, bytes, status.st_mtim.tv_sec, status.st_mtim.tv_nsec});
+        files.try_emplace({real_file, bytes, status.st_mtim.tv_sec, status.st_mtim.tv_nsec});
     if (Elf* const elf = is_new ? map_elf(real_file) : nullptr)
-        entry->second.reset(new code_file(elf, path));
+        entry->second.reset(new code_file(elf, path_of(real_file)));
     return entry->second.get();
 }
 

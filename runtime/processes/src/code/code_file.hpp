@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "go_table.hpp"
-#include "machine/machine_files.hpp"
 
 struct Elf;
 
@@ -29,8 +28,7 @@ class code_file {
 
     /// Returns null unless the real file is an x86-64 ELF file of this size. So a file that a
     /// program has written during the trial has no places. Each file is read once per thread.
-    [[nodiscard]] static const code_file* open(const machine_files&, const std::string& real_file,
-                                               std::int64_t bytes);
+    [[nodiscard]] static const code_file* open(const std::string& real_file, std::int64_t bytes);
     code_file(const code_file&) = delete;
     code_file& operator=(const code_file&) = delete;
     ~code_file();

@@ -162,8 +162,7 @@ code_map map_code(const std::string& real_file, const coverage_options& options)
     const std::filesystem::path path = real_file;
     std::error_code ignored;  // no file has the size that results
     const auto bytes = static_cast<std::int64_t>(std::filesystem::file_size(path, ignored));
-    const code_file* const file =
-        path.is_absolute() ? code_file::open(machine_files("/"), real_file, bytes) : nullptr;
+    const code_file* const file = path.is_absolute() ? code_file::open(real_file, bytes) : nullptr;
     if (file == nullptr) return {code_omission::unreadable};
     if (const auto omission = omission_of(*file, path, options)) return {omission};
     return map_of_file(*file, options.has_lines);

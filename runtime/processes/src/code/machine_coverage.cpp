@@ -34,11 +34,10 @@ void machine_coverage::take_records(std::string& records) {
         protocol::append_record(records, protocol::watch_coverage{});
 }
 
-std::string machine_coverage::describe(const protocol::record& request,
-                                       const machine_files& machine) {
+std::string machine_coverage::describe(const protocol::record& request) {
     const std::string path(request.data);
     const code_file* const file =
-        code_file::open(machine, path, request.as<protocol::describe_coverage>().file_bytes);
+        code_file::open(path, request.as<protocol::describe_coverage>().file_bytes);
     files_.push_back(
         {file, &(*points_)[file != nullptr ? path : path.substr(path.rfind('/') + 1)]});
     std::string records = file != nullptr ? point_records_of(*file, path) : "";

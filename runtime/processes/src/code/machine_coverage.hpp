@@ -17,7 +17,7 @@ class machine_coverage {
     /// The first call asks for coverage, if the trial records it.
     void take_records(std::string& records);
     /// Returns the records that answer a `describe_coverage`.
-    [[nodiscard]] std::string describe(const protocol::record&, const machine_files&);
+    [[nodiscard]] std::string describe(const protocol::record&);
     void add(const protocol::point_entered&);
 
    private:

@@ -84,9 +84,8 @@ thread_wait wait_in(const protocol::record& next, std::int64_t uptime) {
 
 }  // namespace
 
-program_threads::program_threads(const program& target, const machine_files& machine, node_id id,
-                                 thread_site_port* sites)
-    : program_(target), machine_(machine), node_(id), sites_(sites) {}
+program_threads::program_threads(const program& target, node_id id, thread_site_port* sites)
+    : program_(target), node_(id), sites_(sites) {}
 
 void program_threads::take_records(std::string& records) {
     coverage_.take_records(records);
@@ -171,7 +170,7 @@ program_threads::point_list program_threads::points_of(const code_file* file) co
 
 void program_threads::describe_code(const protocol::record& request, const record_sink& sink) {
     constexpr std::size_t batch_points = protocol::data_bytes_max / sizeof(protocol::code_point);
-    const code_file* const file = code_file::open(machine_, std::string(request.data),
+    const code_file* const file = code_file::open(std::string(request.data),
                                                   request.as<protocol::describe_code>().file_bytes);
     files_.push_back(file);
     const point_list points =
@@ -230,11 +229,11 @@ void program_threads::visit(const protocol::point_visit& report, const record_si
 }
 
 std::vector<stack_frame> program_threads::take_stack() {
-    return call_stack(machine_, std::exchange(position_, {}));
+    return call_stack(std::exchange(position_, {}));
 }
 
 void program_threads::end_at_loop(context& self, const protocol::loop_found& report) {
-    const std::string place = place_at(machine_, position_, report.first_bytes);
+    const std::string place = place_at(position_, report.first_bytes);
     const std::string where = stack_text(take_stack());
     const auto earlier = std::ranges::find(program_.loops, place, &loop_site::place);
     const auto kind = static_cast<std::uint8_t>(report.site);
@@ -275,7 +274,7 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
     } else if (next.is<protocol::point_entered>()) {
         coverage_.add(next.as<protocol::point_entered>());
     } else if (next.is<protocol::describe_coverage>()) {
-        sink(coverage_.describe(next, machine_));
+        sink(coverage_.describe(next));
     } else if (next.is<protocol::describe_code>()) {
         describe_code(next, sink);
     } else if (next.is<protocol::code_range>()) {

@@ -24,7 +24,7 @@ using record_sink = std::function<void(std::string_view encoded_records)>;
 class program_threads {
    public:
     /// `sites` may be null. All arguments must outlive this.
-    program_threads(const program&, const machine_files&, node_id, thread_site_port* sites);
+    program_threads(const program&, node_id, thread_site_port* sites);
 
     /// Adds the records that tell the guest kernel what to watch, once that is known.
     void take_records(std::string& records);
@@ -55,7 +55,6 @@ class program_threads {
     [[noreturn]] void end_at_loop(context&, const protocol::loop_found&);
 
     const program& program_;
-    const machine_files& machine_;
     node_id node_;
     thread_site_port* sites_;  // null once it has answered
     thread_site_port* watcher_ = nullptr;

@@ -2,6 +2,7 @@
 
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 #include <partita/text/quote.hpp>
 
 #include "../../protocol/machine_records.hpp"
+#include "container_launch.hpp"
 #include "guest_process.hpp"
 
 namespace partita {
@@ -45,21 +47,30 @@ bool is_assignment(const std::string& word) {
     return end != word.npos && end != 0 && word[end] == '=' && (word[0] < '0' || word[0] > '9');
 }
 
-launch launch_of(const program& target, const machine_files& files,
-                 const std::vector<std::string>& command) {
-    launch start;
+std::vector<std::string> computer_variables(const program& target, const machine_files& files,
+                                            const std::vector<std::string>& command) {
     const std::string directories =
         target.search_path ? *target.search_path : directories_for({command}, files);
-    const std::string messages(protocol::message_file);
-    start.variables = {
+    return {
         "PATH=" + directories + (directories.empty() ? "" : ":") + std::string(usual_search_path),
         "HOME=" + std::string(protocol::working_directory), "LANG=C.UTF-8", "TZ=UTC",
-        "PYTHONDONTWRITEBYTECODE=1",
-        // rdrand and rdseed cannot be trapped, but these libraries can do without them.
-        "OPENSSL_ia32cap=~0x4000000000000000:~0x40000", "SYSTEMD_RDRAND=0",
-        "PARTITA_REPORT=" + messages, "ANTITHESIS_SDK_LOCAL_OUTPUT=" + messages,
-        "ANTITHESIS_OUTPUT_DIR=" + std::string(protocol::report_directory),
-        "ANTITHESIS_STOP_FAULTS=" + std::string(protocol::stop_faults_file)};
+        "PYTHONDONTWRITEBYTECODE=1"};
+}
+
+launch launch_of(const program& target, const machine_files& files,
+                 const std::vector<std::string>& command, node_id self, const user_account& owner) {
+    launch start;
+    for (const std::string& each : target.container ? container_variables(target, self, owner)
+                                                    : computer_variables(target, files, command))
+        start.set(each);
+    const std::string messages(protocol::message_file);
+    for (const std::string& each : std::vector<std::string>{
+             // rdrand and rdseed cannot be trapped, but these libraries can do without them.
+             "OPENSSL_ia32cap=~0x4000000000000000:~0x40000", "SYSTEMD_RDRAND=0",
+             "PARTITA_REPORT=" + messages, "ANTITHESIS_SDK_LOCAL_OUTPUT=" + messages,
+             "ANTITHESIS_OUTPUT_DIR=" + std::string(protocol::report_directory),
+             "ANTITHESIS_STOP_FAULTS=" + std::string(protocol::stop_faults_file)})
+        start.set(each);
     for (const std::string& each : target.environment) start.set(each);
     auto word = command.begin();
     for (; word != command.end() && is_assignment(*word); ++word) start.set(*word);
@@ -78,16 +89,42 @@ result<std::string> find_executable(const machine_files& files, const launch& st
         if (files.allows(file, R_OK | X_OK)) return file.string();
         if (is_path) return fail(error_code::bad_input, shown(name) + " is not executable");
     }
-    return fail(error_code::not_found, "no program " + shown(name) + (is_path ? "" : " in PATH"));
+    if (is_path && files.is_in_shared_volume(name)) return name;
+    const std::string message = "no program " + shown(name) + (is_path ? "" : " in PATH");
+    return fail(error_code::not_found, message + (files.mounts().empty() ? "" : " in the image"));
 }
 
-result<user_account> account_of(const machine_files& files, const std::string& name) {
-    constexpr user_account usual{.user = 1000, .group = 1000};
-    const auto number = parse_number<std::uint32_t>(name, 0, INT32_MAX);
-    if (name.empty() || name == "node" || number == usual.user) return usual;
-    if (const auto account = files.account_of(name)) return *account;
-    if (number) return user_account{*number, *number};
-    return fail(error_code::not_found, "no user " + shown(name) + " on this machine");
+result<user_account> account_named(const machine_files& files, const std::string& name) {
+    constexpr std::uint32_t usual_id = 1000;
+    const bool is_container = !files.mounts().empty();
+    const std::string user = name.empty() && is_container ? "0" : name;
+    const auto number = parse_number<std::uint32_t>(user, 0, INT32_MAX);
+    if (!is_container && (user.empty() || user == "node" || number == usual_id))
+        return user_account{usual_id, usual_id};
+    if (const auto account = files.account_of(user)) return *account;
+    // Docker gives an unknown number the group of root, and knows root without /etc/passwd.
+    if (number) return user_account{*number, is_container ? 0 : *number};
+    if (is_container && user == "root") return user_account{};
+    return fail(error_code::not_found,
+                "no user " + shown(user) + (is_container ? " in the image" : " on this machine"));
+}
+
+/// `text` is `USER[:GROUP]`.
+result<user_account> account_of(const machine_files& files, const std::string& text) {
+    const std::size_t colon = text.find(':');
+    result<user_account> account = account_named(files, text.substr(0, colon));
+    if (!account || colon == std::string::npos || colon + 1 == text.size()) return account;
+    return group_named(files, text.substr(colon + 1)).map([&](std::uint32_t it) {
+        account->group = it;
+        return *account;
+    });
+}
+
+/// The files of a bind mount that this user owns belong to the machine's user. So a replay sees
+/// the same owners, whichever user runs it and has copied the project.
+std::uint32_t owner_of_project(const machine_files& files) {
+    struct stat status {};
+    return ::stat(files.project().c_str(), &status) == 0 ? status.st_uid : 0;
 }
 
 result<void> check_format(const machine_files& files, const std::string& executable,
@@ -121,30 +158,57 @@ std::string users_search_path() {
     return value != nullptr ? value : "";
 }
 
-machine_files files_of(const program& target) {
+machine_files files_of(const program& target, node_id self) {
     std::error_code ignored;
-    return machine_files(fs::canonical(original_path(target.directory), ignored));
+    const fs::path project = fs::canonical(original_path(target.directory), ignored);
+    return target.container ? machine_files(project, with_usual_mounts(target, self))
+                            : machine_files(project);
+}
+
+const std::string& user_of(const program& target) {
+    return target.user.empty() && target.container ? target.container->image->user : target.user;
+}
+
+result<std::uint32_t> group_named(const machine_files& files, const std::string& name) {
+    if (const auto number = parse_number<std::uint32_t>(name, 0, INT32_MAX)) return *number;
+    for (const group_account& each : files.groups()) {
+        if (each.name == name) return each.number;
+    }
+    if (name == "root") return 0;
+    return fail(error_code::not_found, "no group " + shown(name) + " in /etc/group");
+}
+
+std::uint32_t address_of(const std::vector<network_host>& hosts, const network_host& host) {
+    constexpr std::uint32_t usual_subnet = 0x0a000000;  // 10.0.0.0
+    if (host.address != 0) return host.address;
+    return usual_subnet + static_cast<std::uint32_t>(&host - hosts.data()) + 1;
 }
 
 result<void> check_program_files(const program& target, const machine_files& files) {
-    if (const auto owner = account_of(files, target.user); !owner)
-        return tl::unexpected(owner.error());
-    const launch start = launch_of(target, files, target.command);
+    const auto owner = account_of(files, user_of(target));
+    if (!owner) return tl::unexpected(owner.error());
+    if (target.container) {
+        if (const auto groups = container_groups(target, files, *owner); !groups)
+            return tl::unexpected(groups.error());
+    }
+    const launch start = launch_of(target, files, target.command, {}, *owner);
     return find_executable(files, start).and_then([&](const std::string& executable) {
-        return check_format(files, executable, start.arguments.front());
+        return files.is_regular_file(executable)
+                   ? check_format(files, executable, start.arguments.front())
+                   : result<void>{};
     });
 }
 
 std::string configuration_records(const program& target, const machine_files& files, node_id self,
                                   boot_mode mode) {
-    const auto owner = account_of(files, target.user);
+    const auto owner = account_of(files, user_of(target));
     if (!owner) cannot_simulate("no user: " + owner.error().message);
     std::string records;
     protocol::append_record(
         records,
         protocol::configure{.user = owner->user,
                             .group = owner->group,
-                            .real_user = getuid(),
+                            .real_user = target.container ? owner_of_project(files) : getuid(),
                             .traces_calls = target.traces_calls,
                             .reports_limits = target.notes_limits,
                             .is_first = mode.is_first,
@@ -152,15 +216,24 @@ std::string configuration_records(const program& target, const machine_files& fi
                             .hang_ms = static_cast<std::uint32_t>(program_hang_time.count()),
                             .memory_bytes_max = static_cast<std::int64_t>(target.memory_bytes_max),
                             .is_debugged = mode.is_debugged},
-        files.working_directory().native());
-    for (const network_host& each : target.hosts)
-        protocol::append_record(records, protocol::add_host{each.node == self}, each.name);
-    return records;
+        files.project().native());
+    for (const network_host& each : target.hosts) {
+        std::string names = each.name + '\0';
+        for (const std::string& alias : each.aliases) names += alias + '\0';
+        protocol::append_record(
+            records, protocol::add_host{each.node == self, address_of(target.hosts, each)}, names);
+    }
+    if (!target.container) return records;
+    const auto groups = container_groups(target, files, *owner);
+    if (!groups) cannot_simulate("no user: " + groups.error().message);
+    return records + container_records(target, files, self, *groups);
 }
 
 std::string job_record(const program& target, const machine_files& files,
-                       const std::vector<std::string>& command, job_id job, bool is_program) {
-    const launch start = launch_of(target, files, command);
+                       const std::vector<std::string>& command, const job_request& request) {
+    const auto owner = account_of(files, request.user.empty() ? user_of(target) : request.user);
+    if (!owner) cannot_simulate("no user: " + owner.error().message);
+    const launch start = launch_of(target, files, command, request.node, *owner);
     const auto executable = find_executable(files, start);
     if (!executable) cannot_simulate("no program: " + executable.error().message);
     std::string words = *executable + '\0';
@@ -172,7 +245,11 @@ std::string job_record(const program& target, const machine_files& files,
     std::string record;
     protocol::append_record(
         record,
-        protocol::start_job{job, static_cast<std::uint32_t>(start.arguments.size()), is_program},
+        protocol::start_job{.job = request.job,
+                            .arguments = static_cast<std::uint32_t>(start.arguments.size()),
+                            .is_program = request.is_program,
+                            .user = owner->user,
+                            .group = owner->group},
         words);
     return record;
 }
@@ -194,6 +271,10 @@ std::string name_of_host(const program& target, node_id self) {
 std::string original_path(const std::string& path) {
     const char* const directory = std::getenv("PARTITA_ORIGINAL_DIRECTORY");
     return directory == nullptr ? path : (std::filesystem::path(directory) / path).string();
+}
+
+std::string real_file_of(const program& target, const std::string& path) {
+    return detail::files_of(target).real_file(path);
 }
 
 result<void> check_program(const program& target) {

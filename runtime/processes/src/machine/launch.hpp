@@ -16,12 +16,18 @@ inline constexpr std::string_view usual_search_path =
 /// The PATH of the user who runs Partita.
 [[nodiscard]] std::string users_search_path();
 /// The files of the program's machine. Only this function decides where a machine's root is.
-[[nodiscard]] machine_files files_of(const program&);
+[[nodiscard]] machine_files files_of(const program&, node_id self = {});
 /// See the public function of this name.
 [[nodiscard]] std::string directories_for(const std::vector<std::vector<std::string>>& commands,
                                           const machine_files&);
 /// The part of check_program() that depends on the machine's files.
 [[nodiscard]] result<void> check_program_files(const program&, const machine_files&);
+
+/// `USER[:GROUP]` of the machine, or an empty text.
+[[nodiscard]] const std::string& user_of(const program&);
+[[nodiscard]] result<std::uint32_t> group_named(const machine_files&, const std::string& name);
+/// Requires: the host is an element of the list.
+[[nodiscard]] std::uint32_t address_of(const std::vector<network_host>&, const network_host&);
 
 /// See protocol::configure.
 struct boot_mode {
@@ -33,10 +39,16 @@ struct boot_mode {
 [[nodiscard]] std::string configuration_records(const program&, const machine_files&, node_id self,
                                                 boot_mode);
 
+struct job_request {
+    node_id node;
+    job_id job = 0;
+    bool is_program = false;
+    std::string user{};  ///< see job_options
+};
+
 /// Returns the `start_job` record for a command of the program's node.
 [[nodiscard]] std::string job_record(const program&, const machine_files&,
-                                     const std::vector<std::string>& command, job_id,
-                                     bool is_program);
+                                     const std::vector<std::string>& command, const job_request&);
 
 /// Appends as many job_input records as the bytes need.
 void append_job_input(std::string& records, job_id, std::string_view bytes);

@@ -11,7 +11,6 @@
 #include <partita/processes/dates.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/context_access.hpp>
-#include <partita/runtime/inputs.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/ports.hpp>
@@ -25,6 +24,7 @@
 #include "code/program_threads.hpp"
 #include "disk/machine_log.hpp"
 #include "disk/program_disk.hpp"
+#include "disk/shared_volumes.hpp"
 #include "inspection.hpp"
 #include "kernel_timers.hpp"
 #include "launch.hpp"
@@ -47,8 +47,7 @@ class process_actor::session final : public machine_port,
                                      public reset_port,
                                      public inspected_machine {
    public:
-    session(process_actor& owner, program target)
-        : owner_(owner), program_(std::move(target)), files_(detail::files_of(program_)) {}
+    session(process_actor& owner, program target) : owner_(owner), program_(std::move(target)) {}
     session(const session&) = delete;
     session& operator=(const session&) = delete;
     ~session() {
@@ -60,6 +59,8 @@ class process_actor::session final : public machine_port,
         context_.emplace(self);
         node_ = &detail::context_access::node_of(self);
         node_->set_machine(this);
+        files_ = detail::files_of(program_, self.node());
+        warnings_ = std::make_shared<detail::machine_warnings>(files_);
         volume_port* const volume = self.storage().volume();
         if (volume == nullptr)
             detail::cannot_simulate("no disk: programs run only in the simulator");
@@ -74,14 +75,14 @@ class process_actor::session final : public machine_port,
         network_.emplace(program_.hosts, mix_bits(seeds_.later.random), is_killed);
         disk_.emplace(*volume, node_->real_clock(), program_,
                       std::string(protocol::working_directory), is_killed);
-        if (recording != nullptr)
-            log_.emplace(*recording, self.node(), *volume, files_.working_directory());
-        threads_.emplace(program_, files_, self.node(), node_->thread_sites());
-        if (!program_.search_path)
+        if (recording != nullptr) log_.emplace(*recording, self.node(), *volume, files_.project());
+        threads_.emplace(program_, self.node(), node_->thread_sites());
+        if (!program_.search_path && !program_.container)
             program_.search_path = detail::directories_for({program_.command}, files_);
         trial_resources* const resources = node_->resources();
         if (resources != nullptr)
             resources->warnings.emplace_back([it = warnings_] { return it->sentences(); });
+        if (resources != nullptr) join_volumes(self, *resources, host - program_.hosts.begin());
         if (program_watcher != nullptr && (resources == nullptr || resources->cache == nullptr))
             watched_.emplace(detail::watched_parts{self, *node_, program_, *volume, *threads_,
                                                    *clock_, process_});
@@ -129,6 +130,7 @@ class process_actor::session final : public machine_port,
 
     void sync_disk() {
         if (disk_) disk_->sync_all();
+        if (volumes_) volumes_->mark_durable();
     }
 
     void write_input(context& self, job_id job, std::string_view bytes) {
@@ -189,8 +191,7 @@ class process_actor::session final : public machine_port,
             case program_action::stop:
                 if (!is_running()) return;
                 ending_ = ending::stopped;
-                protocol::append_record(requests_, protocol::signal_job{program_job_, SIGTERM, 0});
-                context_->send_after(grace, detail::grace_timeout{program_job_});
+                request_stop(grace);
                 break;
             case program_action::start:
                 if (ending_ == ending::none || !program_.restarts) return;
@@ -262,8 +263,11 @@ class process_actor::session final : public machine_port,
                                               seeds_.later.listing});
         if (program_.has_crash_points)
             protocol::append_record(requests_, protocol::watch_changes{is_program ? job : 0});
-        requests_ += detail::job_record(program_, files_, command, job,
-                                        is_program || options.has_loop_sites);
+        requests_ += detail::job_record(program_, files_, command,
+                                        {.node = context_->node(),
+                                         .job = job,
+                                         .is_program = is_program || options.has_loop_sites,
+                                         .user = options.user});
         if (!options.input) return;
         request_input(job, *options.input);
         protocol::append_record(requests_, protocol::job_input{job});
@@ -279,8 +283,33 @@ class process_actor::session final : public machine_port,
             protocol::append_record(requests_, protocol::signal_job{job, signal, 1});
     }
 
+    void request_stop(duration grace) {
+        const std::optional<container>& settings = program_.container;
+        const auto signal = static_cast<std::uint16_t>(settings ? settings->stop_signal : SIGTERM);
+        protocol::append_record(requests_, protocol::signal_job{program_job_, signal, 0});
+        context_->send_after(settings ? settings->stop_grace.value_or(grace) : grace,
+                             detail::grace_timeout{program_job_});
+    }
+
     void wake() {
         if (!is_in_run_) context_->send_after(duration{0}, detail::machine_request{});
+    }
+
+    void join_volumes(context& self, trial_resources& resources, std::ptrdiff_t host_index) {
+        const auto is_shared = [](const container_mount& it) { return it.volume != 0; };
+        if (std::ranges::none_of(files_.mounts(), is_shared)) return;
+        volumes_.emplace(resources, detail::volume_member::machine{
+                                        .node = self.node(),
+                                        .host = static_cast<std::uint64_t>(host_index) + 1,
+                                        .mounts = files_.mounts(),
+                                        .wake = [this] {
+                                            must_run_ = true;
+                                            wake();
+                                        }});
+        if (const auto& path = volumes_->doubtful_volume()) {
+            self.note(program_gap{"another machine", "a shared volume",
+                                  "the power loss may have undone its synced changes to " + *path});
+        }
     }
 
     // ---- running the guest kernel ----
@@ -371,6 +400,7 @@ class process_actor::session final : public machine_port,
     }
 
     void run_once(context& self) {
+        if (volumes_) volumes_->take_records(requests_);
         if (!process_) start_kernel(self);
         must_run_ = false;
         threads_->take_records(requests_);
@@ -418,6 +448,7 @@ class process_actor::session final : public machine_port,
     void apply_to_disk(context& self, const protocol::record& request) {
         // This is no request, so it must not release the packets that one would.
         if (request.is<protocol::file_use>()) return log_->add_use(request, threads_->take_stack());
+        if (detail::volume_member::accepts(request)) return volumes_->apply(request);
         network_->send_held(self);
         // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
         const auto cut =
@@ -445,7 +476,7 @@ class process_actor::session final : public machine_port,
                 reports_.add(self, next, node_->resources());
         } else if (next.is<protocol::input_used>()) {
             if (log_) log_->add_input(next.data);
-            if (files_.is_of_computer(std::string(next.data))) report_input(next.data);
+            detail::report_real_file(std::string(next.data));
             if (next.as<protocol::input_used>().is_read != 0)
                 warnings_->add_read_file(next.data,
                                          std::chrono::floor<std::chrono::seconds>(date(self)));
@@ -502,16 +533,16 @@ class process_actor::session final : public machine_port,
 
     process_actor& owner_;
     program program_;
-    detail::machine_files files_;
-    // Shared with the trial, which may fail after this machine has crashed.
-    std::shared_ptr<detail::machine_warnings> warnings_ =
-        std::make_shared<detail::machine_warnings>(files_);
     // These are set by boot().
+    detail::machine_files files_{""};
+    // Shared with the trial, which may fail after this machine has crashed.
+    std::shared_ptr<detail::machine_warnings> warnings_;
     node* node_ = nullptr;
     std::optional<context> context_;  // for faults, which call from outside the actor's events
     std::optional<detail::uptime_clock> clock_;
     std::optional<detail::program_network> network_;
     std::optional<detail::program_disk> disk_;
+    std::optional<detail::volume_member> volumes_;
     std::optional<detail::program_threads> threads_;
     std::optional<detail::machine_log> log_;  // only in a trial that is being explained
     detail::boot_seeds seeds_;

@@ -90,10 +90,10 @@ std::vector<std::string> machine_warnings::sentences() const {
                       ", which Partita refused as a Linux without that feature does. A program "
                       "that cannot use other calls fails for this reason");
     }
-    const std::string project = (files_.working_directory() / "").string();
+    const std::string project = (files_.project() / "").string();
     for (const auto& [real_file, date] : read_files_) {
-        const std::string path = real_file.starts_with(project) ? real_file.substr(project.size())
-                                                                : files_.path_of(real_file);
+        const std::string path =
+            real_file.starts_with(project) ? real_file.substr(project.size()) : path_of(real_file);
         if (path.starts_with(authorities_directory)) continue;
         const auto start = validity_start_of(real_file);
         if (!start || *start <= date) continue;

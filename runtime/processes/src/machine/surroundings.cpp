@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 #include <sstream>
-#include <tuple>
+#include <utility>
 
 #ifdef __x86_64__
 #include <cpuid.h>
@@ -101,10 +101,9 @@ std::string needed_directories(const std::vector<std::vector<std::string>>& comm
 /// Each boot asks, and one process must always get the same answer.
 std::string detail::directories_for(const std::vector<std::vector<std::string>>& commands,
                                     const machine_files& files) {
-    using question = std::tuple<std::vector<std::vector<std::string>>, std::string, std::string>;
+    using question = std::pair<std::vector<std::vector<std::string>>, std::string>;
     static thread_local std::map<question, std::string> answers;
-    const auto [entry, is_new] =
-        answers.try_emplace({commands, files.root(), files.working_directory()});
+    const auto [entry, is_new] = answers.try_emplace({commands, files.project()});
     if (is_new) entry->second = needed_directories(commands, files);
     return entry->second;
 }

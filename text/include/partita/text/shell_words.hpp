@@ -24,6 +24,10 @@ struct word_line {
 [[nodiscard]] result<std::vector<word_line>> shell_words(std::string_view text,
                                                          std::string_view source);
 
+/// Like shell_line(), but a word with a line break or a control character has the form `$'a\nb'`,
+/// which shell_words() accepts at the start of a word. Requires: no word has a null byte.
+[[nodiscard]] std::string one_line_of(const std::vector<std::string>& words);
+
 /// A word, and how it was written.
 struct spelled_word {
     std::size_t line = 0;    ///< on which it begins

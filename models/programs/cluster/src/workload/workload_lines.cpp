@@ -157,7 +157,7 @@ result<void> add_workload_hosts(layout_builder& builder) {
         if (auto status = add_store(builder); !status) return status;
     }
     for (cluster_host& each : builder.layout.hosts) {
-        if (each.role != host_role::server) continue;
+        if (each.role != host_role::server || each.is_task) continue;
         each.serves_operations = std::ranges::count(draft.adapter_servers, each.address.name) != 0;
         if (each.serves_operations || draft.adapter_servers.empty())
             workload.servers.push_back(each.address);
@@ -280,12 +280,15 @@ result<void> apply_adapter(layout_builder& builder, const cluster_line& line) {
         return refuse_workload("line " + std::to_string(draft.adapter_line->number) +
                                " has an adapter too: expected one, or a NAME for each");
     }
-    if (!draft.adapter_line) draft.adapter_line = line;
+    const auto command =
+        builder.containers.main_command(line.name.empty() ? "workload" : line.name, line);
+    if (!command) return tl::unexpected(command.error());
+    if (!draft.adapter_line) draft.adapter_line.emplace(line).words = *command;
     if (line.name.empty()) return {};
     draft.workload.place = operation_place::adapter;
     draft.adapter_servers.push_back(line.name);
-    return builder.add_host(host_role::server, line.name, line.words).map([&](const cluster_host*) {
-        builder.add_command(line, line.name, line.words);
+    return builder.add_host(host_role::server, line.name, *command).map([&](const cluster_host*) {
+        builder.add_command(line, line.name, *command);
     });
 }
 
@@ -293,7 +296,7 @@ result<void> apply_workload(layout_builder& builder, const cluster_line& line) {
     workload_draft& draft = draft_of(builder);
     if (std::exchange(draft.line, line.number) != 0)
         return refuse_workload("a second workload: expected one");
-    if (builder.layout.template_host() != nullptr)
+    if (!builder.templates.empty())
         return refuse_workload("a template is a workload too: expected one of the two");
     const workloads::workload* const row = workloads::find_workload(lower_case(line.words.front()));
     if (row == nullptr) {

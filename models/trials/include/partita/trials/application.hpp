@@ -400,6 +400,11 @@ struct application {
     std::string file_parameter;
     std::function<result<application>(const application_file&)> load;
     std::optional<application_file> file;  ///< set in the result of `load`
+    /// For files in another format, such as Compose's: returns the text for `load`, or nothing if
+    /// the file is not such a one. May be null.
+    std::function<std::optional<result<std::string>>(const std::string& path)> translate;
+    /// What a reader of any result must know of this file, such as a part of it that is ignored.
+    std::vector<std::string> remarks;
     /// Converts each command for `why --format edn`. Null: as clients_of() does.
     std::function<std::vector<jepsen_operation>(const history&)> for_jepsen;
 

@@ -22,6 +22,8 @@ inline constexpr std::string_view late_seed_parameter = "late-seed";
 /// Whether a step or a deviation makes a disk full or lets it fail.
 [[nodiscard]] bool injects_disk_errors(const schedule&);
 
+struct machine_errand;
+
 /// The type of node::resources() in each simulated trial. None of this is a part of the trace.
 struct supervised_resources : trial_resources {
     /// The nodes that have sites although the prologue is running.
@@ -30,7 +32,11 @@ struct supervised_resources : trial_resources {
     std::map<node_id, std::function<void()>> on_disk_error{};
     /// Whether a lasting fault would let a write of the node fail now.
     std::function<bool(node_id)> has_disk_fault{};
-    std::function<bool(node_id)> is_up{};
+    /// The servers that have done their work during the set-up and exited. They stay down.
+    std::set<node_id> finished{};
+    bool has_ended_setup = false;
+    /// Hands a message to the actor of a machine without the network, so that no fault reaches it.
+    std::map<node_id, std::function<void(const machine_errand&)>> errands{};
     std::uint64_t replies = 0;  ///< that clients have received
     /// When each machine has last received data. The trace of a search has no deliveries.
     std::map<node_id, time_point> last_data{};

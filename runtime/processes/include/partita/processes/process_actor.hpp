@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <partita/processes/container.hpp>
 #include <partita/processes/threads.hpp>
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/program_gap.hpp>
@@ -16,10 +17,12 @@
 
 namespace partita {
 
-/// A name in the simulated network. The Nth host of a list has the address 10.0.0.N.
+/// A name in the simulated network.
 struct network_host {
     std::string name;
     node_id node;
+    std::vector<std::string> aliases{};  ///< hosts may share one
+    std::uint32_t address = 0;           ///< IPv4; 0: the Nth host of a list has 10.0.0.N
 };
 
 /// What survives a power loss; see docs/disks.md.
@@ -37,7 +40,8 @@ struct program {
     bool traces_calls = false;  ///< note every system call as a system_call
     /// `NAME=value` for all commands of the node, in addition to or in place of the usual ones.
     std::vector<std::string> environment{};
-    /// The name or number of a user of this machine. Empty: `node`, with the number 1000.
+    /// `USER[:GROUP]`, by name or number. Empty: the user of the image, or without one `node`, with
+    /// the number 1000.
     std::string user{};
     disk_model disk = disk_model::ext4;
     bool notes_limits = false;     ///< note each harmless difference from Linux as a program_limit
@@ -57,7 +61,13 @@ struct program {
     /// Whether the machine stops until a timer, and so at a site, when the program starts, prints,
     /// or changes attributes or what survives only a kill.
     bool has_crash_points = false;
+    /// Unless set, the machine has the files of this computer.
+    std::optional<partita::container> container{};
 };
+
+/// The real file or directory that a path of the program's machine shows at first. It need not
+/// exist.
+[[nodiscard]] std::string real_file_of(const program&, const std::string& path);
 
 /// Programs get a fixed PATH. Returns the directories of the user's PATH that must precede it, so
 /// that each program which these commands or their scripts name is the one that the user would get.
@@ -141,6 +151,7 @@ struct job_options {
     std::optional<std::uint64_t> seed{};
     /// Whether program::loops apply to its threads. Requires: the program is not running.
     bool has_loop_sites = false;
+    std::string user{};  ///< in place of program::user
 };
 
 /// A change that is no operation of the disk; see program::has_crash_points.

@@ -1,0 +1,203 @@
+// Finds the files of a Compose project, and has Compose parse them.
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <fstream>
+#include <iterator>
+#include <map>
+#include <mutex>
+#include <sstream>
+
+#include <partita/compose/compose.hpp>
+#include <partita/images/tool.hpp>
+#include <partita/text/encoding.hpp>
+#include <partita/text/legible.hpp>
+#include <partita/text/list.hpp>
+
+namespace partita::compose {
+namespace {
+
+namespace fs = std::filesystem;
+using argument_list = std::vector<std::string>;
+
+/// In the order in which Compose looks for them.
+constexpr std::array usual_names{"compose.yaml", "compose.yml", "docker-compose.yml",
+                                 "docker-compose.yaml"};
+constexpr std::string_view own_suffix = ".partita";
+
+/// Empty unless it is a readable text of at most 16 MiB.
+std::string text_in(const fs::path& file) {
+    constexpr std::uintmax_t bytes_max = 16 << 20;
+    std::error_code error;
+    if (fs::file_size(file, error) > bytes_max || error) return "";
+    std::ifstream stream(file, std::ios::binary);
+    const auto content = decode_text({std::istreambuf_iterator<char>(stream), {}});
+    return content ? content->text : "";
+}
+
+bool is_json(const std::string& text) {
+    const std::size_t start = text.find_first_not_of(" \t\r\n");
+    return start != std::string::npos && text[start] == '{';
+}
+
+std::optional<fs::path> first_existing(const fs::path& directory, const argument_list& names) {
+    for (const std::string& each : names) {
+        if (std::error_code ignored; is_regular_file(directory / each, ignored))
+            return directory / each;
+    }
+    return std::nullopt;
+}
+
+/// The team's file, the override that Compose itself would add, and ours.
+std::vector<fs::path> project_files(const fs::path& target) {
+    const fs::path directory = target.parent_path();
+    const auto with_endings = [](const std::string& stem) {
+        return argument_list{stem + ".yaml", stem + ".yml"};
+    };
+    fs::path base = target;
+    std::optional<fs::path> own;
+    if (target.stem().extension() == own_suffix) {
+        argument_list names = with_endings(target.stem().stem());
+        names.insert(names.end(), usual_names.begin(), usual_names.end());
+        base = first_existing(directory, names).value_or(target);
+        if (base == target) return {target};
+        own = target;
+    }
+    std::vector<fs::path> files{base};
+    const bool is_usual = std::ranges::count(usual_names, base.filename()) != 0;
+    if (const auto added =
+            is_usual ? first_existing(directory, {"compose.override.yml", "compose.override.yaml",
+                                                  "docker-compose.override.yml",
+                                                  "docker-compose.override.yaml"})
+                     : std::nullopt)
+        files.push_back(*added);
+    if (!own)
+        own = first_existing(directory, with_endings(base.stem().string().append(own_suffix)));
+    if (!own && is_usual) own = first_existing(directory, with_endings("compose.partita"));
+    if (own) files.push_back(*own);
+    return files;
+}
+
+/// Compose drops such a key from its JSON, so its lines would be lost unnoticed.
+std::optional<std::string> misplaced_key_in(const fs::path& file) {
+    std::istringstream lines(text_in(file));
+    std::size_t top_column = std::string::npos;
+    std::size_t number = 1;
+    for (std::string line; std::getline(lines, line); ++number) {
+        const std::size_t column = line.find_first_not_of(" \r");
+        if (column == std::string::npos || line[column] == '#' || line.starts_with("---")) continue;
+        top_column = std::min(top_column, column);
+        if (column == top_column || !line.substr(column).starts_with("x-partita:")) continue;
+        return legible(file.filename().string()) + ":" + std::to_string(number) +
+               ": expected x-partita at the top level, next to `services`";
+    }
+    return std::nullopt;
+}
+
+std::optional<argument_list> compose_program() {
+    for (argument_list words :
+         {argument_list{"docker", "compose"}, argument_list{"docker-compose"}}) {
+        words.insert(words.end(), {"version", "--short"});
+        const auto answer = images::run_tool(words);
+        // Version 1 prints no JSON.
+        if (!answer || !answer->has_succeeded || answer->output.starts_with("1.")) continue;
+        words.resize(words.size() - 2);
+        return words;
+    }
+    return std::nullopt;
+}
+
+std::optional<std::string> variable_of_process(const std::string& name) {
+    const char* const value = std::getenv(name.c_str());
+    return value != nullptr ? std::optional<std::string>(value) : std::nullopt;
+}
+
+result<translation> translate_yaml(const std::string& path, const fs::path& file) {
+    std::optional<argument_list> words = compose_program();
+    if (!words) {
+        return fail(error_code::unavailable,
+                    path +
+                        ": reading it needs Docker Compose 2 or later, but no Docker engine: "
+                        "install `docker-compose` from conda-forge or Docker's releases, or pass "
+                        "the result of `docker compose config --format json` as a file");
+    }
+    for (const fs::path& each : project_files(file)) {
+        if (const auto mistake = misplaced_key_in(each))
+            return fail(error_code::bad_input, *mistake);
+        words->insert(words->end(), {"--file", each});
+    }
+    const auto ask = [&](const argument_list& question) {
+        argument_list all = *words;
+        all.insert(all.end(), question.begin(), question.end());
+        return images::run_tool(all).value_or(images::tool_result{});
+    };
+    const images::tool_result whole = ask({"--profile", "*", "config", "--format", "json"});
+    if (!whole.has_succeeded)
+        return fail(error_code::bad_input, path + ": Compose refuses it: " + whole.complaint());
+    surroundings around{file.parent_path()};
+    if (whole.output.find("\"profiles\"") != std::string::npos) {
+        for (std::string& each : words_in(ask({"config", "--services"}).output))
+            around.active_services.insert(std::move(each));
+    }
+    // Compose also has the variables of the file .env.
+    around.variable = [&](const std::string& name) {
+        std::optional<std::string> value = variable_of_process(name);
+        std::istringstream lines(value ? "" : ask({"config", "--environment"}).output);
+        for (std::string line; !value && std::getline(lines, line);) {
+            if (line.starts_with(name + "=")) value = line.substr(name.size() + 1);
+        }
+        return value;
+    };
+    return translate(whole.output, path, around);
+}
+
+/// Resolves the directory only, as for a cluster file.
+fs::path absolute_file(const fs::path& file) {
+    std::error_code ignored;
+    return weakly_canonical(absolute(file, ignored).parent_path(), ignored) / file.filename();
+}
+
+}  // namespace
+
+bool has_compose_name(const std::string& path) {
+    const std::string ending = lower_case(fs::path(path).extension().string());
+    return ending == ".yaml" || ending == ".yml" || ending == ".json";
+}
+
+bool is_compose_file(const std::string& path) {
+    const std::string text = "\n" + text_in(path);
+    // Schedules and counterexamples can be JSON too.
+    if (is_json(text))
+        return text.find("\"services\"") != text.npos && text.find("\"deviations\"") == text.npos;
+    if (lower_case(text).find("\napp ") != text.npos) return false;
+    const bool is_yaml = has_compose_name(path) && !lower_case(path).ends_with(".json");
+    std::error_code ignored;
+    return is_yaml ? fs::is_regular_file(path, ignored) : text.find("\nservices:") != text.npos;
+}
+
+const result<translation>& translate_file(const std::string& path) {
+    static std::mutex mutex;
+    static std::map<fs::path, result<translation>> translations;
+    const std::scoped_lock lock(mutex);
+    const fs::path file = absolute_file(path);
+    if (const auto entry = translations.find(file); entry != translations.end())
+        return entry->second;
+    const std::string text = text_in(file);
+    return translations
+        .emplace(file, is_json(text) && !lower_case(path).ends_with("ml")
+                           ? translate(text, path, {file.parent_path(), {}, variable_of_process})
+                           : translate_yaml(path, file))
+        .first->second;
+}
+
+std::optional<result<std::string>> cluster_text_of(const std::string& path) {
+    if (!is_compose_file(path)) return std::nullopt;
+    return translate_file(path).and_then([&](const translation& it) -> result<std::string> {
+        const std::optional<std::string> refusal = it.refusal();
+        if (refusal) return fail(error_code::unsupported, path + ": " + *refusal);
+        return it.cluster_text;
+    });
+}
+
+}  // namespace partita::compose
