@@ -37,8 +37,8 @@ if(TARGET partita_program)
     install(DIRECTORY docs TYPE DOC COMPONENT program FILES_MATCHING PATTERN *.md PATTERN *.svg)
     install(DIRECTORY examples TYPE DOC COMPONENT program USE_SOURCE_PERMISSIONS
             PATTERN build EXCLUDE)
-    install(DIRECTORY deploy/campaign DESTINATION ${CMAKE_INSTALL_DOCDIR}/deploy COMPONENT program
-            USE_SOURCE_PERMISSIONS)
+    install(DIRECTORY deploy/campaign deploy/ci DESTINATION ${CMAKE_INSTALL_DOCDIR}/deploy
+            COMPONENT program USE_SOURCE_PERMISSIONS)
     install(FILES deploy/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libpartita-dev)
     list(APPEND partita_components program)
     string(APPEND partita_parts "set(partita_parts_program partita::program)")

@@ -26,14 +26,14 @@ std::string format_keys(const compose_report& report, std::size_t label_columns)
     const auto add_keys = [&](const std::string& label, const std::vector<key_report>& keys) {
         for (const key_report& each : keys) {
             add(label, legible(each.key) +
-                           (each.services.empty() ? "" : " of " + joined(each.services)) + ": " +
-                           each.reason);
+                           (each.services.empty() ? "" : " of " + joined(each.services)) +
+                           (&keys == &report.harmless ? ": ignored; " : ": ") + each.reason);
         }
     };
     add("services", joined(report.services));
     add("left out", joined(report.left_out));
     add("honoured", joined(report.honoured));
-    add_keys("ignored, safely", report.harmless);
+    add_keys("harmless", report.harmless);
     add_keys("ignored", report.ignored);
     add_keys("refused", report.refused);
     return text;

@@ -71,6 +71,7 @@ class moment_reader {
         place.kind = site.verb() == "sync" ? moment_kind::sync : moment_kind::write;
         if (place.kind == moment_kind::sync) place.unsynced_writes = std::exchange(writes, 0);
         if (is_site_of(site_place::writing, site)) ++writes;
+        if (place.time >= duration{0}) last_disk_times_[place.node] = place.time;
         if (place.unsynced_writes == 2) name += " (two writes)";
         if (place.unsynced_writes > 2) name += " (more writes)";
         add(std::move(place), name);
@@ -85,6 +86,12 @@ class moment_reader {
             const duration time = trial_.work_begin + span * part / times_per_node;
             for (const node_id each : nodes) add({.time = time, .node = each}, "between events");
         }
+        // A fault at a site precedes its operation, so none would find what the last one has left
+        // unsynced. With clients, the step `operations all` does.
+        constexpr duration settle_time = 100ms;
+        if (trial_.has_clients) return;
+        for (const auto& [node, time] : last_disk_times_)
+            add({.time = time + settle_time, .node = node}, "after its last disk operation");
     }
 
    private:
@@ -193,6 +200,7 @@ class moment_reader {
     std::map<std::pair<node_id, node_id>, std::uint64_t> replies_;       // by server and client
     std::map<std::uint32_t, open_connection> open_;                      // by number
     std::set<std::uint32_t> closed_;
+    std::map<node_id, duration> last_disk_times_;
 };
 
 /// Adds a moment of output for the first event of a node after each of its recorded lines.

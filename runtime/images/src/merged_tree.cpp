@@ -144,8 +144,15 @@ void merged_tree::add_entry(tar_stream& layer, archive_entry* entry) {
         directory->children.erase(hidden);
         return;
     }
-    if (const char* const first_name = archive_entry_hardlink(entry))
-        return add_name(*directory, name, linked_file(first_name));
+    if (const char* const first_name = archive_entry_hardlink(entry)) {
+        // Docker and podman apply the owner and the mode of each name to the one file.
+        const std::shared_ptr<node> linked = linked_file(first_name);
+        entry_header& header = linked->header;
+        if (S_ISREG(header.mode)) header.mode = S_IFREG | (file->header.mode & ALLPERMS);
+        header.user = file->header.user;
+        header.group = file->header.group;
+        return add_name(*directory, name, linked);
+    }
     if (S_ISLNK(file->header.mode)) {
         const char* const target = archive_entry_symlink(entry);
         file->target = target != nullptr ? target : "";
@@ -154,9 +161,7 @@ void merged_tree::add_entry(tar_stream& layer, archive_entry* entry) {
         content_bytes_ += std::min(file->header.size, image_bytes_max + 1);
         if (content_bytes_ > image_bytes_max) refuse("expected at most 32 GiB in its layers");
         file->content = entries_;
-        const bool is_executable = (file->header.mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0;
-        layer.copy_content(entry, content_file(entries_),
-                           is_executable ? ACCESSPERMS : DEFFILEMODE);
+        layer.copy_content(entry, content_file(entries_));
     }
     add_name(*directory, name, file);
 }
@@ -301,6 +306,10 @@ void merged_tree::write_file(const node& file, const name_list& path,
         std::error_code has_no_link;
         create_hard_link(content_file(file.content), real, has_no_link);
         if (has_no_link) copy_file(content_file(file.content), real);
+        constexpr unsigned execute_bits = S_IXUSR | S_IXGRP | S_IXOTH;
+        if ((file.header.mode & execute_bits) != 0)
+            permissions(real, std::filesystem::perms(execute_bits),
+                        std::filesystem::perm_options::add);
     } else if (S_ISLNK(file.header.mode)) {
         std::string target = ".";
         for (std::size_t depth = 1; depth < path.size(); ++depth) target += "/..";

@@ -51,9 +51,9 @@ std::string read_small_file(const std::filesystem::path& path) {
     return text;
 }
 
-file_writer::file_writer(std::filesystem::path path, unsigned permissions)
+file_writer::file_writer(std::filesystem::path path)
     : path_(std::move(path)),
-      file_(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, permissions)) {
+      file_(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DEFFILEMODE)) {
     if (!file_.is_open()) refuse_file(path_);
 }
 
@@ -73,7 +73,7 @@ void file_writer::finish(std::uint64_t size) {
 }
 
 void write_new_file(const std::filesystem::path& path, std::string_view content) {
-    file_writer file(path, DEFFILEMODE);
+    file_writer file(path);
     file.write(content, 0);
     file.finish(content.size());
 }

@@ -78,7 +78,7 @@ class descriptor {
 /// A new file. Pieces with only zeros become holes.
 class file_writer {
    public:
-    file_writer(std::filesystem::path, unsigned permissions);
+    explicit file_writer(std::filesystem::path);
     void write(std::string_view bytes, std::uint64_t offset);
     void finish(std::uint64_t size);
 

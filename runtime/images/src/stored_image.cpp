@@ -190,7 +190,7 @@ archive_members copy_members(const std::filesystem::path& file,
             members.links[name] = (name.parent_path() / target).lexically_normal();
         } else if (archive_entry_filetype(entry) == AE_IFREG) {
             members.files[name] = scratch / std::to_string(count);
-            archive.copy_content(entry, members.files[name], DEFFILEMODE);
+            archive.copy_content(entry, members.files[name]);
         }
     }
     return members;

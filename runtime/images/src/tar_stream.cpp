@@ -71,10 +71,9 @@ archive_entry* tar_stream::next() {
     return entry;
 }
 
-void tar_stream::copy_content(archive_entry* entry, const std::filesystem::path& target,
-                              unsigned permissions) {
+void tar_stream::copy_content(archive_entry* entry, const std::filesystem::path& target) {
     const auto size = static_cast<std::uint64_t>(archive_entry_size(entry));
-    file_writer file(target, permissions);
+    file_writer file(target);
     for (;;) {
         const void* bytes = nullptr;
         std::size_t count = 0;

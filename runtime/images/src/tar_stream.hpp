@@ -22,7 +22,7 @@ class tar_stream {
     /// Returns null after the last entry. The entry is valid until the next call.
     [[nodiscard]] archive_entry* next();
     /// Writes the content of the current entry to a new file.
-    void copy_content(archive_entry*, const std::filesystem::path& target, unsigned permissions);
+    void copy_content(archive_entry*, const std::filesystem::path& target);
 
     struct digests {
         std::string stored;  ///< of the file

@@ -14,7 +14,7 @@
 #include <partita/trials/kind_list.hpp>
 
 #include "containers/container_lines.hpp"
-#include "containers/life_cycle_lines.hpp"
+#include "containers/lifecycle_lines.hpp"
 #include "layout_builder.hpp"
 #include "program_assertions.hpp"
 #include "template_lines.hpp"
@@ -318,7 +318,7 @@ constexpr auto keyword_table = [] {
         {"date", unnamed, "YYYY-MM-DD|today", words, single, defaults, apply_date},
         {"children", unnamed, "on|off", words, single, defaults, apply_children},
         {"note", unnamed, "TEXT", words, many, settings, apply_note},
-        // The life cycle and the names of any machine.
+        // The lifecycle and the names of any machine.
         {"task", named, "COMMAND", command, many, machines, apply_task, "NAME", or_nothing},
         {"spare", unnamed, "NAME ...", words, many, roles, apply_spare},
         {"after", named, "SERVER [started|ready|done]", words, many, settings, apply_after, "NAME"},

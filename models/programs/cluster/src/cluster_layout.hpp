@@ -72,7 +72,7 @@ struct cluster_host {
     bool awaits_connections = false;  ///< it is ready when it listens, because it has no probes
     bool may_print_logs = false;      ///< only those of its lines that are events are history
 
-    // The life cycle of a server; see docs/phases.md.
+    // The lifecycle of a server; see docs/phases.md.
     bool is_spared = false;  ///< it has no faults
     bool is_task = false;    ///< the set-up waits until it has exited with 0
     /// Without one, any exit violates `exits`.

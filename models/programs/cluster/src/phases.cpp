@@ -47,8 +47,8 @@ bool run_setup_until(live_trial& trial, const std::function<bool()>& is_over, du
     return is_over();
 }
 
-/// Waits until `is_over`, which follows a call of `read` for each new note. Returns whether that has
-/// happened in time. Throws bound_reached at a failed job or a failed program.
+/// Waits until `is_over`, which follows a call of `read` for each new note. Returns whether that
+/// has happened in time. Throws bound_reached at a failed job or a failed program.
 bool await_in_setup(live_trial& trial,
                     const std::function<void(const trace&, const traced_event&)>& read,
                     const std::function<bool()>& is_over, duration time_max) {

@@ -109,7 +109,7 @@ void check_platform(machine_lines& lines, const json_reader& value) {
         lines.report(refused, "platform", "found " + shown(platform) + ", expected linux/amd64");
 }
 
-// ---- its life cycle ----
+// ---- its lifecycle ----
 
 void add_dependency(machine_lines& lines, const service& other, const std::string& condition) {
     const bool is_started = condition.empty() || condition == "service_started";

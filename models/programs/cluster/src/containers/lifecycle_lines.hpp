@@ -16,6 +16,6 @@ class layout_builder;
 [[nodiscard]] result<void> apply_address(layout_builder&, const cluster_line&);
 
 /// Call after all lines, when the machines have their probes.
-[[nodiscard]] result<void> finish_life_cycles(layout_builder&);
+[[nodiscard]] result<void> finish_lifecycles(layout_builder&);
 
 }  // namespace partita::detail

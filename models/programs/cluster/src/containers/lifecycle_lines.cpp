@@ -1,4 +1,4 @@
-#include "life_cycle_lines.hpp"
+#include "lifecycle_lines.hpp"
 
 #include <arpa/inet.h>
 
@@ -221,7 +221,7 @@ result<void> apply_address(layout_builder& builder, const cluster_line& line) {
     return {};
 }
 
-result<void> finish_life_cycles(layout_builder& builder) {
+result<void> finish_lifecycles(layout_builder& builder) {
     cluster_layout& cluster = builder.layout;
     bool has_images = false;
     for (cluster_host& each : cluster.hosts) {
