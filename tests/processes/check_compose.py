@@ -50,7 +50,30 @@ class Mapping(ComposeCase):
                     "proxy": {"image": "proxy", "volumes": [socket]}}
         self.assertIn("is a socket of this computer", self.refusal("run", self.project(services)))
         self.assertEqual(self.mapped(services, **{"x-partita": {"skip": "proxy"}}),
-                         ["app processes", "", "image a: a", "node a:", "restart a: no"])
+                         ["app processes", "", "image a: a", "node a:", "restart a: no", "",
+                          "note: 'left out, because of profiles or `skip`: proxy'"])
+
+    def test_the_variable_activates_profiles_in_json_too(self):
+        services = {"a": {"image": "a"}, "deviations": {"image": "b", "profiles": ["debug"]}}
+        self.assertNotIn("node deviations:", self.mapped(services))
+        self.enterContext(unittest.mock.patch.dict(os.environ, COMPOSE_PROFILES="x,debug"))
+        self.assertIn("node deviations:", self.mapped(services))
+
+    def test_no_nested_key_is_dropped_silently(self):
+        service = {"build": {"context": ".", "extra_hosts": ["a=1.1.1.1"]}, "tmpfs": "/t:noexec",
+                   "cap_add": ["ALL"], "deploy": {"restart_policy": {"delay": "20s"}},
+                   "volumes": [{"type": "volume", "source": "v", "target": "/v"},
+                               {"type": "tmpfs", "target": "/u", "tmpfs": {"size": 9}}]}
+        notes = " ".join(self.mapped({"a": service}, volumes={"v": {"driver": "nfs"}},
+                                     networks={"n": {"driver_opts": {"mtu": "9"}}}))
+        for each in ["build.extra_hosts", "tmpfs.noexec", "tmpfs.size", "cap_add", "volumes.driver",
+                     "deploy.restart_policy.delay", "networks.driver_opts"]:
+            self.assertIn("note: '" + each, notes)
+
+    def test_a_value_with_an_equals_sign_is_a_variable_unless_its_key_is_a_machine(self):
+        own = {"x-partita": {"env": {"URL": "db?ssl=off", "a": "B=c"}}}
+        self.assertEqual(self.mapped({"a": {"image": "a"}}, **own)[-2:],
+                         ["env: 'URL=db?ssl=off'", "env a: B=c"])
 
     def test_the_text_does_not_depend_on_the_directory(self):
         texts = set()

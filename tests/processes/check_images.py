@@ -136,6 +136,7 @@ class BadImages(UnpackingCase):
                 ([directory("a"), hard_link("a/b", "a")], "which is no file of the image"),
                 ([file("a" * 256)], "at most 255 bytes"),
                 ([file("a/" * 2000 + "b")], "at most 3,500 bytes"),
+                ([file("a/" * 300 + "b")], "more than 256 levels"),
                 (huge.tobuf(tarfile.PAX_FORMAT) + bytes(2048), "at most 32 GiB"),
                 (tar([file("a", "x" * 5000)])[:2000], "expected a whole tar file"),
                 (b"no tar file" * 100, "expected a whole tar file")]:

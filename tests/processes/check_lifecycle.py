@@ -4,7 +4,7 @@ import unittest
 from cluster_case import write
 from image_case import IDLE, KILL, POWER_LOSS, ImageCase, script
 
-LISTEN = "while :; do echo hello | nc -l -p 7; done"
+LISTEN = "nc -ll -p 7 -e echo hello"
 # Exits when it loses the server a.
 FOLLOW = "while nc a 7 </dev/null >/dev/null; do sleep 1; done; exit 1"
 
@@ -97,6 +97,26 @@ class Restarts(ImageCase):
         text = self.text("explore", cluster, code=1)
         self.assertIn("kind: server keeps restarting", text)
         self.assertRegex(text, r"a exited \d+ times within 10 minutes after the faults had ended")
+
+    def test_a_loop_of_long_runs_is_a_loop_too(self):
+        cluster = self.machines("node a: sh -c 'sleep 12; exit 1'", "restart a: always")
+        self.assertIn("server keeps restarting", self.text("run", cluster, code=1))
+
+    def test_a_search_finds_a_declared_port_that_does_not_come_back(self):
+        def server(guard):
+            start = f"{guard} || {{ touch /old; httpd -p 80; }}; httpd -f -p 81"
+            return self.machines(f"node a: sh -c '{start}'", "container a: --expose=80")
+        self.assertIn("a did not listen on port 80 again",
+                      self.text("explore", server("test -e /old"), code=1))
+        self.partita("explore", server("false"), "--trials=30", "--corpus=other.db")
+
+    def test_an_exit_with_0_is_finished_work_only_for_an_early_job_next_to_a_server(self):
+        job = ["node a: true", "restart a: no"]
+        self.assertIn("nothing to test", self.text("run", self.machines(*job), code=4))
+        self.assertIn("a exited with code 0", self.text(
+            "run", self.machines(*job, "container a: --expose=80", "node b: sleep 1000"), code=4))
+        late = self.machines("node a: sleep 35", "restart a: no")
+        self.assertIn("make it a `task`", self.text("run", late, code=1))
 
     def test_a_server_may_exit_after_each_round_of_work(self):
         self.partita("run", self.machines("node a: sleep 12", "restart a: always"),

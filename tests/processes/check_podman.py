@@ -95,6 +95,10 @@ class Sources(PodmanCase):
         self.assertEqual(run()[0], ["c hello 1 b"])
         self.load(self.image(file("base", "2\n")), "localhost/base")
         self.assertEqual(run()[0], ["c hello 2 b"])
+        write("Dockerfile", "ARG BASE=localhost/base", "FROM ${BASE}", "CMD cat /base >&2")
+        self.assertEqual(run()[0], ["c 2"])
+        self.load(self.image(file("base", "3\n")), "localhost/base")
+        self.assertEqual(run()[0], ["c 3"])
         write("Dockerfile", "FROM localhost/base", "COPY absent /")
         self.assertIn("build` failed", self.refusal("run", "a.cluster"))
 

@@ -190,8 +190,12 @@ shared_image open_image(const std::filesystem::path& directory) {
     auto result = std::make_shared<image>(
         parse_configuration(read_small_file(directory / configuration_file)));
     result->directory = directory;
-    const std::chrono::seconds newest(summary_in(directory).newest_seconds);
-    result->date = std::max(result->date, std::chrono::sys_seconds(newest));
+    // A reproducible build has no date of its own. Any other may have a file with a wrong one.
+    constexpr std::chrono::sys_days dates_begin = std::chrono::year(2000) / 1 / 1;
+    const std::chrono::sys_seconds newest(
+        std::chrono::seconds(summary_in(directory).newest_seconds));
+    if (result->date < dates_begin || newest < result->date + std::chrono::days(1))
+        result->date = std::max(result->date, newest);
     return result;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <map>
 #include <optional>
 #include <set>
 #include <sstream>
@@ -179,17 +180,70 @@ void add_context(const std::filesystem::path& context, sha256& hash) {
     }
 }
 
-/// Adds the file, and the ids that the images after FROM have in an engine.
-void add_build_file(const std::filesystem::path& file, sha256& hash) {
+using build_arguments = std::map<std::string, std::string>;
+
+/// The values of an option that is written `--option=VALUE` or `--option VALUE`.
+word_list values_of(const word_list& words, const std::string& option) {
+    word_list values;
+    for (std::size_t index = 1; index < words.size(); ++index) {
+        if (words[index].starts_with(option + "="))
+            values.push_back(words[index].substr(option.size() + 1));
+        if (words[index] == option && index + 1 < words.size()) values.push_back(words[index + 1]);
+    }
+    return values;
+}
+
+/// Keeps an earlier value of the name.
+void add_argument(std::string assignment, build_arguments& arguments) {
+    std::erase_if(assignment, [](char it) { return it == '"' || it == '\''; });
+    if (const std::size_t sign = assignment.find('='); sign != std::string::npos)
+        arguments.emplace(assignment.substr(0, sign), assignment.substr(sign + 1));
+}
+
+/// Replaces `$NAME`, `${NAME}` and `${NAME:-DEFAULT}`.
+std::string with_arguments(const std::string& word, const build_arguments& arguments) {
+    std::string text;
+    for (std::size_t next = 0; next < word.size();) {
+        if (word[next] != '$') {
+            text += word[next++];
+            continue;
+        }
+        const bool has_braces = word.compare(next, 2, "${") == 0;
+        const std::size_t begin = next + (has_braces ? 2 : 1);
+        const std::size_t end =
+            std::min(word.find_first_of(has_braces ? "}" : ":/@.-$", begin), word.size());
+        const std::string inner = word.substr(begin, end - begin);
+        const std::size_t fallback = inner.find(":-");
+        const auto value = arguments.find(inner.substr(0, fallback));
+        if (value != arguments.end()) {
+            text += value->second;
+        } else if (fallback != std::string::npos) {
+            text += inner.substr(fallback + 2);
+        }
+        next = end + (has_braces ? 1 : 0);
+    }
+    return text;
+}
+
+/// Adds the file, and the ids that the images after FROM and `--from=` have in an engine.
+void add_build_file(const std::filesystem::path& file, build_arguments arguments, sha256& hash) {
     std::ifstream lines(file);
-    std::set<std::string> names{"scratch"};
+    std::set<std::string> names{"scratch", ""};
+    const auto add_image = [&](const std::string& word) {
+        const std::string name = with_arguments(word, arguments);
+        const auto base = names.insert(name).second ? find_local(name, {}) : std::nullopt;
+        if (base) hash.add(base->second);
+    };
     for (std::string line; std::getline(lines, line);) {
         hash.add(line + "\n");
         word_list words = words_in(line.substr(0, line.find('\r')));
+        if (words.size() < 2) continue;
+        const std::string instruction = lower_case(words[0]);
+        if (instruction == "arg") add_argument(words[1], arguments);
+        if (instruction == "copy") std::ranges::for_each(values_of(words, "--from"), add_image);
         std::erase_if(words, [](const std::string& it) { return it.starts_with('-'); });
-        if (words.size() < 2 || lower_case(words[0]) != "from") continue;
-        const auto base = names.insert(words[1]).second ? find_local(words[1], {}) : std::nullopt;
-        if (base) hash.add(base->second);
+        if (words.size() < 2 || instruction != "from") continue;
+        add_image(words[1]);
         names.insert(words.back());  // the name of the stage
     }
 }
@@ -203,7 +257,13 @@ std::string build_key(const word_list& words, const std::filesystem::path& direc
     hash.add(shell_line(words));
     if (is_remote_context(words.front())) return "build " + hash.digest();
     if (is_directory(directory / words.front())) add_context(directory / words.front(), hash);
-    add_build_file(build_file(words, directory), hash);
+    for (const std::string& each : values_of(words, "--build-context")) {
+        const std::filesystem::path context = directory / each.substr(each.find('=') + 1);
+        if (is_directory(context)) add_context(context, hash);
+    }
+    build_arguments arguments;
+    for (const std::string& each : values_of(words, "--build-arg")) add_argument(each, arguments);
+    add_build_file(build_file(words, directory), arguments, hash);
     return "build " + hash.digest();
 }
 

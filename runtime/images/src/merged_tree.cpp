@@ -14,6 +14,8 @@ namespace {
 
 /// Leaves space for the cache's own path below PATH_MAX.
 constexpr std::size_t path_bytes_max = 3'500;
+/// Removing a tree takes a descriptor for each level.
+constexpr std::size_t depth_max = 256;
 constexpr std::size_t extended_bytes_max = 64 << 10;
 constexpr unsigned directory_mode = S_IFDIR | 0755;
 constexpr std::int64_t nanoseconds_per_second = 1'000'000'000;
@@ -190,6 +192,8 @@ void merged_tree::add_name(node& directory, const std::string& name, std::shared
                ", expected at most 255 bytes, in a path of at most 3,500");
     named_node& place = directory.children[name];
     if (S_ISDIR(file->header.mode)) {
+        file->depth = directory.depth + 1;
+        if (file->depth > depth_max) refuse("a layer has more than 256 levels of directories");
         file->path_bytes = path_bytes;
         if (place.file) file->children = std::move(place.file->children);
     }

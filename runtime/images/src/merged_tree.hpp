@@ -42,6 +42,7 @@ class merged_tree {
         std::string extended{};
         std::uint64_t content = 0;   ///< the number of the file that has it
         std::size_t path_bytes = 0;  ///< of a directory
+        std::size_t depth = 0;       ///< the same
         std::map<std::string, named_node> children{};
     };
     using name_list = std::vector<std::string>;

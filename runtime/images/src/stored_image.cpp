@@ -269,8 +269,9 @@ image parse_configuration(const std::string& json) {
             for (const auto& [path, nothing] : volumes->members())
                 result.volumes.emplace_back(std::filesystem::path("/") / path);
         }
-        if (const auto ports = member_of(*settings, "ExposedPorts"))
-            result.exposes_ports = !ports->members().empty();
+        if (const auto ports = member_of(*settings, "ExposedPorts")) {
+            for (const auto& [port, nothing] : ports->members()) result.ports.emplace_back(port);
+        }
         if (const auto health = member_of(*settings, "Healthcheck"))
             result.health = health_in(*health);
         return result;

@@ -13,6 +13,7 @@
 #include <partita/text/quote.hpp>
 
 #include "command_group.hpp"
+#include "containers/declared_ports.hpp"
 #include "containers/restart_timing.hpp"
 #include "disk_errors.hpp"
 #include "workload/adapter_server.hpp"
@@ -108,6 +109,7 @@ class cluster_actor final : public process_actor {
                     self.note(disk_error_met{});
             };
         }
+        for (auto& [port, is_open] : resources_.ports[self.node()]) is_open = false;
         if (options_.check) self.note(*options_.check);
         if (options_.template_node) accept_errands(self);
         if (host().role == host_role::setup || host().role == host_role::checker) return;
@@ -436,10 +438,10 @@ class cluster_actor final : public process_actor {
     void on_end(context& self, const program_end& end) override {
         const bool is_server = host().role == host_role::server;
         const bool is_excused = end_run(end);
+        const bool may_be_job = end.status == 0 && host().may_finish() && !is_listening_;
         const bool has_finished =
-            end.status == 0 && host().may_finish() &&
-            (host().is_task ||
-             (options_.waits_for_setup && !resources_.has_ended_setup && !is_listening_));
+            host().is_task ? end.status == 0
+                           : may_be_job && options_.waits_for_setup && !resources_.has_ended_setup;
         const std::optional<duration> pause = has_finished || has_crashed(end)
                                                   ? std::nullopt
                                                   : timing_.on_exit(self.now(), end.status);
@@ -452,6 +454,11 @@ class cluster_actor final : public process_actor {
         } else if (pause) {
             self.note(policy_exit{end.status != 0, end.description});
             self.send_after(*pause, policy_timeout{});
+        } else if (may_be_job) {
+            program_end hinted = end;
+            for (std::string* const each : {&hinted.description, &hinted.failure.description})
+                *each += "; if it is meant to run once, make it a `task`";
+            note_exit(self, hinted, true);
         } else {
             note_exit(self, end, !is_excused && (end.status != 0 || is_server));
         }
@@ -496,6 +503,14 @@ class cluster_actor final : public process_actor {
     void on_listen(context& self) override {
         if (host().awaits_connections && !std::exchange(is_listening_, true))
             self.note(server_listens{});
+    }
+
+    void on_port(context& self, std::uint16_t port, bool is_open) override {
+        const std::optional<container>& settings = host().program.container;
+        if (host().role != host_role::server || !settings || !declares_port(*settings, port))
+            return;
+        std::map<std::uint16_t, bool>& ports = resources_.ports[self.node()];
+        if (is_open || ports.contains(port)) ports[port] = is_open;
     }
 
     cluster_actor_options options_;

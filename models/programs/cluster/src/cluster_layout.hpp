@@ -90,8 +90,9 @@ struct cluster_host {
     }
     /// Whether an exit with 0 during the set-up means that it has done its work.
     [[nodiscard]] bool may_finish() const {
-        return is_task ||
-               (restart && restart->when != restart_policy::condition::always && probes.empty());
+        const bool has_ports = program.container && !program.container->ports.empty();
+        return is_task || (restart && restart->when != restart_policy::condition::always &&
+                           probes.empty() && !has_ports);
     }
     /// Whether start_final_clients starts them, rather than start_client.
     [[nodiscard]] bool has_final_jobs() const { return is_group || !final_clients.empty(); }

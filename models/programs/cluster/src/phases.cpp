@@ -12,6 +12,7 @@
 #include <partita/trials/host_names.hpp>
 
 #include "cluster_control.hpp"
+#include "containers/declared_ports.hpp"
 #include "containers/start_order.hpp"
 #include "disk_errors.hpp"
 #include "noted_failures.hpp"
@@ -94,6 +95,20 @@ void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<n
         throw bound_reached{failure};
 }
 
+/// Time passes only up to the last event, so this first waits until `end`. A container with a port
+/// is meant to listen, and gets longer.
+void await_slow_containers(live_trial& trial, const cluster_layout& cluster, time_point end) {
+    constexpr duration declared_time_max = std::chrono::seconds(90);
+    const auto has_image = [](const cluster_host& it) { return it.program.container.has_value(); };
+    if (std::ranges::none_of(cluster.hosts, has_image)) return;
+    if (const duration rest = end - trial.control()->now(); rest > duration{0})
+        trial.take("wait " + to_text(rest));
+    const auto servers = nodes_where(cluster, [&](const cluster_host& it) {
+        return it.awaits_connections && has_image(it) && has_own_tcp_port(*it.program.container);
+    });
+    (void)await_notes<server_listens>(trial, servers, declared_time_max);
+}
+
 /// For the servers that have no probes, if they have an image or belong to a workload.
 void await_connections(live_trial& trial, const cluster_layout& cluster) {
     // A node may be a worker that never listens, so this bound is no failure.
@@ -107,7 +122,9 @@ void await_connections(live_trial& trial, const cluster_layout& cluster) {
     const auto listeners = nodes_where(cluster, [&](const cluster_host& it) {
         return it.awaits_connections && !(it.is_spared && cluster.hopes_for_announcement);
     });
-    (void)await_notes<server_listens, task_done>(trial, listeners, listen_time_max);
+    const time_point end = later(trial.control()->now(), listen_time_max);
+    if (!await_notes<server_listens, task_done>(trial, listeners, listen_time_max))
+        await_slow_containers(trial, cluster, end);
     // Servers often listen before they have opened their data, and an adapter gives no sign at all.
     trial.take("wait 1s");
     (void)await_notes<server_listens>(trial, {node_id{}}, duration{0});  // throws after an exit
@@ -205,6 +222,8 @@ void run_setup(live_trial& trial, const cluster_layout& cluster, const settings&
         make_first_read(trial, cluster);
     const auto nodes = nodes_where(cluster, [](const cluster_host& it) { return it.is_node(); });
     const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
+    if (!cluster.has_clients() && resources_of(trial, cluster).finished.size() == servers.size())
+        throw bound_reached{"nothing to test: each server has exited with 0 during the set-up"};
     request<sync_files>(trial, servers);
     trial.take("wait 1ms");  // lets the actors handle the request
     act_on(trial, (servers.empty() ? nodes : servers).front(),

@@ -76,6 +76,10 @@ class recovery {
 
     void run() {
         run_clients();
+        // A server may begin to fail only after it has been watched.
+        if (!is_decided_ && !has_given_up_ &&
+            trial_.trace().notes<policy_exit>().size() != watched_exits_)
+            (void)wait_for_steady_servers();
         if (!is_decided_ && !has_given_up_) run_checkers();
     }
 
@@ -319,6 +323,7 @@ class recovery {
 
     bool wait_for_steady_servers() {
         const auto failure = await_steady_servers(trial_, cluster_, bound_);
+        watched_exits_ = trial_.trace().notes<policy_exit>().size();
         return !failure || give_up(failure->first, failure->second);
     }
 
@@ -330,6 +335,17 @@ class recovery {
         // Without a probe, nothing shows whether the server has opened its data.
         if (restarts) wait(std::chrono::seconds(1));
         return true;
+    }
+
+    /// A declared port on which a server has listened, and does not now.
+    [[nodiscard]] std::optional<std::pair<node_id, std::uint16_t>> closed_port() {
+        const supervised_resources& shared = resources_of(trial_, cluster_);
+        for (const auto& [server, ports] : shared.ports) {
+            for (const auto& [port, is_open] : ports) {
+                if (!is_open && !shared.finished.contains(server)) return std::pair(server, port);
+            }
+        }
+        return std::nullopt;
     }
 
     /// Waits until all servers run again and are ready. A server that has exited may keep the
@@ -381,6 +397,16 @@ class recovery {
             return give_up(server,
                            {"server is not ready",
                             name_of(server) + " did not accept connections " + bound_text()});
+        }
+        const auto has_all_ports = [&] {
+            notes.advance(read);
+            return !exited_.empty() || !closed_port();
+        };
+        if (!control_.run_until(has_all_ports, bound_)) {
+            const auto [server, port] = *closed_port();
+            return give_up(server, {"server is not ready",
+                                    name_of(server) + " did not listen on port " +
+                                        std::to_string(port) + " again " + bound_text()});
         }
         if (!exited_.empty()) return true;
         probing = nodes_where(cluster_, has_probes);
@@ -477,7 +503,8 @@ class recovery {
     std::string failed_exit_;  // describes the first one
     bool is_decided_ = false;
     bool has_given_up_ = false;
-    std::vector<node_id> exited_;  // servers
+    std::size_t watched_exits_ = 0;  // under a restart policy, up to the end of the last watch
+    std::vector<node_id> exited_;    // servers
 };
 
 }  // namespace

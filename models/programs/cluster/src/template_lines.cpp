@@ -101,8 +101,8 @@ void find_templates_in_images(layout_builder& builder, bool has_workload) {
             builder.templates.push_back({draft->line, host.address.name, each});
         builder.layout.hopes_for_announcement = true;
         // Its commands keep what they know in its files, and would lose that in a power loss.
-        if (host.role != host_role::server || host.is_spared || draft->exposes_ports ||
-            builder.is_faulty(host.address.name))
+        if (host.role != host_role::server || host.is_spared || !draft->settings.ports.empty() ||
+            !draft->settings.image->ports.empty() || builder.is_faulty(host.address.name))
             continue;
         host.is_spared = true;
         spared.push_back(host.address.name);

@@ -12,6 +12,7 @@
 #include <partita/compose/compose.hpp>
 #include <partita/images/tool.hpp>
 #include <partita/text/encoding.hpp>
+#include <partita/text/json.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 
@@ -39,6 +40,12 @@ std::string text_in(const fs::path& file) {
 bool is_json(const std::string& text) {
     const std::size_t start = text.find_first_not_of(" \t\r\n");
     return start != std::string::npos && text[start] == '{';
+}
+
+bool is_schedule(const std::string& json) {
+    if (json.find("\"deviations\"") == std::string::npos) return false;
+    return read_json(json, "", {}, [](const json_reader& it) { return !it.has("services"); })
+        .value_or(true);
 }
 
 std::optional<fs::path> first_existing(const fs::path& directory, const argument_list& names) {
@@ -143,6 +150,8 @@ result<translation> translate_yaml(const std::string& path, const fs::path& file
     // Compose also has the variables of the file .env.
     around.variable = [&](const std::string& name) {
         std::optional<std::string> value = variable_of_process(name);
+        // `active_services` has the effect of this one.
+        if (name == "COMPOSE_PROFILES") return value;
         std::istringstream lines(value ? "" : ask({"config", "--environment"}).output);
         for (std::string line; !value && std::getline(lines, line);) {
             if (line.starts_with(name + "=")) value = line.substr(name.size() + 1);
@@ -168,8 +177,7 @@ bool has_compose_name(const std::string& path) {
 bool is_compose_file(const std::string& path) {
     const std::string text = "\n" + text_in(path);
     // Schedules and counterexamples can be JSON too.
-    if (is_json(text))
-        return text.find("\"services\"") != text.npos && text.find("\"deviations\"") == text.npos;
+    if (is_json(text)) return text.find("\"services\"") != text.npos && !is_schedule(text);
     if (lower_case(text).find("\napp ") != text.npos) return false;
     const bool is_yaml = has_compose_name(path) && !lower_case(path).ends_with(".json");
     std::error_code ignored;

@@ -50,6 +50,9 @@ void add_named_volume(machine_lines& lines, const json_reader& entry, word_list 
     const auto driver = definition ? member(*definition, "driver_opts") : std::nullopt;
     if (driver && text_at(*driver, "o").find("bind") != std::string::npos)
         return add_bind(lines, text_at(*driver, "device"), text_at(entry, "target"), options);
+    const std::string kind = definition ? text_at(*definition, "driver") : "";
+    if (!kind.empty() && kind != "local")
+        lines.report(treatment::noted, "volumes.driver", "each volume is on a local disk");
     if (driver)
         lines.report(treatment::noted, "volumes.driver_opts", "each volume is on a local disk");
     if (definition && is_set(*definition, "external"))
@@ -93,6 +96,34 @@ void add_granted_files(machine_lines& lines, const json_reader& value, const std
         }
         if (is_long && member(each, "mode")) words.push_back("--mode=" + mode_of(each["mode"]));
         lines.add("file", words);
+    }
+}
+
+void report_tmpfs_option(machine_lines& lines, const std::string& name) {
+    const word_list without_loss{"mode", "uid", "gid", "ro", "rw", "exec", "suid", "nodev", ""};
+    if (std::ranges::count(without_loss, name) != 0) return;
+    lines.report(treatment::noted, "tmpfs." + name,
+                 name == "size" || name == "nr_inodes" ? "a tmpfs is never full"
+                                                       : "a tmpfs has no such option");
+}
+
+void report_build_keys(machine_lines& lines, const json_reader& build) {
+    const word_list passed = words_in(
+        "context dockerfile target network args additional_contexts dockerfile_inline "
+        "secrets ssh");
+    const word_list without_effect = words_in("tags labels cache_from cache_to provenance sbom");
+    for (const auto& [key, value] : build.members()) {
+        const std::string name = "build." + std::string(key);
+        if (std::ranges::count(passed, key) != 0) continue;
+        if (key == "platforms") {
+            const auto is_own = [](const std::string& it) { return it.starts_with("linux/amd64"); };
+            if (std::ranges::none_of(texts_of(value), is_own))
+                lines.report(treatment::refused, name, "expected linux/amd64 among them");
+        } else if (std::ranges::count(without_effect, key) != 0) {
+            lines.report(treatment::harmless, name, "it does not change the image's files");
+        } else {
+            lines.report(treatment::noted, name, "the build runs without it");
+        }
     }
 }
 
@@ -153,6 +184,8 @@ void add_volumes(machine_lines& lines, const json_reader& value) {
             const auto details = member(each, "tmpfs");
             if (details && member(*details, "mode"))
                 options.push_back("--mode=" + mode_of((*details)["mode"]));
+            for (const auto& [name, setting] : members_of(details))
+                report_tmpfs_option(lines, std::string(name));
             options.insert(options.begin(), target);
             lines.add("tmpfs", options);
         } else {
@@ -171,8 +204,7 @@ void add_tmpfs(machine_lines& lines, const json_reader& value) {
             const std::string name = option.substr(0, option.find('='));
             if (name == "mode" || name == "uid" || name == "gid") words.push_back("--" + option);
             if (name == "ro") words.emplace_back("--read-only");
-            if (name == "size")
-                lines.report(treatment::noted, "tmpfs.size", "a tmpfs is never full");
+            report_tmpfs_option(lines, name);
         }
         lines.add("tmpfs", words);
     }
@@ -199,6 +231,7 @@ void add_image(machine_lines& lines) {
     const auto words =
         build ? build_words(*build, lines.project.around.directory, obstacle) : std::nullopt;
     if (words) lines.add("build", *words);
+    if (words) report_build_keys(lines, *build);
     if (!build && image.empty())
         lines.report(treatment::refused, "image", "expected it, or `build`");
     if (obstacle.empty()) return;

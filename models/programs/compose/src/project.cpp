@@ -69,12 +69,19 @@ void select_services(project& whole) {
     for (const auto& [key, its_role] : role_keys) {
         for (std::string& each : names_under(whole, key)) named.insert(std::move(each));
     }
+    // For a file of JSON, which Compose has printed with all profiles.
+    std::string variable =
+        whole.around.variable ? whole.around.variable("COMPOSE_PROFILES").value_or("") : "";
+    std::ranges::replace(variable, ',', ' ');
+    const word_list of_variable = words_in(variable);
     word_list unused = profiles;
     for (const auto& [name, keys] : whole.root["services"].members()) {
         const word_list own = member(keys, "profiles") ? texts_of(keys["profiles"]) : word_list{};
         for (const std::string& each : own) std::erase(unused, each);
         if (own.empty() || named.contains(std::string(name)) ||
-            std::ranges::find_first_of(own, profiles) != own.end())
+            std::ranges::find_first_of(own, profiles) != own.end() ||
+            std::ranges::find_first_of(own, of_variable) != own.end() ||
+            of_variable == word_list{"*"})
             activate(whole, std::string(name), skipped);
     }
     if (!unused.empty())
@@ -129,6 +136,11 @@ void report_top_level(project& whole) {
     if (memberships.size() > 1)
         whole.report(treatment::noted, "networks",
                      "they are taken as one, so all services reach each other", "");
+    for (const auto& [name, network] : members_of(member(whole.root, "networks"))) {
+        if (member(network, "driver_opts"))
+            whole.report(treatment::noted, "networks.driver_opts",
+                         "all services reach each other, with the usual packets", "");
+    }
     for (const auto& [key, value] : whole.root.members()) {
         constexpr std::array read{"name",    "version", "services", "networks",
                                   "volumes", "secrets", "configs",  "x-partita"};
@@ -142,23 +154,38 @@ void report_top_level(project& whole) {
 
 // ---- x-partita ----
 
+/// Also those that x-partita itself defines.
+bool is_machine(const project& whole, std::string_view name) {
+    constexpr std::array<std::string_view, 3> implied{"workload", "setup", "checker"};
+    const auto defines = [&](const auto& it) {
+        const auto lines = member(*whole.own_key, it);
+        return lines && is_object(*lines) && lines->has(name);
+    };
+    const auto runs_it = [&](const auto& it) {
+        return std::ranges::count(it.second.machines, name) != 0;
+    };
+    return std::ranges::count(implied, name) != 0 || std::ranges::any_of(whole.services, runs_it) ||
+           std::ranges::any_of(std::array{"node", "task", "client", "final"}, defines);
+}
+
 /// `label` is a keyword, and perhaps a name.
-std::string own_lines(const std::string& label, const json_reader& value) {
+std::string own_lines(const project& whole, const std::string& label, const json_reader& value) {
     std::string lines;
     const bool takes_assignments = label == "param" || label.starts_with("env");
     for (const auto& [name, part] : is_object(value) ? value.members() : member_list{}) {
-        const bool is_variable =
-            takes_assignments && !is_object(part) && elements_of(part).size() == 1 &&
-            (label != "env" || texts_of(part).front().find('=') == std::string::npos);
+        const bool is_variable = takes_assignments && !is_object(part) &&
+                                 elements_of(part).size() == 1 &&
+                                 (label != "env" || !is_machine(whole, name) ||
+                                  texts_of(part).front().find('=') == std::string::npos);
         lines += is_variable
                      ? label + ": " +
                            one_line_of({std::string(name) + "=" + texts_of(part).front()}) + "\n"
-                     : own_lines(label + " " + std::string(name), part);
+                     : own_lines(whole, label + " " + std::string(name), part);
     }
     for (const json_reader& each :
          is_object(value) ? std::vector<json_reader>{} : elements_of(value)) {
         if (is_object(each)) {
-            lines += own_lines(label, each);
+            lines += own_lines(whole, label, each);
             continue;
         }
         std::string text = text_of(each);
@@ -177,7 +204,7 @@ std::string own_key_lines(const project& whole, bool are_parameters) {
     std::string lines;
     for (const auto& [key, value] : members_of(whole.own_key)) {
         if ((key == "param") == are_parameters && !is_list_of_names(key, value))
-            lines += own_lines(std::string(key), value);
+            lines += own_lines(whole, std::string(key), value);
     }
     for (const std::string key : {"spare", "faulty"}) {
         word_list machines;
@@ -223,6 +250,12 @@ translation translate_project(project whole) {
         if (each.treatment == treatment::noted)
             rest +=
                 "note: " + one_line_of({subject_of(each) + " is ignored: " + each.reason}) + "\n";
+    }
+    if (!result.left_out.empty()) {
+        rest +=
+            "note: " +
+            one_line_of({"left out, because of profiles or `skip`: " + joined(result.left_out)}) +
+            "\n";
     }
     if (!rest.empty()) text += "\n" + rest;
     return std::move(result);

@@ -76,6 +76,8 @@ void add_capabilities(machine_lines& lines, const json_reader& value) {
             lines.report(refused, "cap_add",
                          shown(each) + " is for changing the kernel or its network");
         }
+        if (name == "all")
+            lines.report(noted, "cap_add", "ALL cannot change the kernel or its network");
         lines.options.push_back("--cap-add=" + each);
     }
 }
@@ -176,6 +178,11 @@ void add_restart(machine_lines& lines) {
         policy = condition == "on-failure" ? condition + (attempts.empty() ? "" : ":" + attempts)
                  : condition == "none" || condition == "no" ? "no"
                                                             : "always";
+        for (const auto& [key, setting] : details->members()) {
+            if (key != "condition" && (key != "max_attempts" || condition != "on-failure"))
+                lines.report(noted, "deploy.restart_policy." + std::string(key),
+                             "restarts have the times of `restart`");
+        }
     }
     if (policy.empty() || policy == "false") policy = "no";
     if (lines.service.is_server()) return lines.add("restart", {policy});
@@ -378,10 +385,21 @@ constexpr auto keys_not_honoured = std::to_array<other_keys>({
     {"volumes_from", refused, "name the volumes in both services instead"},
 });
 
+/// Only the port within the container matters.
+void add_ports(machine_lines& lines, const json_reader& value) {
+    for (const json_reader& each : elements_of(value)) {
+        std::string port = is_object(each) ? text_at(each, "target") : text_of(each);
+        port.erase(0, port.rfind(':') + 1);
+        const std::string protocol = is_object(each) ? text_at(each, "protocol") : "";
+        if (!protocol.empty() && protocol != "tcp") port += "/" + protocol;
+        const std::string option = "--expose=" + port;
+        if (std::ranges::count(lines.options, option) == 0) lines.options.push_back(option);
+    }
+}
+
 void apply_other_key(machine_lines& lines, const std::string& key, const json_reader& value) {
     // An image need not declare the ports on which its server listens.
-    if ((key == "ports" || key == "expose") && std::ranges::count(lines.options, "--expose") == 0)
-        lines.options.emplace_back("--expose");
+    if (key == "ports" || key == "expose") add_ports(lines, value);
     for (const other_keys& row : keys_not_honoured) {
         if (std::ranges::count(words_in(row.names), key) == 0) continue;
         if (!row.usual_values.empty() && !is_object(value) &&

@@ -149,9 +149,11 @@ class container_files final : public file_system {
         if (error != 0) return error == -EACCES || error == -ENOTDIR ? -ENOENT : error;
         send(protocol::input_used{}, original);
         unsigned mode = status.st_mode | S_IWUSR;
-        if (!has(mode, S_IWOTH)) mode &= ~unsigned{S_IWGRP};
-        inode_pointer image = make_image(path, image_attributes(mode));
-        if (status.st_uid != 0 && status.st_uid != machine().real_user) {
+        const bool keeps_owner = status.st_uid != 0 && status.st_uid != machine().real_user;
+        if (!keeps_owner && !has(mode, S_IWOTH)) mode &= ~unsigned{S_IWGRP};
+        inode_pointer image =
+            make_image(path, image_attributes(keeps_owner ? status.st_mode : mode));
+        if (keeps_owner) {
             image->attributes.user = status.st_uid;
             image->attributes.group = status.st_gid;
         }

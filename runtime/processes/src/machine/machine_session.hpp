@@ -440,9 +440,10 @@ class process_actor::session final : public machine_port,
 
     void apply_to_network(context& self, const protocol::record& next) {
         network_->apply(self, next);
-        if (next.is<protocol::tcp_listen>() && next.as<protocol::tcp_listen>().queue_max != 0 &&
-            is_running())
-            owner_.on_listen(self);
+        if (!next.is<protocol::tcp_listen>()) return;
+        const auto state = next.as<protocol::tcp_listen>();
+        if (state.is_ipv6 == 0) owner_.on_port(self, state.port, state.queue_max != 0);
+        if (state.queue_max != 0 && is_running()) owner_.on_listen(self);
     }
 
     void apply_to_disk(context& self, const protocol::record& request) {

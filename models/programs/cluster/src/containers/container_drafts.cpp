@@ -70,7 +70,6 @@ result<void> container_drafts::find_images(const std::string& path, const std::s
                                 "the image has the unknown stop signal " + shown(signal));
         }
         draft.settings.stop_signal = *draft.stop_signal;
-        draft.exposes_ports = draft.exposes_ports || (*image)->exposes_ports;
     }
     return {};
 }

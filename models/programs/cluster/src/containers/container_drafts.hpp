@@ -29,7 +29,6 @@ struct container_draft {
     std::optional<word_list> entrypoint{};
     std::optional<int> stop_signal{};
     std::vector<mount_draft> mounts{};
-    bool exposes_ports = false;
     bool is_interactive = false;
 };
 

@@ -12,6 +12,7 @@
 #include <partita/text/quote.hpp>
 
 #include "cluster_keywords.hpp"
+#include "declared_ports.hpp"
 #include "layout_builder.hpp"
 #include "line_options.hpp"
 
@@ -83,6 +84,9 @@ line_option parsed_option(std::string_view name, std::string_view form, auto par
 std::vector<line_option> container_options(container_draft& draft) {
     container& settings = draft.settings;
     const auto any_text = [](const std::string& it) { return std::optional(it); };
+    const auto port_text = [](const std::string& it) {
+        return parse_ports(it) ? std::optional(it) : std::nullopt;
+    };
     const auto host_name = [](const std::string& it) {
         constexpr std::size_t bytes_max = 64;
         const bool is_valid = !it.empty() && it.size() <= bytes_max &&
@@ -95,7 +99,8 @@ std::vector<line_option> container_options(container_draft& draft) {
             flag_option("--init", settings.has_init),
             flag_option("--read-only", settings.is_read_only),
             flag_option("--interactive", draft.is_interactive),
-            flag_option("--expose", draft.exposes_ports),
+            parsed_option("--expose", "PORT[-PORT][/PROTOCOL]", port_text,
+                          [&](const std::string& it) { settings.ports.push_back(it); }),
             flag_option("--no-new-privileges", settings.has_no_new_privileges),
             parsed_option("--stop-signal", "SIGNAL", signal_named,
                           [&](int it) { draft.stop_signal = it; }),

@@ -245,7 +245,7 @@ result<void> finish_lifecycles(layout_builder& builder) {
     if (has_images && !cluster.has_clients()) {
         cluster.remarks.emplace_back(
             "no data was checked: without a client, a trial shows only whether each service comes "
-            "back after the faults");
+            "back after the faults, and then runs for 10 seconds");
     }
     return {};
 }

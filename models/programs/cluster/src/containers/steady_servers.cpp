@@ -21,16 +21,16 @@ bool is_watched(const cluster_host& host) {
 /// What the notes have shown of one server.
 struct server_runs {
     std::string name;
-    time_point start{};  ///< of its last run, or of the watch if that is later
+    time_point start{};  ///< of its last run
     bool is_running = false;
     /// A server that has just failed after this long may well do so again.
     duration longest_failure{0};
     std::size_t exits = 0;  ///< during the watch
     std::string last_exit{};
 
-    [[nodiscard]] bool is_steady(time_point now) const {
-        return is_running &&
-               now - start >= std::max<duration>(steady_run_time, 2 * longest_failure);
+    [[nodiscard]] bool is_steady(time_point now, time_point watch_begin) const {
+        return is_running && now - std::max(start, watch_begin) >= steady_run_time &&
+               now - start >= 2 * longest_failure;
     }
 };
 
@@ -49,6 +49,9 @@ std::optional<std::pair<node_id, recovery_failure>> await_steady_servers(
     live_trial& trial, const cluster_layout& cluster, duration bound) {
     trial_control& control = *trial.control();
     const time_point begin = control.now();
+    // Failures before the watch count too, unless a fault can have caused them.
+    const time_point calm =
+        trial.is_disturbed() ? std::min(control.last_fault(), begin) : time_point{};
     std::map<node_id, server_runs> servers;
     for (const cluster_host& each : cluster.hosts) {
         if (is_watched(each)) servers[each.address.node].name = each.address.name;
@@ -59,16 +62,17 @@ std::optional<std::pair<node_id, recovery_failure>> await_steady_servers(
         if (entry == servers.end()) return;
         server_runs& runs = entry->second;
         has_failed = has_failed || note_in<program_exit>(log, event).has_value();
-        if (note_in<program_start>(log, event)) runs.start = std::max(event.at, begin);
+        if (note_in<program_start>(log, event)) runs.start = event.at;
         if (note_in<program_start>(log, event)) runs.is_running = true;
         if (note_in<program_killed>(log, event)) runs.is_running = false;
         if (const auto end = note_in<policy_exit>(log, event)) {
             runs.is_running = false;
+            const time_point since = std::max(runs.start, calm);
+            if (end->is_failure && event.at > since)
+                runs.longest_failure = std::max(runs.longest_failure, event.at - since);
             if (event.at < begin) return;
             ++runs.exits;
             runs.last_exit = description_of(log, event, end->description);
-            if (end->is_failure)
-                runs.longest_failure = std::max(runs.longest_failure, event.at - runs.start);
         }
         if (note_in<task_done>(log, event)) servers.erase(entry);
     };
@@ -77,9 +81,11 @@ std::optional<std::pair<node_id, recovery_failure>> await_steady_servers(
         notes.advance(read);
         // Once is enough: a server may be designed to exit after each round of work.
         std::erase_if(servers, [&](const auto& it) {
-            return it.second.is_steady(control.now()) && it.second.exits != 0;
+            return it.second.is_steady(control.now(), begin) && it.second.exits != 0;
         });
-        const auto is_steady = [&](const auto& it) { return it.second.is_steady(control.now()); };
+        const auto is_steady = [&](const auto& it) {
+            return it.second.is_steady(control.now(), begin);
+        };
         if (has_failed || std::ranges::all_of(servers, is_steady)) return std::nullopt;
         if (control.now() >= later(begin, bound)) break;
         trial.take("wait 1s");

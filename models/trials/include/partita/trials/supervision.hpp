@@ -35,6 +35,8 @@ struct supervised_resources : trial_resources {
     /// The servers that have done their work during the set-up and exited. They stay down.
     std::set<node_id> finished{};
     bool has_ended_setup = false;
+    /// The declared ports on which each container has listened, and whether it does now.
+    std::map<node_id, std::map<std::uint16_t, bool>> ports{};
     /// Hands a message to the actor of a machine without the network, so that no fault reaches it.
     std::map<node_id, std::function<void(const machine_errand&)>> errands{};
     std::uint64_t replies = 0;  ///< that clients have received

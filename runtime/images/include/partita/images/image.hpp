@@ -39,7 +39,7 @@ struct image {
     std::string working_directory{};
     std::string stop_signal{};
     health_check health{};
-    bool exposes_ports = false;
+    std::vector<std::string> ports{};  ///< that it declares: `80/tcp`
 
     [[nodiscard]] std::filesystem::path root() const { return directory / root_directory; }
 };

@@ -61,6 +61,7 @@ struct container {
     std::vector<std::string> added_hosts{};  ///< lines of /etc/hosts
     std::vector<container_mount> mounts{};   ///< in any order, with different paths
     std::vector<resource_limit> limits{};
+    std::vector<std::string> ports{};  ///< in addition to those of the image: `80`, `53/udp`
     std::uint64_t capabilities = usual_container_capabilities;
     int stop_signal = SIGTERM;
     std::optional<duration> stop_grace{};  ///< in place of that of the fault `stop`

@@ -262,6 +262,8 @@ class process_actor : public behaviour {
     /// While the program runs, a TCP port that other nodes can reach accepts connections. May be
     /// called more than once for a port.
     virtual void on_listen(context&) {}
+    /// Such a port of any job begins or ceases to accept connections over IPv4.
+    virtual void on_port(context&, std::uint16_t /*port*/, bool /*is_open*/) {}
     /// Requires program::has_crash_points.
     virtual void on_siteless_change(siteless_change) {}
 
