@@ -38,6 +38,8 @@ struct line_arguments {
     bool judges_first_start = false;
     std::uint64_t parts = 1;
     std::string from;
+    suite_options suite;
+    std::uint64_t test_trials = 200;
 };
 
 struct seed_range {
@@ -100,6 +102,18 @@ regression_search read_regress(const line_arguments& args) {
     return search;
 }
 
+suite_search read_test(const session& invocation, const line_arguments& args) {
+    if (invocation.list_suite == nullptr)
+        throw failure("test: only the program partita has the runners of tests");
+    check_suite_options(invocation, args.suite);
+    const auto [first, last] = parse_seeds(args.seeds);
+    return {.options = args.suite,
+            .tests = invocation.list_suite(args.suite).tests,
+            .first_seed = first,
+            .seeds = last - first + 1,
+            .trials = args.test_trials};
+}
+
 void declare_all(declaration& parser, line_arguments& args) {
     constexpr number_range any{1, UINT64_MAX};
     declaration random = parser.sub("explore", "");
@@ -115,6 +129,10 @@ void declare_all(declaration& parser, line_arguments& args) {
     declare(exhaustive, args.plan);
     exhaustive.number({"--parts", "N", ""}, {1, 100'000}, args.parts);
     parser.sub("regress", "").path({"FILE|DIR", "", "", true}, args.from);
+    declaration tests = parser.sub("test", "");
+    declare(tests, args.suite);
+    tests.word({"--seeds,--seed", "FIRST..LAST", ""}, args.seeds);
+    tests.number({"--trials", "N", ""}, any, args.test_trials);
 }
 
 /// Parses the words like a command line.
@@ -124,12 +142,13 @@ std::string parse_words(std::vector<std::string> words, line_arguments& args) {
     root.require_subcommand(1);
     declaration parser(root);
     declare_all(parser, args);
+    if (words.front() == "test") words = with_suite_command(std::move(words));
     std::ranges::reverse(words);  // CLI11 expects reverse order
     try {
         root.parse(std::move(words));
     } catch (const CLI::ParseError& error) {
         if (root.get_subcommands().empty())
-            throw failure("expected explore, exhaust or regress, followed by arguments");
+            throw failure("expected explore, exhaust, test or regress, followed by arguments");
         throw failure(root.get_subcommands().front()->get_name() + ": " + error.what());
     }
     return root.get_subcommands().front()->get_name();
@@ -146,6 +165,10 @@ campaign_line read_line(const session& invocation, const word_line& line) {
     } else if (verb == "exhaust") {
         entry.units = args.parts;
         entry.search = read_exhaust(invocation, args);
+    } else if (verb == "test") {
+        suite_search search = read_test(invocation, args);
+        entry.units = search.tests.size() * search.seeds;
+        entry.search = std::move(search);
     } else {
         regression_search search = read_regress(args);
         entry.units = search.schedules.size();
@@ -187,6 +210,12 @@ std::string external_input(const session& invocation, const campaign_line& line,
                                             : date_of(search->target.base)) +
                systems.of(search->target.app, search->target.base);
     std::string all;
+    // A trial of each test would take too long. A shard has the files that its own have read.
+    if (const auto* const search = std::get_if<suite_search>(&line.search)) {
+        for (const listed_test& each : search->tests)
+            all += each.name + '\0' + one_line_of(each.command) + "\n";
+        return all;
+    }
     for (stored_schedule each : std::get<regression_search>(line.search).schedules) {
         all += each.finding ? to_text(*each.finding) : to_json(each.schedule) + "\n";
         // Otherwise the unit reports that it is stale.

@@ -15,6 +15,7 @@
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/session.hpp>
+#include <cli/searches/test_suite.hpp>
 #include <partita/faults/plan.hpp>
 
 /// A campaign is a text file with one search per line, in command-line syntax. Each search is split
@@ -23,6 +24,7 @@
 ///     explore kv --seeds 1..100 --trials 100
 ///     exhaust skeen-3pc --nodes 4 --parts 16
 ///     regress regressions
+///     test --trials 200 -- go test ./...
 namespace partita::cli {
 
 /// `explore`: one unit per seed.
@@ -46,6 +48,15 @@ struct exhaustive_search {
     bool expects_faults = false;  ///< the line or the cluster file names kinds
 };
 
+/// `test`: one unit per test and seed.
+struct suite_search {
+    suite_options options;
+    std::vector<listed_test> tests;
+    std::uint64_t first_seed = 1;
+    std::uint64_t seeds = 1;
+    std::uint64_t trials = 0;  ///< per unit
+};
+
 /// `regress`: one unit per counterexample.
 struct regression_search {
     std::vector<stored_schedule> schedules;
@@ -55,7 +66,7 @@ struct regression_search {
 struct campaign_line {
     std::size_t number = 0;  ///< in the file, from 1
     std::vector<std::string> words;
-    std::variant<random_search, exhaustive_search, regression_search> search;
+    std::variant<random_search, exhaustive_search, regression_search, suite_search> search;
     std::uint64_t units = 0;
 };
 

@@ -10,6 +10,7 @@
 #include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
+#include <cli/searches/test_suite.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/signature.hpp>
@@ -30,6 +31,18 @@ bool fails(const counterexample& found) {
 bool is_simpler(const counterexample& left, const counterexample& right) {
     return std::pair(fault_count(left.schedule), left.id) <
            std::pair(fault_count(right.schedule), right.id);
+}
+
+/// A flaky test fails in other ways with other seeds, and is still the same test.
+std::string key_of(const schedule& input, const violation& problem) {
+    const auto test = test_of(input);
+    return test ? "test " + test->first + '\0' + test->second : signature_of(input, problem);
+}
+
+/// Requires: the two have one key. All tests of an unknown runner have one name.
+bool is_known_as(const counterexample& found, const violation& earlier) {
+    const auto test = test_of(found.schedule);
+    return (test && test->first != whole_program_runner) || same_failure(earlier, found.violation);
 }
 
 struct open_unit : campaign_unit {};
@@ -126,10 +139,9 @@ std::vector<const counterexample*> campaign_report::news() const {
     known_failures earlier = baseline;
     std::vector<const counterexample*> found;
     for (const counterexample* const each : failing) {
-        const std::string signature = signature_of(each->schedule, each->violation);
+        const std::string signature = key_of(each->schedule, each->violation);
         const auto [first, last] = earlier.equal_range(signature);
-        if (std::any_of(first, last,
-                        [&](const auto& it) { return same_failure(it.second, each->violation); }))
+        if (std::any_of(first, last, [&](const auto& it) { return is_known_as(*each, it.second); }))
             continue;
         earlier.emplace(signature, each->violation);
         found.push_back(each);
@@ -163,7 +175,7 @@ known_failures failures_in(const std::string& corpus_or_directory) {
     for (const stored_schedule& each : read_schedules(corpus_or_directory)) {
         // Recompute it: the stored signature may come from another version.
         if (each.finding && each.finding->status != counterexample_status::fixed)
-            failures.emplace(signature_of(each.schedule, each.finding->violation),
+            failures.emplace(key_of(each.schedule, each.finding->violation),
                              each.finding->violation);
     }
     return failures;
@@ -192,9 +204,10 @@ std::string news_in_words(const session& invocation, const campaign_report& repo
                        (found.size() == 1 ? "signature:\n" : "signatures:\n");
     for (const counterexample* each : std::span(found).first(std::min(found.size(), shown_max))) {
         const violation& problem = each->violation;
+        const auto test = test_of(each->schedule);
         text += hanging("  " + shortest_id(file_with(report, each->id), each->id),
-                        each->schedule.application.name + "  " + problem.property + ": " +
-                            problem.kind + ": " + problem.explanation,
+                        (test ? legible(test->second) : each->schedule.application.name) + "  " +
+                            problem.property + ": " + problem.kind + ": " + problem.explanation,
                         8);
     }
     if (found.size() > shown_max) text += "  and " + grouped(found.size() - shown_max) + " more\n";

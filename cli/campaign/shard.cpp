@@ -20,6 +20,7 @@
 #include <cli/searches/divergence.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
+#include <cli/searches/test_search.hpp>
 
 namespace partita::cli {
 namespace {
@@ -92,7 +93,7 @@ std::string listed_failures(const session& invocation, const subject& target,
     return text;
 }
 
-// ---- the three kinds of searches ---------------------------------------------------------------
+// ---- the kinds of searches ---------------------------------------------------------------------
 
 unit_outcome run_unit(const session& invocation, const random_search& search,
                       const unit_position& position, const isolation_options& isolation) {
@@ -231,6 +232,46 @@ unit_outcome run_unit(const session& invocation, const regression_search& search
         result.found.push_back(undated(counterexample_of(*trial.app, failing, report, "scenario")));
     }
     for (counterexample& each : result.found) each.status = status_of(trial);
+    return result;
+}
+
+/// A test that cannot run is only listed, so that a gate depends on new failures alone.
+unit_outcome run_unit(const session& invocation, const suite_search& suite,
+                      const unit_position& position, const isolation_options& isolation) {
+    const listed_test& test = suite.tests[position.index % suite.tests.size()];
+    const std::uint64_t seed = suite.first_seed + position.index / suite.tests.size();
+    const test_search search(invocation, test, suite.options, isolation);
+    unit_outcome result;
+    result.unit.command = "test " + shell_line({test.name});
+    const auto add = [&](const test_findings& findings) {
+        result.unit.trials += findings.trials;
+        result.unit.inconclusive += findings.inconclusive;
+        result.unit.digest = mix_bits(result.unit.digest ^ findings.digest);
+        for (const test_failure& each : findings.failures) {
+            if (each.status <= test_status::flaky) {
+                ++result.unit.failing;
+                result.found.push_back(undated(search.counterexample_for(each, seed)));
+                continue;
+            }
+            const std::string condition = condition_of(each);
+            result.unit.note += std::string(to_text(each.status)) +
+                                (condition.empty() ? "" : ": ") + condition +
+                                "\nbecause: " + reason_of(each) + "\n";
+            if (!each.schedule.application.name.empty())
+                result.unit.note +=
+                    "replay: " + run_document(invocation, each.schedule, std::nullopt);
+        }
+    };
+    const test_findings first = search.run_once(true);
+    add(first);
+    if (first.is_skipped || !first.failures.empty()) return result;
+    const std::uint64_t trials =
+        first.wakeups == 0 && !suite.options.plan.kinds && !test.is_body_guessed
+            ? std::min(suite.trials, trials_without_threads)
+            : suite.trials;
+    add(search.search({.seed = seed, .trials_max = trials}));
+    if (test.is_body_guessed && result.found.empty())
+        add(search.search({.seed = seed, .trials_max = trials, .ignores_body = true}));
     return result;
 }
 

@@ -185,6 +185,7 @@ std::string help_text(const CLI::App& root) {
 }  // namespace
 
 int run_words(session invocation, std::vector<std::string> words, const optional_parts& parts) {
+    invocation.list_suite = parts.list_suite;
     words = with_program_target(invocation, std::move(words));
     CLI::App root(program_about, invocation.program);
     declare_all(root, invocation, parts);

@@ -15,6 +15,7 @@ struct optional_parts {
     discovery_parser discovery = nullptr;
     run_wrapper_maker run_wrapper = nullptr;
     detail::code_mapper code_mapper = nullptr;  ///< for `explore --coverage`
+    decltype(session::list_suite) list_suite = nullptr;
 };
 
 /// Runs the words after the name of the program, such as `explore raft`. Throws failure.

@@ -20,7 +20,7 @@ struct help_group {
 // The manual page finds the commands under titles that begin with `Commands`.
 constexpr std::array command_groups{
     help_group{"Commands to start", "new doctor list faults completion"},
-    help_group{"Commands to find bugs", "explore exhaust crash-test maelstrom check run"},
+    help_group{"Commands to find bugs", "explore exhaust test crash-test maelstrom check run"},
     help_group{"Commands to understand a failure", "why logs replay trace debug shrink"},
     help_group{"Commands for regression tests and CI", "corpus regress bisect campaign"},
     help_group{"Commands for real nodes", "node ask members switch cluster"},
@@ -29,7 +29,7 @@ constexpr std::array command_groups{
 constexpr std::array option_groups{
     help_group{
         "System",
-        "--app --bin --nodes --node-count --set --variant --latency --latency-dist "
+        "--app --bin --list --run --nodes --node-count --set --variant --latency --latency-dist "
         "--world-seed --env --topology --first-id --property --consistency-models --availability"},
     help_group{
         "Workload",
@@ -38,14 +38,15 @@ constexpr std::array option_groups{
                "--kinds --omissions --crashes --tolerance --only --membership --nemesis "
                "--nemesis-interval --deviations --all-faults --crash-recovery --disk-errors"},
     help_group{"Search",
-               "--seed --trials --test-count --budget --delay-max --keep-going --skip-known "
+               "--seed --trials --once --test-count --budget --delay-max --keep-going --skip-known "
                "--no-shrink --all-occur --exhaust --space --stop-at-first --reduce --original "
                "--symmetry --commuting --states-per-point"},
     help_group{"Execution", "--jobs --watchdog --part --resume --here --until --twice"},
-    help_group{"Results",
-               "--corpus --no-save --save-most --rewrite --live --files --trace --all --no-color "
-               "--progress --print --coverage --coverage-of --lcov "
-               "--log-stderr --log-net-send --log-net-recv --html --json --metrics --health"},
+    help_group{
+        "Results",
+        "--corpus --no-save --save-most --rewrite --live --files --trace --all --no-color "
+        "--progress --print --coverage --coverage-of --lcov "
+        "--log-stderr --log-net-send --log-net-recv --html --junit --json --metrics --health"},
     help_group{"Peers", "--name --listen --advertise --overlay --join --discover --first"},
     help_group{"Security", "--cluster --secret-file --tls-cert --tls-key --tls-ca"},
     help_group{"Resources",

@@ -4,13 +4,14 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <string_view>
 #include <utility>
 
 #include <CLI/CLI.hpp>
 
+#include <cli/options/variables.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/searches/test_suite.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::cli {
@@ -41,23 +42,6 @@ std::vector<std::string> take_variables(std::vector<std::string>& options) {
 
 }  // namespace
 
-std::string assignment_for(const std::string& argument) {
-    const std::string name = argument.substr(0, argument.find('='));
-    const auto is_digit = [](char it) { return it >= '0' && it <= '9'; };
-    const auto fits = [&](char it) {
-        return it == '_' || is_digit(it) || (it >= 'a' && it <= 'z') || (it >= 'A' && it <= 'Z');
-    };
-    if (name.empty() || is_digit(name.front()) || !std::ranges::all_of(name, fits))
-        throw failure("--env: found " + shown(name) + ", expected NAME or NAME=VALUE");
-    const char* const value =
-        name != argument ? argument.c_str() + name.size() + 1 : std::getenv(name.c_str());
-    if (value == nullptr) throw failure("--env " + name + ": the variable is not set");
-    // A schedule has the command in one line.
-    if (std::string_view(value).find('\n') != std::string_view::npos)
-        throw failure("--env " + name + ": expected a value of one line");
-    return name + "=" + value;
-}
-
 std::vector<std::string> with_program_target(const session& invocation,
                                              std::vector<std::string> words) {
     const auto mark = std::ranges::find(words, "--");
@@ -68,6 +52,7 @@ std::vector<std::string> with_program_target(const session& invocation,
         words.insert(words.end(), {"--set", "command=" + line});
         return words;
     }
+    if (mark != words.end() && words.front() == "test") return with_suite_command(std::move(words));
     if (mark == words.end() || std::ranges::count(program_commands, words.front()) == 0 ||
         !find_application(invocation, "program"))
         return words;

@@ -8,9 +8,6 @@
 /// The part of a command line that names one program: `explore --env CI -- ./my_test`.
 namespace partita::cli {
 
-/// `NAME=VALUE` for the argument of `--env`, which may leave the value to the environment.
-[[nodiscard]] std::string assignment_for(const std::string& argument);
-
 /// Turns the words after `--`, and the variables of `--env`, into those that select the application
 /// `program`. Throws failure.
 [[nodiscard]] std::vector<std::string> with_program_target(const session&,

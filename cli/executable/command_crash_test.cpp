@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include <cli/commands/program_words.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
+#include <cli/options/variables.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
 #include <cli/report/outcome_text.hpp>

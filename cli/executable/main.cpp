@@ -1,5 +1,6 @@
 #include <cli/full/full_parts.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/suites/listing.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/applications/maelstrom.hpp>
 #include <partita/applications/processes.hpp>
@@ -23,6 +24,7 @@ int main(int argc, char** argv) {
     applications.push_back(partita::crash_test());
     for (auto& each : partita::maelstrom::applications()) applications.push_back(std::move(each));
     auto parts = partita::cli::full_parts();
+    parts.commands.push_back(partita::cli::add_test);
     parts.commands.push_back(partita::cli::add_crash_test);
     parts.commands.push_back(partita::cli::add_maelstrom);
     parts.commands.push_back(partita::cli::add_doctor);
@@ -31,6 +33,7 @@ int main(int argc, char** argv) {
     if (partita::cli::errors_on_terminal())
         partita::images::progress_listener = partita::cli::complain;
     parts.run_wrapper = partita::cli::make_program_wrapper;
+    parts.list_suite = partita::cli::list_suite;
     parts.code_mapper = partita::detail::map_code;
     return partita::cli::run_command_line(argc, argv, std::move(applications), parts);
 }

@@ -14,6 +14,7 @@ void add_debug(declaration&, session&);
 void add_doctor(declaration&, session&);
 void add_images(declaration&, session&);
 void add_maelstrom(declaration&, session&);
+void add_test(declaration&, session&);
 
 /// Adds the options for programs to `run`.
 [[nodiscard]] std::shared_ptr<run_wrapper> make_program_wrapper(declaration&);

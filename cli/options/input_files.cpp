@@ -35,14 +35,6 @@ bool is_regular_input(const std::string& path, const struct stat& status) {
            (::statfs(path.c_str(), &system) != 0 || system.f_type != PROC_SUPER_MAGIC);
 }
 
-/// Changes whenever the file is written or replaced. Much cheaper than a digest.
-std::string stamp_of(const std::string& path) {
-    struct stat status {};
-    if (::stat(path.c_str(), &status) != 0 || !is_regular_input(path, status)) return "none";
-    return std::to_string(status.st_ino) + " " + std::to_string(status.st_size) + " " +
-           std::to_string(status.st_mtim.tv_sec) + "." + std::to_string(status.st_mtim.tv_nsec);
-}
-
 /// Follows links. Times and owners differ between copies of a project, so they are left out.
 std::string digest_of_file(const std::filesystem::path& path) {
     constexpr std::size_t block_bytes = 1 << 20;
@@ -78,6 +70,13 @@ std::string take_field(std::string_view& log) {
 
 }  // namespace
 
+std::string stamp_of(const std::string& path) {
+    struct stat status {};
+    if (::stat(path.c_str(), &status) != 0 || !is_regular_input(path, status)) return "none";
+    return std::to_string(status.st_ino) + " " + std::to_string(status.st_size) + " " +
+           std::to_string(status.st_mtim.tv_sec) + "." + std::to_string(status.st_mtim.tv_nsec);
+}
+
 input_recorder::input_recorder(const std::filesystem::path& directory)
     : directory_(std::filesystem::canonical(directory)),
       log_(::memfd_create("partita-inputs", MFD_CLOEXEC)) {
@@ -107,6 +106,12 @@ void input_recorder::append(std::string_view path, const std::string& stamp) {
 }
 
 input_files input_recorder::take_new() {
+    return take_new([](const std::string& it) { return digest_of_file(it); });
+}
+
+input_files input_recorder::take_new_stamps() { return take_new(stamp_of); }
+
+input_files input_recorder::take_new(std::string (*describe)(const std::string& path)) {
     std::string bytes;
     std::array<char, 1 << 16> buffer;
     for (;;) {
@@ -131,7 +136,7 @@ input_files input_recorder::take_new() {
         }
         const auto [entry, is_new] = stamps_.emplace(path, stamp);
         if (entry->second != stamp) refuse(path);
-        if (is_new) files.emplace(portable_path(path, directory_), digest_of_file(path));
+        if (is_new) files.emplace(portable_path(path, directory_), describe(path));
     }
     taken_ += std::ssize(bytes) - std::ssize(log);
     for (const auto& [path, stamp] : stamps_) {

@@ -19,6 +19,9 @@ namespace partita::cli {
 /// project, unless the two have only the root in common. A copy of the project has the same paths.
 using input_files = std::map<std::string, std::string>;
 
+/// Changes whenever the file is written or replaced. Much cheaper than a digest.
+[[nodiscard]] std::string stamp_of(const std::string& path);
+
 /// Records the files that trials read, in this process and in the workers that it forks later.
 /// Of several recorders, the newest one records.
 class input_recorder {
@@ -32,12 +35,15 @@ class input_recorder {
     /// Returns the files that trials have first read since the last call. Throws failure if one has
     /// changed since a trial read it.
     [[nodiscard]] input_files take_new();
+    /// The same files with their stamp_of() in place of a digest. Use only one of the two.
+    [[nodiscard]] input_files take_new_stamps();
     /// The files of images that take_new() has met: their real files, by their paths in the images.
     [[nodiscard]] const std::multimap<std::string, std::string>& image_files() const {
         return image_files_;
     }
 
    private:
+    [[nodiscard]] input_files take_new(std::string (*describe)(const std::string& path));
     void append(std::string_view path, const std::string& stamp);
 
     std::filesystem::path directory_;

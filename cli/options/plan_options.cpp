@@ -1,6 +1,7 @@
 #include <cli/options/plan_options.hpp>
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 
 #include <cli/report/failure.hpp>
@@ -53,6 +54,17 @@ declared_faults declared_faults_of(const subject& target) {
 std::string with_own_usual_kinds(const std::string& list, const subject& target) {
     const std::string own = target.app.file ? "" : declared_faults_of(target).kinds;
     return own.empty() ? list : with_usual_replaced(list, own);
+}
+
+/// A single program has only one machine, so a kind that --kinds names also acts within that.
+std::vector<fault_kind> implied_kinds(const plan_options& options, const subject& target) {
+    if (!options.kinds || !is_judged_by_delay(target.app)) return {};
+    std::vector<fault_kind> kinds = all_fault_kinds();
+    std::erase_if(kinds, [&](fault_kind it) {
+        const std::optional<fault_kind> outer = row_of(it).in_programs.within_machine;
+        return !outer || !names_kind(*options.kinds, *outer) || names_kind(*options.kinds, it);
+    });
+    return kinds;
 }
 
 /// Throws failure for an unknown node.
@@ -131,6 +143,7 @@ std::string drawn_range(const fault_plan& plan, fault_kind kind, fault_lengths l
     if (lengths == fault_lengths::sizes || !plan.sizes.at(static_cast<std::size_t>(kind)).empty())
         return "";
     if (kind == fault_kind::stall) return to_text(delay_unit) + " to " + to_text(drawn_stall_max);
+    if (kind == fault_kind::loopback_delay) return "up to 16ms";
     const bool is_placed = row_of(kind).in_programs.placement != nullptr;
     return lengths == fault_lengths::all_drawn && is_placed && !plan.sizes_of(kind).empty()
                ? drawn_lengths_text
@@ -174,6 +187,18 @@ void declare(declaration& parser, plan_options& options) {
 fault_plan random_plan_of(const plan_options& options, const subject& target) {
     const fault_plan usual = detail::system_of(target.app).faults->usual_plan(target.app);
     fault_plan plan = plan_of(options, target, usual);
+    if (is_judged_by_delay(target.app) && (!options.kinds || names_group(*options.kinds))) {
+        // A busy machine has these anyway.
+        for (const fault_kind kind : {fault_kind::loopback_delay, fault_kind::loopback_split}) {
+            if (!names_kind(options.kinds.value_or(""), kind)) (void)plan.allow(kind);
+        }
+    }
+    for (const fault_kind kind : implied_kinds(options, target)) {
+        const auto outer =
+            static_cast<std::size_t>(row_of(kind).in_programs.within_machine.value());
+        (void)plan.allow(kind, plan.most.at(outer));
+        if (!row_of(kind).sizes.empty()) (void)plan.sized(kind, plan.sizes.at(outer));
+    }
     // A random search sets this parameter, so that a server may exit after a disk error.
     if (target.config().has(partita::detail::disk_exits_parameter))
         plan.has_only_slow_disks = false;
@@ -194,6 +219,7 @@ std::vector<fault_kind> named_kinds(const plan_options& options, const subject& 
                                     (kind == fault_kind::crash && options.crashes);
         return !has_own_option && !names_kind(list, kind);
     });
+    std::ranges::copy(implied_kinds(options, target), std::back_inserter(kinds));
     return kinds;
 }
 

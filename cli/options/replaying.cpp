@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include <cli/options/files.hpp>
 #include <cli/options/lost_checks.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/search_origin.hpp>
@@ -93,6 +94,14 @@ replayed replay_finding(const session& invocation, stored_schedule& input,
     if (const auto found = resolve(invocation, input); !found)
         return stale(input, found.error().message);
     const counterexample& finding = *input.finding;
+    // Nothing that a counterexample names may run outside a trial, so this builds nothing.
+    for (const std::string& each : suite_files_of(finding)) {
+        if (!is_file(each))
+            return stale(input, escaped(each) + " is missing: run `partita test` here first");
+        if (each.ends_with(".py")) continue;
+        input.notices.emplace_back("this runs the last build; `partita test` builds again");
+        break;
+    }
     restore_surroundings(*input.app, finding, input.schedule);
     if (auto checked = check(*input.app, input.schedule); !checked)
         return stale(input, checked.error().message);

@@ -14,6 +14,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/requests.hpp>
+#include <partita/trials/test_parameters.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -201,6 +202,18 @@ bool has_same_files(const application& app, const counterexample& finding) {
     return finding.inputs.contains(files_input) && changed_file(app, finding).empty() &&
            changed_image(finding, images_of(app, finding.schedule)).empty() &&
            (!app.file || stored_input(finding, app.file_parameter.c_str()) == app.file->text);
+}
+
+std::vector<std::string> suite_files_of(const counterexample& finding) {
+    std::vector<std::string> paths;
+    if (!finding.schedule.application.parameters.contains(std::string(test_parameter)))
+        return paths;
+    for (const auto& [path, digest] : stored_files(finding)) {
+        if (path.starts_with(std::string(suite_directory) + "/") && digest != "missing" &&
+            !path.ends_with(".pyc"))
+            paths.push_back(path);
+    }
+    return paths;
 }
 
 std::vector<std::string> changed_inputs(const application& app, const counterexample& finding,

@@ -40,6 +40,9 @@ void fix_date(const application&, schedule&);
 /// Whether the counterexample lists the files that its trial has read, and none has changed.
 [[nodiscard]] bool has_same_files(const application&, const counterexample&);
 
+/// The files of `partita test` that the stored trial has read, such as its build.
+[[nodiscard]] std::vector<std::string> suite_files_of(const counterexample&);
+
 /// Names the first file and the first feature of the processor that are not as they were stored.
 [[nodiscard]] std::vector<std::string> changed_inputs(const application&, const counterexample&,
                                                       const schedule&);

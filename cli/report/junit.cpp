@@ -20,11 +20,14 @@ void add_case(pugi::xml_node suite, const junit_case& test) {
     set(element, "name", test.name);
     set(element, "classname", test.application);
     set(element, "time", with_decimals(test.seconds, 3));
-    if (test.outcome == junit_case::result::passed) return;
     const bool failed = test.outcome == junit_case::result::failed;
-    pugi::xml_node reason = element.append_child(failed ? "failure" : "skipped");
-    set(reason, "message", test.message);
-    if (failed) reason.text() = legible_lines(test.details).c_str();
+    if (test.outcome != junit_case::result::passed) {
+        pugi::xml_node reason = element.append_child(failed ? "failure" : "skipped");
+        set(reason, "message", test.message);
+        if (failed) reason.text() = legible_lines(test.details).c_str();
+    }
+    if (!failed && !test.details.empty())
+        element.append_child("system-out").text() = legible_lines(test.details).c_str();
 }
 
 void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {
@@ -42,7 +45,7 @@ void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {
 
 }  // namespace
 
-std::string junit_report(const std::vector<junit_case>& all) {
+std::string junit_report(const std::vector<junit_case>& all, const std::string& suite_name) {
     pugi::xml_document report;
     pugi::xml_node declaration = report.append_child(pugi::node_declaration);
     set(declaration, "version", "1.0");
@@ -50,7 +53,7 @@ std::string junit_report(const std::vector<junit_case>& all) {
     pugi::xml_node suites = report.append_child("testsuites");
     set_counts(suites, all);
     pugi::xml_node suite = suites.append_child("testsuite");
-    set(suite, "name", "partita regress");
+    set(suite, "name", suite_name);
     set_counts(suite, all);
     for (const junit_case& each : all) add_case(suite, each);
     std::ostringstream text;

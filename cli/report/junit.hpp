@@ -5,7 +5,7 @@
 
 namespace partita::cli {
 
-/// One counterexample as a test case of a JUnit report.
+/// One counterexample or test as a test case of a JUnit report.
 struct junit_case {
     enum class result { passed, failed, skipped };
     std::string name;
@@ -18,6 +18,7 @@ struct junit_case {
 
 /// Returns a JUnit report, which is always well-formed XML 1.0. Control characters and invalid
 /// UTF-8 become U+FFFD.
-[[nodiscard]] std::string junit_report(const std::vector<junit_case>&);
+[[nodiscard]] std::string junit_report(const std::vector<junit_case>&,
+                                       const std::string& suite_name = "partita regress");
 
 }  // namespace partita::cli

@@ -22,6 +22,8 @@ class socket_node;
 namespace partita::cli {
 
 class search_extension;
+struct suite_options;
+struct test_suite;
 
 /// Makes the node join what a source finds, until the returned handle is destroyed.
 using discovery_starter = std::function<std::shared_ptr<void>(socket_node&)>;
@@ -39,6 +41,8 @@ struct session {
     /// The applications of the files read so far, by absolute path; see application::load.
     mutable std::map<std::string, std::shared_ptr<const application>> loaded{};
     search_extension* extension = nullptr;  ///< of a command that delegates to a search
+    /// Builds and lists a suite of tests. Null: the program does not link the runners.
+    test_suite (*list_suite)(const suite_options&) = nullptr;
 };
 
 /// Returns the named application, or an error that lists the valid names.

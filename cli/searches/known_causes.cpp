@@ -28,7 +28,8 @@ bool is_about(const application& app, const counterexample& entry, const fs::pat
 
 /// Searches vary some parameters, and others only change what is printed.
 bool has_parameters_of(const subject& target, const counterexample& entry) {
-    constexpr std::array<std::string_view, 12> incidental{processors_parameter,
+    constexpr std::array<std::string_view, 13> incidental{processors_parameter,
+                                                          dump_parameter,
                                                           start_parameter,
                                                           "loop-sites",
                                                           "logs",

@@ -9,6 +9,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/disk_sentences.hpp>
+#include <cli/why/runtime_views.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/system_kind.hpp>
@@ -353,6 +354,8 @@ diagnosis diagnose(why_subject input) {
         why.changed_orders =
             changed_order_paragraphs(subject.app, subject.schedule, subject.isolation);
     if (why.is_deterministic && !subject.recorded && !hangs) {
+        why.runtime_views =
+            runtime_paragraphs(subject.app, subject.schedule, why.result, subject.isolation);
         why.disks = disk_story_of(subject.app, subject.schedule, why.result, subject.isolation);
         // Only now, because the runs of the neighbours are compared by the words of their events.
         describe_disk_events(why.run, why.result.trace, why.disks);
@@ -378,6 +381,7 @@ std::vector<std::string> paragraphs_of(const diagnosis& why) {
     for (const neighbour_run& each : why.neighbours) {
         if (each.fault) paragraphs.push_back(each.text);
     }
+    std::ranges::copy(why.runtime_views, std::back_inserter(paragraphs));
     std::ranges::copy(why.changed_orders, std::back_inserter(paragraphs));
     if (std::string steps = needed_steps_summary(why); fails && !steps.empty())
         paragraphs.push_back(std::move(steps));

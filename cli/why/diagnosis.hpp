@@ -65,6 +65,7 @@ struct diagnosis {
     std::optional<program_story> story{};       ///< for programs; its events are the chain
     std::vector<std::string> changed_orders{};  ///< see changed_order_paragraphs()
     disk_story disks{};
+    std::vector<std::string> runtime_views{};  ///< see runtime_paragraphs()
 };
 
 /// Runs the trial and at most 32 neighbours in workers, fewer for a large trial. Adds a notice to

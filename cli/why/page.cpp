@@ -184,8 +184,10 @@ void write_page(const std::string& file, const diagnosis& why) {
                joined(why_page_head, "") + for_script(data.done()) + joined(why_page_tail, ""));
 }
 
-std::string publish_failure(const std::string& test, why_subject subject) try {
-    const std::filesystem::path directory = environment_value("PARTITA_REPORTS");
+std::string publish_page(const std::string& test, why_subject subject,
+                         const std::filesystem::path& usual_directory) {
+    std::filesystem::path directory = environment_value("PARTITA_REPORTS");
+    if (directory.empty()) directory = usual_directory;
     const std::string summary = environment_value("GITHUB_STEP_SUMMARY");
     if (directory.empty() && summary.empty()) return "";
     const diagnosis why = diagnose(std::move(subject));
@@ -199,7 +201,12 @@ std::string publish_failure(const std::string& test, why_subject subject) try {
     std::error_code ignored;  // write_page reports it
     std::filesystem::create_directories(directory, ignored);
     write_page(file, why);
-    return "page: " + file + "\n";
+    return file;
+}
+
+std::string publish_failure(const std::string& test, why_subject subject) try {
+    const std::string file = publish_page(test, std::move(subject), {});
+    return file.empty() ? "" : "page: " + file + "\n";
 } catch (const failure& error) {
     return std::string("no page: ") + error.what() + "\n";
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <optional>
 #include <string>
 
@@ -19,5 +20,9 @@ void write_page(const std::string& file, const diagnosis&);
 /// the file GITHUB_STEP_SUMMARY, each if set. Returns a line that names the page or the reason why
 /// it was not written, or else nothing.
 [[nodiscard]] std::string publish_failure(const std::string& test, why_subject);
+/// The same with a directory for when PARTITA_REPORTS is not set, which may be empty. Returns the
+/// page's file, or nothing. Throws failure.
+[[nodiscard]] std::string publish_page(const std::string& test, why_subject,
+                                       const std::filesystem::path& usual_directory);
 
 }  // namespace partita::cli

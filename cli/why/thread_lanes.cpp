@@ -6,6 +6,7 @@
 
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <cli/why/runtime_views.hpp>
 #include <cli/why/timeline.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/duration.hpp>
@@ -91,15 +92,19 @@ std::vector<std::string> cell_lines(const std::string& text, std::size_t width) 
 }
 
 /// `thread 2 stalls for 1ms in sell (shop.c:12)`. Nothing if the trial has no such stall.
-std::optional<std::string> stall_in_words(const application& app, const trace& events,
-                                          const deviation& stall) {
+std::optional<std::string> stall_in_words(const application& app, const schedule& input,
+                                          const trace& events, const deviation& stall,
+                                          const isolation_options& isolation) {
     const thread_site site = thread_site_of(stall.site.parts()).value();
     const duration length = parse_duration(stall.arguments.back()).value();
+    std::size_t stalls = 0;
     for (const traced_event& each : events.events()) {
         const auto step = app.thread_step_in(events, each);
-        if (step && each.node.name() == site.node && step->thread == site.thread &&
-            step->stall == length)
-            return "thread " + std::to_string(step->thread) + " " + legible(step->text);
+        if (!step || step->stall == duration{0} || each.node.name() != site.node) continue;
+        ++stalls;
+        if (step->thread != site.thread || step->stall != length) continue;
+        return stalled_stack(app, input, stalls, isolation)
+            .value_or("thread " + std::to_string(step->thread) + " " + legible(step->text));
     }
     return std::nullopt;
 }
@@ -113,8 +118,9 @@ std::vector<std::string> changed_order_paragraphs(const application& app, const 
     std::vector<std::string> paragraphs;
     for (const changed_order& each : changed_orders(app, failing, trials)) {
         const outcome result = run_isolated(app, each.restored, isolation);
-        const auto late = stall_in_words(app, result.trace, each.late);
-        const auto overtaking = stall_in_words(app, result.trace, each.overtaking);
+        const auto late = stall_in_words(app, each.restored, result.trace, each.late, isolation);
+        const auto overtaking =
+            stall_in_words(app, each.restored, result.trace, each.overtaking, isolation);
         if (!late || !overtaking) continue;
         paragraphs.push_back(
             "The order of two operations has changed. One comes too late: the trial fails if " +

@@ -6,6 +6,7 @@
 
 #include <partita/faults/event_site.hpp>
 #include <partita/faults/thread_site.hpp>
+#include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -14,6 +15,8 @@ namespace partita {
 
 bool is_site_of(site_place place, const site_parts& site) {
     if (place == site_place::thread) return thread_site_of(site).has_value();
+    if (place == site_place::loopback)
+        return site.place().starts_with(loopback_prefix) && thread_site_of(site).has_value();
     if (site.relation() == site_relation::after)
         return place >= site_place::node && place < site_place::disk;
     if (site.relation() != site_relation::at)
@@ -79,6 +82,8 @@ place_words words_for(site_place place) {
     constexpr std::string_view write = "'n1 at write db #1'";
     if (place == site_place::thread)
         return {"NODE [thread N] at PLACE", "'n1 thread 3 at munmap #2' or 'n1 at sell+0x1c #1'"};
+    if (place == site_place::loopback)
+        return {"NODE at loopback REQUEST", "'n1 at loopback SET #2'"};
     if (place == site_place::received_packet) return {"NODE at receive MESSAGE", packet};
     if (place == site_place::packet) return {"NODE at send|receive MESSAGE", packet};
     if (place == site_place::local)
@@ -282,8 +287,21 @@ decision action_table::add(const site_action& action, const site_label& site) {
 action_id action_table::add(const site_action& action) {
     const action_id id = action_id_of(action.form->verb, words_of(action));
     names_events_ = names_events_ || action.form->waits();
-    if (find(id) == nullptr) actions_.emplace_back(id, action);
+    const site_action* const earlier = find(id, action.form->place);
+    const auto is_loopback = [](const site_action& it) {
+        return it.form->place == site_place::loopback;
+    };
+    if (earlier == nullptr || is_loopback(*earlier) != is_loopback(action))
+        actions_.emplace_back(id, action);
     return id;
+}
+
+const site_action* action_table::find(action_id id, site_place here) const {
+    const bool is_loopback = here == site_place::loopback;
+    const auto match = std::ranges::find_if(actions_, [&](const auto& it) {
+        return it.first == id && (it.second.form->place == site_place::loopback) == is_loopback;
+    });
+    return match == actions_.end() ? find(id) : &match->second;
 }
 
 const site_action* action_table::find(action_id id) const {

@@ -31,7 +31,8 @@ bool combines(const site_action& first, const site_action& second) {
 
 /// Whether an action for `place` applies `here`: wherever is_site_of() lets a schedule place it.
 bool applies_at(site_place here, site_place place) {
-    if (here == site_place::thread || place == site_place::thread) return here == place;
+    if (here == site_place::loopback) return place >= site_place::thread;
+    if (here == site_place::thread || place >= site_place::thread) return here == place;
     const bool at_disk = here == site_place::disk || here == site_place::writing;
     return place == here || (at_disk && place >= site_place::node && place < here) ||
            ((here == site_place::node || here == site_place::moment) && place >= site_place::node &&
@@ -51,7 +52,14 @@ void fault_offers::start(const fault_plan& plan, std::span<const action_id> alte
     plan_ = &plan;
     budget_ = fault_budget(plan);
     alternatives_.reserve(alternatives.size());
-    for (const action_id each : alternatives) alternatives_.emplace_back(each, actions.find(each));
+    for (const action_id each : alternatives) {
+        // The second action with an id is that of the loopback interface, whose rows are the last.
+        const bool is_second =
+            std::ranges::count(alternatives_, each,
+                               &std::pair<action_id, const site_action*>::first) != 0;
+        alternatives_.emplace_back(
+            each, is_second ? actions.find(each, site_place::loopback) : actions.find(each));
+    }
 }
 
 bool fault_offers::covers(const passing& context, bool at_node) const {

@@ -6,6 +6,7 @@
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/space_probe.hpp>
+#include <partita/runtime/thread_site_port.hpp>
 #include <partita/text/duration.hpp>
 
 #include "event_label.hpp"
@@ -38,7 +39,7 @@ disposition hold_for_pause(duration stall_time, direction way, bool is_packet) {
 }  // namespace
 
 void asked_sites::add(site_place place) {
-    if (place == site_place::thread) return;  // see thread_site_port
+    if (place >= site_place::thread) return;  // see thread_site_port
     const bool is_unsynced = place == site_place::unsynced;
     const bool is_packet = place >= site_place::packet;
     add(asked_sites{
@@ -102,7 +103,7 @@ void fault_sites::decide(const site& point, passing context, site_place here, di
         const action_id answer = chooser_->choose(
             point, offers ? offers_.at(context, here, answers) : std::span<const action_id>{});
         if (!answer) break;
-        const site_action* const action = actions_.find(answer);
+        const site_action* const action = actions_.find(answer, here);
         if (action == nullptr) continue;
         answers.push_back(action);
         offers_.take(*action, context);
@@ -138,7 +139,8 @@ void fault_sites::extend_faults(duration time) {
         injector_.last_fault_ = std::max(injector_.last_fault_, later(environment_.now(), time));
 }
 
-duration fault_sites::at_thread(const thread_site& visit, bool is_offered) {
+duration fault_sites::at_thread(const thread_site& visit, bool is_offered,
+                                loopback_effect* loopback) {
     const std::string label = to_text(visit);
     const lazy_site point(site_id_of(label), visit.ordinal, [&] { return label; });
     const envelope none{};
@@ -146,7 +148,10 @@ duration fault_sites::at_thread(const thread_site& visit, bool is_offered) {
     passing context = context_of(node_id(visit.node), direction::send, none, point.id);
     context.stall = &time;
     context.is_offered = is_offered;
-    decide(point, context, site_place::thread);
+    context.loopback = loopback;
+    const duration earlier_delay = loopback != nullptr ? loopback->delay : duration{0};
+    decide(point, context, loopback != nullptr ? site_place::loopback : site_place::thread);
+    if (loopback != nullptr) extend_faults(loopback->delay - earlier_delay);
     if (time == duration{0}) return time;
     injector_.note("stall " + label + " for " + to_text(time), "stall", context.here);
     injector_.programs().count(fault_kind::stall);

@@ -43,7 +43,14 @@ void program_faults::freeze(node_id id) {
     machine->control(program_action::freeze, {});
 }
 
+child_port* program_faults::children_of(node_id id) const {
+    machine_port* const machine = machine_of(id);
+    return machine != nullptr && machine->is_running() ? dynamic_cast<child_port*>(machine)
+                                                       : nullptr;
+}
+
 void program_faults::thaw(node_id id) {
+    if (child_port* const children = children_of(id)) children->thaw_children();
     if (frozen_.erase(id) == 0) return;
     if (machine_port* const machine = machine_of(id)) machine->control(program_action::thaw, {});
 }

@@ -1,14 +1,18 @@
 #include <partita/faults/thread_site.hpp>
 
+#include <partita/runtime/thread_site_port.hpp>
+
 namespace partita {
 
 std::optional<thread_site> thread_site_of(const site_parts& site) {
     constexpr std::string_view return_prefix = "return from ";
     std::string_view name = site.place();
     if (name.starts_with(return_prefix)) name.remove_prefix(return_prefix.size());
-    const bool is_one_word = !name.empty() && name.find(' ') == name.npos;
+    const bool is_request = name.starts_with(loopback_prefix);
+    if (is_request) name.remove_prefix(loopback_prefix.size());
+    const bool is_name = !name.empty() && (is_request || name.find(' ') == name.npos);
     const bool has_bad_thread = site.relation() == site_relation::in_thread && site.thread() == 0;
-    if (!is_one_word || has_bad_thread || site.ordinal() == 0) return std::nullopt;
+    if (!is_name || has_bad_thread || site.ordinal() == 0) return std::nullopt;
     return thread_site{.node = std::string(site.node()),
                        .thread = site.thread(),
                        .place = std::string(site.place()),

@@ -10,7 +10,7 @@ rm -rf "$work"
 mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
 pages=(tutorial/README tutorial/own-property properties model-state fault-tests exhaust campaigns)
-pages+=(maelstrom why tutorial/web-service checking scenarios replay crash-test)
+pages+=(maelstrom why tutorial/web-service checking scenarios replay crash-test tutorial/flaky-test)
 variables=("CMAKE_PREFIX_PATH=$work/prefix" "PATH=$work/prefix/bin:$PATH" "$@")
 
 run_page() {

@@ -88,9 +88,11 @@ deviation drawn_deviation() {
                               : form.at_node()                  ? site_prefix + message
                               : form.place == site_place::local ? drawn_node() + " at timer tick #3"
                                                                 : message;
-    const std::string visit = drawn_node() + (drawn_coin() ? " thread 2" : "") + " at sell+0x1c #1";
+    const std::string visit =
+        drawn_node() + (drawn_coin() ? " thread 2" : "") +
+        (form.place == site_place::loopback ? " at loopback reply for SET #1" : " at sell+0x1c #1");
     deviation words{
-        std::string(form.verb), site_label(form.place == site_place::thread ? visit : label), {}};
+        std::string(form.verb), site_label(form.place >= site_place::thread ? visit : label), {}};
     if (form.argument == fault_word::none || (!form.required && drawn_coin())) return words;
     words.arguments = {std::string(form.keyword)};
     if (form.argument == fault_word::event) {

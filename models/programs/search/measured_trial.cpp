@@ -220,6 +220,17 @@ void add_output(std::vector<moment>& moments, const std::vector<output_mark>& li
     }
 }
 
+/// Requires: both are sorted by time.
+void mark_children(std::vector<moment>& moments, const std::vector<children_mark>& marks) {
+    std::map<node_id, bool> has_children;
+    auto next = marks.begin();
+    for (moment& each : moments) {
+        for (; next != marks.end() && next->time < each.time; ++next)
+            has_children[node_id(next->node)] = next->has_children;
+        each.has_children = has_children[each.node];
+    }
+}
+
 void mark_messages(std::vector<moment>& moments) {
     duration last_activity = -1h;
     for (moment& each : moments) {
@@ -271,6 +282,7 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
     add_output(moments, report.tally.timeline.lines);
     std::ranges::stable_sort(moments, {}, &moment::time);
     mark_messages(moments);
+    mark_children(moments, report.tally.timeline.children);
 }
 
 }  // namespace partita::detail

@@ -55,7 +55,7 @@ program_generator::program_generator(const application& app, const given_lines& 
     for (const placement_rule& rule : placement_rules()) {
         if (plan_.allows(rule.kind) && nodes_.size() >= rule.nodes_min &&
             (rule.is_in_plan == nullptr || rule.is_in_plan(plan_)))
-            rules_.push_back(&rule);
+            (row_of(rule.kind).in_programs.within_machine ? later_rules_ : rules_).push_back(&rule);
     }
 }
 
@@ -94,6 +94,8 @@ bool program_generator::learn_world(const shared_trial& world,
     if (purpose == world_purpose::idle_time) only = site_phase::late;
     if (purpose == world_purpose::first_start) only = site_phase::first_start;
     if (!only) latest_world_ = world;
+    if (std::ranges::any_of(world->moments, &moment::has_children))
+        std::ranges::copy(std::exchange(later_rules_, {}), std::back_inserter(rules_));
     if (world == first_world_ || only == site_phase::late) {
         measured_time_ = std::max({measured_time_, last_moment_of(*first_world_),
                                    timed_steps(application_, world->schedule.steps).length,
@@ -278,11 +280,12 @@ void program_generator::name_unused_kinds(explore_outcome& outcome) const {
         if (role.placement == nullptr || !plan_.allows(kind) || role.is_hidden_by_tcp ||
             is_usable(kind) || std::ranges::count(other_kinds_, kind) != 0)
             continue;
+        outcome.left_out_kinds.push_back(kind);
+        if (role.within_machine) continue;
         lines.push_back(std::string(row_of(kind).plural) +
                         (nodes_.size() < role.placement->nodes_min
                              ? ", which need a second server or a client in `faulty:`"
                              : ", which have no place here"));
-        outcome.left_out_kinds.push_back(kind);
     }
     if (!packet_kinds_.empty())
         lines.emplace_back(nodes_.size() == 1 ? "faults of single packets, which need two servers"

@@ -167,7 +167,8 @@ class program_generator {
     std::vector<node_id> nodes_;
     random_source random_;
     fault_placer placer_{plan_, nodes_, random_};
-    rule_list rules_;  // that the plan allows
+    rule_list rules_;        // that the plan allows
+    rule_list later_rules_;  // they join the others when a trial has shown child processes
     program_points points_{plan_, rules_, random_};
     program_worlds worlds_{application_, lines_, random_};
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <iterator>
 #include <utility>
 
 #include <partita/text/assert.hpp>
@@ -14,6 +15,7 @@
 #include "program_generator.hpp"
 #include "search_odds.hpp"
 #include "shapes.hpp"
+#include "stalls/loopback_faults.hpp"
 #include "stalls/stall_generator.hpp"
 
 namespace partita::detail {
@@ -153,10 +155,12 @@ class program_shapes final : public shape_table {
                       search.options.judges_first_start},
           has_disk_exits_(std::ranges::count(search.app.parameters, disk_exits_parameter,
                                              &parameter::name) != 0),
-          starts_clients_(search.app.draw_workload != nullptr) {
+          starts_clients_(search.app.draw_workload != nullptr),
+          allows_stalls_(search.plan.allows(fault_kind::stall)),
+          loopback_kinds_(loopback_kinds_of(search.plan)) {
         const std::uint64_t seed = search.options.seed;
         if (user_lines_) generators_.faults.emplace(search.app, *user_lines_, search.plan, seed);
-        if (search.plan.allows(fault_kind::stall))
+        if (stall_generator::applies_to(search.plan))
             generators_.stalls.emplace(search.app, generators_.undisturbed, search.plan, seed);
     }
 
@@ -226,11 +230,13 @@ class program_shapes final : public shape_table {
         outcome.draws_commands = !user_lines_;
         outcome.starts_clients = starts_clients_;
         outcome.draws_lengths = generators_.faults.has_value();
-        if (generators_.stalls && has_surveyed_) {
+        if (!generators_.stalls || !generators_.stalls->has_loopback())
+            std::ranges::copy(loopback_kinds_, std::back_inserter(outcome.left_out_kinds));
+        if (allows_stalls_ && has_surveyed_) {
             outcome.stalls = generators_.stalls->coverage();
             if (weigh_stalls(generators_) != 0 && can_place_any(generators_))
                 outcome.left_out.emplace_back("stalls in a trial with other drawn faults");
-        } else if (generators_.stalls) {
+        } else if (allows_stalls_) {
             outcome.left_out.emplace_back("stalls, which begin after the first trials");
             outcome.left_out_kinds.push_back(fault_kind::stall);
         }
@@ -268,6 +274,8 @@ class program_shapes final : public shape_table {
     program_generators generators_;
     bool has_disk_exits_;  // as a parameter
     bool starts_clients_;
+    bool allows_stalls_;
+    std::vector<fault_kind> loopback_kinds_;
     std::deque<program_draft> due_worlds_;
     std::deque<program_draft> running_;
     std::uint64_t ended_ = 0;  // the drawn_trial::number before that of the first in running_

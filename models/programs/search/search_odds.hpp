@@ -93,6 +93,9 @@ struct program_search_odds {
     percent_chance jitter_with_seed{50};
     /// Among the trials with stalls, until each place has had them.
     percent_chance long_stalls{35};
+    /// Among those trials too, where a machine has connections with itself.
+    percent_chance loopback_faults{15};
+    percent_chance exchange_stall{40};  ///< for a test whose body is known
     /// The weight of a fault falls with each round of its points, at most by this factor.
     std::uint32_t repeat_divisor = 4;
     std::int64_t points_max = 6;

@@ -19,7 +19,8 @@ constexpr duration permanent_margin = 30s;
 
 std::optional<duration> length_of(const site_action& action) {
     if (action.arguments.time > duration{0}) return action.arguments.time;
-    const bool is_instant = !row_of(action.kind).makes_faulty || action.form->verb == "restart";
+    const bool is_instant = !row_of(action.kind).makes_faulty || action.form->verb == "restart" ||
+                            action.kind == fault_kind::kill_child;
     return is_instant ? std::optional(duration{0}) : std::nullopt;
 }
 

@@ -34,6 +34,25 @@ survey_depth survey_for(const prepared_schedule& schedule, std::span<const decis
     return query.contents == wanted::sites ? survey_depth::neighbours : survey_depth::none;
 }
 
+/// For the same reason.
+bool offers_loopback(const trial_parts& parts) {
+    const auto is_at_loopback = [](const site_form& it) {
+        return it.place == site_place::loopback;
+    };
+    const auto is_chosen = [&](const decision& it) {
+        const site_action* const action =
+            parts.schedule.actions.find(it.action, site_place::loopback);
+        return action != nullptr && is_at_loopback(*action->form);
+    };
+    const auto is_offered = [&](fault_kind it) {
+        return parts.query.plan->allows(it) &&
+               std::ranges::any_of(row_of(it).sites, is_at_loopback);
+    };
+    return std::ranges::any_of(parts.decisions, is_chosen) ||
+           (parts.query.contents == wanted::offers &&
+            std::ranges::any_of(all_fault_kinds(), is_offered));
+}
+
 class program_attachment final : public trial_attachment {
    public:
     explicit program_attachment(const trial_parts& parts)
@@ -78,6 +97,8 @@ class program_attachment final : public trial_attachment {
         if (app_.assertions_in) result.assertions = app_.assertions_in(parts_.world.trace());
         for (assertion_status& each : result.assertions)
             each.time = std::max(each.time - steps_start.time_since_epoch(), duration{0});
+        result.tally.start_work = parts_.resources.start_work;
+        result.tally.wakeups = parts_.resources.wakeups;
         if (contents_ >= wanted::tally) add_to_tally(result, steps_start);
     }
 
@@ -89,6 +110,7 @@ class program_attachment final : public trial_attachment {
         threads_.emplace(parts_.schedule.stalls,
                          survey_for(parts_.schedule, parts_.decisions, parts_.query),
                          parts_.nemesis, gate.is_open);
+        if (offers_loopback(parts_)) threads_->offer_loopback();
         const settings& parameters = parts_.schedule.settings;
         if (parameters.has(app_.detail_parameter) &&
             parameters.is(app_.detail_parameter, all_places_value))
@@ -96,6 +118,9 @@ class program_attachment final : public trial_attachment {
         if (contents_ >= wanted::tally) {
             parts_.resources.output =
                 &timeline_.emplace(parts_.chooser, parts_.world, traffic_ ? &*traffic_ : nullptr);
+            parts_.resources.on_children = [this](node_id id, bool has_children) {
+                timeline_->on_children(id, has_children);
+            };
             gate.inner = &faults_.emplace(*timeline_, parts_.world);
             parts_.chooser.thin_out(salt_of(parts_.schedule), listed_sites);
         }

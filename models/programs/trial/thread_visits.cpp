@@ -9,15 +9,21 @@ thread_visits::thread_visits(const std::vector<thread_site>& stalls, survey_dept
     : stalls_(stalls), depth_(depth), injector_(injector), is_open_(is_open) {}
 
 bool thread_visits::watches(node_id id) const {
-    return depth_ >= survey_depth::all ||
+    return depth_ >= survey_depth::all || offers_loopback_ ||
            std::ranges::count(stalls_, id.name(), &thread_site::node) != 0;
 }
 
 std::optional<thread_watch> thread_visits::watch(node_id id) {
     if (!is_open_) return std::nullopt;
-    thread_watch request{.choices = {}, .depth = depth_};
+    thread_watch request{.choices = {},
+                         .depth = depth_,
+                         .reads_loopback = depth_ >= survey_depth::all || offers_loopback_};
     for (const thread_site& each : stalls_) {
         if (each.node != id.name()) continue;
+        if (each.place.starts_with(loopback_prefix)) {
+            request.reads_loopback = true;
+            continue;
+        }
         const std::uint64_t past = nodes_[id][each.place].threads[each.thread].count;
         if (each.ordinal > past)
             request.choices.push_back({each.place, each.thread, each.ordinal - past});
@@ -30,6 +36,7 @@ std::optional<thread_watch> thread_visits::watch(node_id id) {
 bool thread_visits::is_site(const std::string& node, const thread_visit& report,
                             std::uint32_t thread) const {
     if (lists_all_ || (depth_ == survey_depth::offers && thread == 0)) return true;
+    if (offers_loopback_ && thread == 0 && report.place.starts_with(loopback_prefix)) return true;
     return std::ranges::any_of(stalls_, [&](const thread_site& it) {
         const bool is_near = depth_ == survey_depth::neighbours &&
                              function_of_place(it.place) == function_of_place(report.place);
@@ -38,6 +45,16 @@ bool thread_visits::is_site(const std::string& node, const thread_visit& report,
 }
 
 duration thread_visits::visit(node_id id, const thread_visit& report) {
+    return count_visit(id, report, nullptr);
+}
+
+void thread_visits::visit_loopback(node_id id, const thread_visit& report,
+                                   loopback_effect& effect) {
+    effect.stall += count_visit(id, report, &effect);
+}
+
+duration thread_visits::count_visit(node_id id, const thread_visit& report,
+                                    loopback_effect* loopback) {
     if (!is_open_) return duration{0};
     place_table& places = nodes_[id];
     auto entry = places.find(report.place);
@@ -56,7 +73,7 @@ duration thread_visits::visit(node_id id, const thread_visit& report) {
         if (visits.first == 0) visits.first = visits.last;
         if (!is_site(node, report, thread)) continue;
         time += injector_.at_thread({node, thread, entry->first, visits.count},
-                                    report.is_concurrent && thread == 0);
+                                    report.is_concurrent && thread == 0, loopback);
     }
     return time;
 }

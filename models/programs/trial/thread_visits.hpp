@@ -16,7 +16,7 @@ namespace partita::detail {
 /// continue after a restart of a program or a machine.
 class thread_visits final : public thread_site_port {
    public:
-    /// `stalls` are those of the schedule. `is_open` tells whether the trial has sites at the
+    /// `stalls` are the sites of threads in the schedule. `is_open` tells whether the trial has sites at the
     /// moment. All arguments must outlive this.
     thread_visits(const std::vector<thread_site>& stalls, survey_depth, nemesis&,
                   const bool& is_open);
@@ -26,10 +26,13 @@ class thread_visits final : public thread_site_port {
         depth_ = std::max(depth_, survey_depth::all);
         lists_all_ = true;
     }
+    /// Offers the sites on the loopback interface to a search. Call before the first visit.
+    void offer_loopback() { offers_loopback_ = true; }
     /// Whether the node's machine has anything to report.
     [[nodiscard]] bool watches(node_id) const;
     [[nodiscard]] std::optional<thread_watch> watch(node_id) override;
     duration visit(node_id, const thread_visit&) override;
+    void visit_loopback(node_id, const thread_visit&, loopback_effect&) override;
 
     /// The visits that were made while a program had several threads, by node and place.
     [[nodiscard]] std::vector<place_visits> survey() const;
@@ -51,10 +54,13 @@ class thread_visits final : public thread_site_port {
 
     [[nodiscard]] bool is_site(const std::string& node, const thread_visit&,
                                std::uint32_t thread) const;
+    /// `loopback` is null at any other place.
+    [[nodiscard]] duration count_visit(node_id, const thread_visit&, loopback_effect* loopback);
 
     const std::vector<thread_site>& stalls_;
     survey_depth depth_;
     bool lists_all_ = false;
+    bool offers_loopback_ = false;
     nemesis& injector_;
     const bool& is_open_;
     std::map<node_id, place_table> nodes_;

@@ -26,10 +26,17 @@ void timeline_recorder::on_line(node_id id, std::string_view line, bool is_workl
         timeline_.lines.push_back({id.name(), wording, world_.now().time_since_epoch()});
 }
 
+void timeline_recorder::on_children(node_id id, bool has_children) {
+    constexpr std::size_t marks_max = 4'096;
+    if (timeline_.children.size() < marks_max)
+        timeline_.children.push_back({id.name(), has_children, world_.now().time_since_epoch()});
+}
+
 trial_timeline timeline_recorder::take(time_point start, bool has_setup) {
     const duration offset = start.time_since_epoch();
     for (duration& time : timeline_.site_times) time -= has_setup ? offset : std::min(time, offset);
     for (output_mark& line : timeline_.lines) line.time -= std::min(line.time, offset);
+    for (children_mark& mark : timeline_.children) mark.time -= offset;
     if (traffic_ != nullptr) timeline_.request_names = traffic_->request_names();
     return std::move(timeline_);
 }

@@ -20,6 +20,7 @@ class timeline_recorder final : public chooser, public output_observer {
 
     action_id choose(const site&, std::span<const action_id> alternatives) override;
     void on_line(node_id, std::string_view line, bool is_workload) override;
+    void on_children(node_id, bool has_children);
 
     /// Call once. Times count from `start`, and earlier ones become 0, except those of sites
     /// in a set-up.

@@ -210,7 +210,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
         }
         if (entry->form->at_node() && row_of(entry->kind).makes_faulty)
             output.faulty.emplace_back(node_of_site(each.site));
-        if (entry->kind == fault_kind::stall)
+        if (entry->form->place >= site_place::thread)
             output.stalls.push_back(*thread_site_of(each.site.parts()));
         if (has_file_pattern(each.site)) output.file_patterns.push_back(each.site);
         output.after_others = output.after_others || depends_on_other_node(each);

@@ -71,6 +71,28 @@ struct signal_job {
     std::uint16_t to_all = 0;  ///< to all of its processes instead of the first
 };
 
+/// Data: the directory in which later jobs start, as an absolute path.
+struct enter_directory {
+    static constexpr record_kind kind = machine_record(80);
+};
+
+/// Signals one process of the job other than its first. Data: its name, or nothing. SIGCONT goes to
+/// all that this record has stopped.
+struct signal_child {
+    static constexpr record_kind kind = machine_record(81);
+    std::uint32_t job = 0;
+    std::uint32_t rank = 0;  ///< from 1 for the oldest; it wraps around. 0: the one that ran last
+    std::uint16_t signal = 0;
+    std::uint16_t takes_any = 0;  ///< otherwise only a worker, unless it is named
+};
+
+/// To the simulator: the process that `signal_child` has stopped or killed. Data: its name.
+struct child_signalled {
+    static constexpr record_kind kind = machine_record(82);
+    std::int32_t process = 0;
+    std::int32_t signal = 0;
+};
+
 /// Data: bytes for the job's standard input. Without data, it ends the input.
 struct job_input {
     static constexpr record_kind kind = machine_record(7);
@@ -84,7 +106,7 @@ struct list_waits {
 };
 
 /// Turns the real processes into a snapshot, if they can be forked. Allowed in place of the answer
-/// to `idle` or `start_ended`. The answer is `frozen`.
+/// to `idle`, `start_ended` or `body_begun`. The answer is `frozen`.
 struct freeze {
     static constexpr record_kind kind = machine_record(22);
 };
@@ -143,6 +165,10 @@ struct idle {
     static constexpr record_kind kind = machine_record(11);
     std::int64_t deadline = never;  ///< monotonic
     std::uint64_t calls = 0;        ///< system calls since the previous `idle`
+    std::uint32_t wakeups = 0;      ///< of a thread of the node's program by another, since then
+    // Whether the node's program has them; see guest/tasks/children.hpp.
+    std::uint16_t has_children = 0;
+    std::uint16_t has_workers = 0;
 };
 
 /// Data: bytes written to standard output (1) or standard error (2).

@@ -48,6 +48,7 @@ struct watch_threads {
     std::uint8_t surveys_generated = 0;  ///< searches generated code for atomic instructions
     std::uint8_t asks = 0;               ///< at each visit while another thread exists
     std::uint8_t has_instructions = 0;
+    std::uint8_t reads_loopback = 0;  ///< see loopback_write
 };
 
 /// Makes the guest kernel ask about the code of the program from its start, for sites of loops.
@@ -187,6 +188,71 @@ struct mutex_cycle {
 struct thread_crashed {
     static constexpr record_kind kind = thread_record(15);
     std::int32_t signal = 0;
+};
+
+// ---- the body of a test ----
+
+/// Data: a text. Asks for `body_begun` when the node's program first writes it.
+struct await_body {
+    static constexpr record_kind kind = thread_record(40);
+};
+
+/// To the simulator. Records about sites and seeds precede the reply, so that all trials share what
+/// the program has done until then.
+struct body_begun {
+    static constexpr record_kind kind = thread_record(41);
+};
+
+// ---- connections within the machine ----
+
+/// To the simulator. Data: what a thread of the program has written to a TCP socket of the same
+/// machine; empty if that is too long. The reply is the length of a stall, or 0.
+struct loopback_write {
+    static constexpr record_kind kind = thread_record(42);
+    std::uint32_t connection = 0;  ///< its number on this machine
+    std::uint32_t thread = 0;
+    std::uint32_t bytes = 0;
+    std::uint16_t server_port = 0;
+    std::uint16_t is_of_client = 0;
+};
+
+/// May precede that reply.
+struct loopback_fault {
+    static constexpr record_kind kind = thread_record(43);
+    std::int64_t delay = 0;         ///< of all its bytes, in nanoseconds
+    std::uint32_t first_bytes = 0;  ///< unless 0, the others arrive a little later
+    std::uint32_t resets = 0;       ///< both ends see a reset in place of the bytes
+};
+
+// ---- the stacks that a runtime prints ----
+
+/// Selects one stall, counted from 1, at which the program does not continue.
+struct await_dump {
+    static constexpr record_kind kind = thread_record(44);
+    std::uint32_t stall = 0;
+};
+
+/// To the simulator, after the position of that stall's thread. The reply is 0 if nothing can be
+/// printed, `dump_by_signal`, or the address of a function that takes an empty text.
+struct choose_dump {
+    static constexpr record_kind kind = thread_record(45);
+};
+inline constexpr long dump_by_signal = 1;  ///< SIGABRT
+
+/// Data: what the thread then writes to standard error.
+struct dump_text {
+    static constexpr record_kind kind = thread_record(46);
+};
+
+struct dumped_thread {
+    std::uint64_t pointer = 0;  ///< its thread pointer, which is its pthread_t
+    std::uint64_t number = 0;
+};
+
+/// Data: a dumped_thread for each thread of the process. The guest kernel does not continue.
+struct dump_ended {
+    static constexpr record_kind kind = thread_record(47);
+    std::uint32_t thread = 0;  ///< that would have stalled
 };
 
 // ---- coverage ----

@@ -35,6 +35,7 @@ inline constexpr unstated_field unstated;
 class machine_port;
 class nemesis;
 struct fault_placement;
+struct loopback_effect;
 struct read_fault;
 struct search_gap;
 class node;
@@ -97,6 +98,7 @@ struct passing {
     bool is_outside = false;              ///< the message is from or to a node outside the cluster
     duration* stall = nullptr;            ///< null unless it is the site of a thread
     bool is_offered = true;               ///< if false, only a schedule can place a fault here
+    loopback_effect* loopback = nullptr;  ///< null unless it is a site on the loopback interface
 
     /// Whether the message is at the fault's node and, if the fault names a peer, has these two as
     /// its endpoints, regardless of relays. To block a link, use a partition.
@@ -168,6 +170,7 @@ enum class site_place : std::uint8_t {
     packet,           ///< at `NODE at send|receive MESSAGE` only
     received_packet,  ///< at `NODE at receive MESSAGE` only; NODE may be outside the cluster
     thread,           ///< at `NODE [thread N] at PLACE`; NODE may be outside the cluster
+    loopback,         ///< the same, where PLACE is `loopback REQUEST`
 };
 /// Whether `label`, such as `n1 at sync db #3`, names a site of this kind.
 [[nodiscard]] bool is_site_of(site_place, std::string_view label);
@@ -259,6 +262,9 @@ struct program_role {
     /// Whether the shape `other kinds` draws it from its forms, because no other shape draws all
     /// that the plan allows.
     bool (*has_other_forms)(const fault_plan&) = detail::unstated;
+    /// Set if it acts within a machine as that kind does on a whole one. Most systems have no place
+    /// for it, which a search does not mention. For a single program, `--kinds` selects both.
+    std::optional<fault_kind> within_machine{};
 };
 
 /// The complete definition of one fault kind.
@@ -374,6 +380,8 @@ class action_table {
     decision add(const site_action&, const site_label&);
     /// Returns null if the id is unknown.
     [[nodiscard]] const site_action* find(action_id) const;
+    /// An action on the loopback interface can share its id with one at packets.
+    [[nodiscard]] const site_action* find(action_id, site_place here) const;
     /// Whether any action makes a message wait for events.
     [[nodiscard]] bool names_events() const { return names_events_; }
 

@@ -46,7 +46,8 @@ class fault_sites final : private event_gate {
     void release_held();
     void strike(node_id, const site_action&);
     void at_disk(node_id, disk_operation&);
-    [[nodiscard]] duration at_thread(const thread_site&, bool is_offered);
+    [[nodiscard]] duration at_thread(const thread_site&, bool is_offered,
+                                     loopback_effect* = nullptr);
     [[nodiscard]] bool admits_local(envelope_ptr&);
     void at_timer(node_id, const envelope&);
     void at_peer(node_id, node_id peer);

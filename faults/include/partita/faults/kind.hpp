@@ -35,7 +35,12 @@
     row(reset) \
     row(segmentation) \
     row(local_order) \
-    row(stall)
+    row(stall) \
+    row(kill_child) \
+    row(freeze_child) \
+    row(loopback_delay) \
+    row(loopback_split) \
+    row(loopback_reset)
 // clang-format on
 
 namespace partita {

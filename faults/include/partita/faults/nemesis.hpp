@@ -79,8 +79,9 @@ class nemesis final {
     /// Call before a disk operation of the node, and before one of its timers fires.
     void at_disk(node_id id, disk_operation& operation) { sites_.at_disk(id, operation); }
     /// Call when a thread of a program visits a site. Returns how long it stalls.
-    [[nodiscard]] duration at_thread(const thread_site& visit, bool is_offered) {
-        return sites_.at_thread(visit, is_offered);
+    [[nodiscard]] duration at_thread(const thread_site& visit, bool is_offered,
+                                     loopback_effect* loopback = nullptr) {
+        return sites_.at_thread(visit, is_offered, loopback);
     }
     void at_timer(node_id id, const envelope& timer) { sites_.at_timer(id, timer); }
     /// Call when a timer, the receipt of a write or a message of a node to itself is due. False: it

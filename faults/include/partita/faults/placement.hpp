@@ -41,6 +41,7 @@ struct moment {
     std::uint32_t unsynced_writes = 0;  ///< of a sync: to its file
     /// Of an idle connection: 1 if it is the oldest with that peer, and so on. 0: not known.
     std::uint32_t connection_rank = 0;
+    bool has_children = false;  ///< see child_port
 };
 
 /// How often a fault is placed at each kind of moment, relative to the others. 0: never.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include <partita/faults/kind.hpp>
+#include <partita/runtime/child_port.hpp>
 #include <partita/runtime/machine_port.hpp>
 
 namespace partita {
@@ -30,6 +31,8 @@ class program_faults {
 
     /// Returns null if the node is down or runs no program.
     [[nodiscard]] machine_port* machine_of(node_id) const;
+    /// Returns null unless its program is running.
+    [[nodiscard]] child_port* children_of(node_id) const;
 
     /// Kills or stops the program. Returns false if the node has no machine.
     bool end(node_id, program_action, duration grace);

@@ -30,7 +30,8 @@ std::size_t clients_max_of(const application& application) {
 
 fault_plan applicable_part_of(fault_plan plan, const application& application) {
     for (const fault_kind kind : all_fault_kinds()) {
-        if (!check_fault_kind(application, kind)) (void)plan.allow(kind, 0);
+        if (!check_fault_kind(application, kind) || row_of(kind).in_programs.within_machine)
+            (void)plan.allow(kind, 0);
     }
     (void)plan.allow(fault_kind::stall, 0);  // see stall_generator
     return plan;

@@ -437,6 +437,7 @@ class cluster_actor final : public process_actor {
 
     void on_end(context& self, const program_end& end) override {
         const bool is_server = host().role == host_role::server;
+        const bool has_lost_child = has_lost_child_;
         const bool is_excused = end_run(end);
         const bool may_be_job = end.status == 0 && host().may_finish() && !is_listening_;
         const bool has_finished =
@@ -454,6 +455,10 @@ class cluster_actor final : public process_actor {
         } else if (pause) {
             self.note(policy_exit{end.status != 0, end.description});
             self.send_after(*pause, policy_timeout{});
+        } else if (has_lost_child && is_server && !has_crashed(end)) {
+            // As after a kill of all its processes, it must start again and recover.
+            self.note(program_killed{end.description});
+            self.send_after(restart_pause, restart_timeout{});
         } else if (may_be_job) {
             program_end hinted = end;
             for (std::string* const each : {&hinted.description, &hinted.failure.description})
@@ -472,9 +477,11 @@ class cluster_actor final : public process_actor {
         if (server_) server_->on_end(self, end);
     }
 
+    void on_child_killed(context&) override { has_lost_child_ = true; }
+
     /// Returns whether a disk error excuses this end.
     bool end_run(const program_end& end) {
-        has_processes_ = false;
+        has_processes_ = has_lost_child_ = false;
         return std::exchange(is_impaired_, false) &&
                is_deliberate_end(end.failure.signal, &end.failure);
     }
@@ -528,6 +535,7 @@ class cluster_actor final : public process_actor {
     bool has_forbidden_line_ = false;
     bool has_processes_ = false;  // of the program, even if a fault is ending it
     bool is_impaired_ = false;
+    bool has_lost_child_ = false;  // by a fault, in this run
     bool is_booted_ = false;
     bool is_listening_ = false;
     bool is_requested_ = false;  // start_client has arrived

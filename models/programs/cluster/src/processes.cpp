@@ -21,6 +21,7 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/supervision.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 #include "client_progress.hpp"
 #include "cluster_actor.hpp"
@@ -44,10 +45,18 @@ using shared_file = std::shared_ptr<const cluster_file>;
 
 // ---- nodes and commands ------------------------------------------------------------------------
 
+/// The parameters that only a single program has.
+void apply_test_settings(const settings& parameters, program& target) {
+    if (!parameters.is(directory_parameter, "none"))
+        target.start_directory = parameters.value(directory_parameter);
+    if (!parameters.is(body_parameter, "none")) target.body_text = parameters.value(body_parameter);
+    target.body_seed = parameters.number(late_seed_parameter);
+}
+
 result<void> check_cluster(const cluster_file& file, const settings& parameters) {
     if (const auto bound = recovery_bound(parameters.value("recovers")); !bound)
         return tl::unexpected(bound.error());
-    if (!file.is_one_program() && !parse_number(parameters.value(late_seed_parameter))) {
+    if (!parse_number(parameters.value(late_seed_parameter))) {
         return fail(error_code::bad_input, "late-seed: found " +
                                                shown(parameters.value(late_seed_parameter)) +
                                                ", expected a number");
@@ -58,6 +67,11 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
                     "expected a program after --, as in: explore -- ./my_test");
     const result<cluster_layout>& cluster = file.layout(parameters);
     if (!cluster) return tl::unexpected(cluster.error());
+    if (file.is_one_program() && !parameters.is(directory_parameter, "none")) {
+        program target = cluster->hosts.front().program;
+        apply_test_settings(parameters, target);
+        if (auto status = check_program(target); !status) return status;
+    }
     if (auto status = file.check_varied_values(parameters); !status) return status;
     const std::size_t count = cluster->node_count();
     if (count == parameters.number("nodes")) return {};
@@ -99,6 +113,12 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
             .late_seed = cluster.has_setup ? parameters.number(late_seed_parameter) : 0};
         options.host.tests = selected_template(each.tests, parameters);
         apply_settings(parameters, options.host.program);
+        if (cluster.is_one_program) apply_test_settings(parameters, options.host.program);
+        // A client that loses a process fails, and nothing restarts it.
+        if (each.role != host_role::server) {
+            options.host.program.faulty_children =
+                cluster.is_one_program ? faulty_children::all : faulty_children::none;
+        }
         here.spawn_behaviour(cluster_actor_name, make_cluster_actor(here, std::move(options)));
     }
 }
@@ -376,6 +396,14 @@ application single_program() {
         return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
                it.name == detail::first_start_parameter || it.name == detail::late_seed_parameter;
     });
+    app.parameters.insert(
+        app.parameters.end(),
+        {{std::string(directory_parameter), "none", "where the program starts"},
+         {std::string(body_parameter), "none",
+          "threads have sites only after it has written this text"},
+         {std::string(detail::late_seed_parameter), "0", "changes the random bytes from then on"},
+         {std::string(runner_parameter), "none", "which runner the test has; only a label"},
+         {std::string(test_parameter), "none", "the name of the test; only a label"}});
     std::erase_if(app.properties, [](const property& it) { return it.name == "history"; });
     return app;
 }

@@ -4,6 +4,7 @@
 #include <partita/processes/dates.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
@@ -32,6 +33,19 @@ std::optional<thread_step> thread_step_in(const trace& events, const traced_even
     return thread_step{call->thread_number, call->name};
 }
 
+std::vector<runtime_phrase> runtime_stacks_in(const trace& events) {
+    std::vector<runtime_phrase> phrases;
+    for (const auto& note : events.notes<runtime_stacks>()) {
+        for (const runtime_stack& each : note.value.stacks)
+            phrases.push_back({to_text(each), each.stalls});
+    }
+    return phrases;
+}
+
+std::optional<std::uint32_t> dumped_stall_in(const settings& parameters) {
+    return parse_number<std::uint32_t>(parameters.value(dump_parameter), 0, UINT32_MAX);
+}
+
 }  // namespace
 
 result<void> check_processors(const std::string& value) {
@@ -49,6 +63,11 @@ result<void> check_program_settings(const settings& parameters) {
     }
     if (const auto date = parse_start_date(parameters.value(date_parameter)); !date)
         return fail(error_code::bad_input, "start-date: " + date.error().message);
+    if (!dumped_stall_in(parameters)) {
+        return fail(
+            error_code::bad_input,
+            "dump-stall: found " + shown(parameters.value(dump_parameter)) + ", expected a number");
+    }
     return check_processors(parameters.value(processors_parameter)).and_then([&] {
         return parse_loop_sites(parameters.value("loop-sites")).map([](const auto&) {});
     });
@@ -84,6 +103,8 @@ application with_programs(application app) {
           {"auto", "shared", "fresh"}},
          {std::string(date_parameter), start_date_text(usual_start_date),
           "the date at the start of a trial, in UTC, or today"}});
+    app.parameters.push_back({std::string(dump_parameter), "0",
+                              "ends the trial at its Nth stall, with the stacks of Go or Python"});
     app = with_loop_sites(std::move(app));
     app.parameters.push_back(
         {std::string(search_path_parameter), "auto",
@@ -115,6 +136,14 @@ application with_programs(application app) {
             .tells<child_crash>([](const child_crash& it) {
                 return "loses a child: " + it.program + " was killed by " + it.signal;
             })
+            .tells<child_fault>([](const child_fault& it) {
+                return "has " + it.program + " (process " + std::to_string(it.process) + ") " +
+                       (it.is_kill ? "killed" : "frozen");
+            })
+            .tells<runtime_stacks>([](const runtime_stacks& it) {
+                return joined_names(
+                    it.stacks, [](const runtime_stack& each) { return to_text(each); }, "; ");
+            })
             .tells<child_finding>([](const child_finding& it) {
                 return "loses a child: " + it.program + " fails with a finding of its sanitizer";
             });
@@ -125,6 +154,7 @@ application with_programs(application app) {
     };
     app.surroundings = date_surroundings;
     app.thread_step_in = thread_step_in;
+    app.runtime_stacks_in = runtime_stacks_in;
     app.uncontrolled = uncontrolled_in_programs;
     app.operations_in = printed_operations;
     app.has_slow_trials = true;
@@ -163,6 +193,7 @@ void apply_settings(const settings& parameters, program& target) {
     target.processors = processors_in(parameters.value(processors_parameter)).value();
     target.has_fresh_start = parameters.is(start_parameter, "fresh");
     target.loops = loop_sites_in(parameters);
+    target.dumped_stall = dumped_stall_in(parameters).value();
 }
 
 std::optional<std::string> first_gap(const name_map& hosts, const trace& events,

@@ -146,6 +146,8 @@ std::vector<changed_order> changed_orders(const application& app, const schedule
     const trial_report report = trials.run_one({&failing, {}, wanted::verdict});
     if (report.verdict != verdict::violated || !report.violation || report.lost) return {};
     std::vector<deviation> stalls = detail::stalls_of(without_unmet_stalls(failing, report));
+    // The delay of a write cannot move within a thread.
+    std::erase_if(stalls, [](const deviation& it) { return it.action != "stall"; });
     stalls.resize(std::min(stalls.size(), stalls_max));
     detail::order_experiments experiments(app, *report.violation, trials);
     std::vector<changed_order> orders;

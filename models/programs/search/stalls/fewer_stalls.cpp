@@ -3,6 +3,8 @@
 #include <partita/text/duration.hpp>
 #include <partita/trials/stalls.hpp>
 
+#include "stall_lengths.hpp"
+
 namespace partita {
 namespace {
 
@@ -57,7 +59,7 @@ void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options
             current = std::move(shrunk);
     }
     for (std::size_t index = 0; index < current.smallest.deviations.size(); ++index) {
-        if (current.smallest.deviations[index].action == "stall")
+        if (detail::is_stall_line(current.smallest.deviations[index]))
             lengthen_stall(index, current, trials);
     }
     std::vector<std::string_view> parameters{start_parameter, processors_parameter};

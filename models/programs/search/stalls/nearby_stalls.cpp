@@ -11,6 +11,7 @@
 #include <partita/trials/delays.hpp>
 
 #include "place_table.hpp"
+#include "stall_lengths.hpp"
 
 namespace partita {
 namespace detail {
@@ -29,13 +30,13 @@ class nearby_stall_search {
    public:
     nearby_stall_search(const schedule& input, runner& trials, std::uint64_t seed)
         : base_(input), random_(name_hash("nearby stalls") + seed) {
-        std::erase_if(base_.deviations, [](const deviation& it) { return it.action == "stall"; });
+        std::erase_if(base_.deviations, is_stall_line);
         // With its stalls, because a place may be reached only after another stall.
         const trial_report report = trials.run_one({&input, {}, wanted::survey});
         base_ = with_named_events(std::move(base_), report);
         for (const place_visits& each : report.tally.places) tables_[each.node].add(each);
         for (const deviation& each : input.deviations) {
-            if (each.action == "stall") stalls_.push_back(locate(each));
+            if (is_stall_line(each)) stalls_.push_back(locate(each));
         }
     }
 
@@ -149,8 +150,7 @@ nearby_stalls search_stalls_within(work_budget& budget, const schedule& input,
 }  // namespace detail
 
 std::size_t stall_count(const schedule& input) {
-    return static_cast<std::size_t>(
-        std::ranges::count(input.deviations, "stall", &deviation::action));
+    return static_cast<std::size_t>(std::ranges::count_if(input.deviations, detail::is_stall_line));
 }
 
 nearby_stalls search_nearby_stalls(const schedule& input, const violation& expected, runner& trials,

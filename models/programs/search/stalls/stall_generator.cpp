@@ -5,7 +5,10 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/assert.hpp>
+#include <partita/trials/supervision.hpp>
+#include <partita/trials/test_parameters.hpp>
 
+#include "loopback_faults.hpp"
 #include "search_odds.hpp"
 
 namespace partita::detail {
@@ -23,17 +26,31 @@ bool has_several_processors(const schedule& input) {
 
 stall_generator::stall_generator(const application& application, const schedule& base,
                                  const fault_plan& plan, std::uint64_t seed)
-    : base_(base), plan_(plan), random_(mix_bits(seed ^ name_hash("stalls"))) {
+    : base_(base),
+      plan_(plan),
+      has_loopback_kinds_(!loopback_kinds_of(plan).empty()),
+      random_(mix_bits(seed ^ name_hash("stalls"))) {
     const settings config = settings_of(application, base.application).value();
     const auto is_automatic = [&](std::string_view name) {
         return config.has(name) && config.is(name, automatic_value);
     };
     varies_processors_ = is_automatic(processors_parameter);
     varies_start_ = is_automatic(start_parameter);
+    has_body_ = is_judged_by_delay(application) &&
+                base.application.parameters.contains(std::string(body_parameter));
     for (const node_id each : nodes_of(config)) servers_.insert(each.name());
     if (is_judged_by_delay(application) &&
         plan.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty())
         ladder_.emplace();
+}
+
+bool stall_generator::applies_to(const fault_plan& plan) {
+    return plan.allows(fault_kind::stall) || !loopback_kinds_of(plan).empty();
+}
+
+bool stall_generator::has_loopback() const {
+    return std::ranges::any_of(tables_.front(),
+                               [](const auto& it) { return has_loopback_places(it.second); });
 }
 
 /// Later surveys have stalls and other seeds, so they reach the code for contention and for other
@@ -45,7 +62,7 @@ std::optional<schedule> stall_generator::next_survey() {
         ++surveys_;
         return draft;
     }
-    if (!has_places()) return std::nullopt;
+    if (!has_places() || !plan_.allows(fault_kind::stall)) return std::nullopt;
     if (surveys_ == 1 && varies_processors_) {
         draft.application.parameters[std::string(processors_parameter)] = several_processors;
     } else if (trials_ >= trials_per_survey * surveys_ * (surveys_ - 1) + trials_per_survey) {
@@ -60,11 +77,16 @@ std::optional<schedule> stall_generator::next_survey() {
 
 void stall_generator::learn(const schedule& input, const trial_report& report) {
     ++trials_;
+    start_work_ = report.tally.start_work;
+    work_in_seed_ += report.work;
     if (ladder_) ladder_->learn(input, report);
     node_tables& tables = tables_.at(varies_processors_ && has_several_processors(input) ? 1 : 0);
     for (const place_visits& each : report.tally.places) {
-        if (!plan_.covers(node_id(each.node))) continue;
+        if (!plan_.covers(node_id(each.node)) ||
+            (!plan_.allows(fault_kind::stall) && !each.place.starts_with(loopback_prefix)))
+            continue;
         tables[each.node].add(each);
+        if (has_body_) sweep_.add(each);
         // A thread that comes by once is starting or ending, which other trials cover.
         if (each.thread == 0 || each.first == each.last) continue;
         const fault_point point{"stall", each.node, label_of(each, 1).text()};
@@ -100,7 +122,17 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
             parameters.emplace(processors_parameter, several_processors);
     }
     if (random_.chance(keeps_world ? 15 : 4, 16)) return;
-    parameters.try_emplace("seed", std::to_string(1 + random_.below(seeds)));
+    const std::string seed = std::to_string(1 + random_.below(seeds));
+    // Another seed repeats all that precedes the body, such as the imports of an interpreter.
+    constexpr std::uint64_t cheap_start_work = 20'000;
+    constexpr std::uint64_t work_per_start_work = 8;
+    if (start_work_ > cheap_start_work && work_in_seed_ < work_per_start_work * start_work_) {
+        if (!parameters.contains("seed"))
+            parameters.try_emplace(std::string(late_seed_parameter), seed);
+        return;
+    }
+    work_in_seed_ = 0;
+    parameters.try_emplace("seed", seed);
     if (varies_start_) parameters.try_emplace(std::string(start_parameter), "fresh");
 }
 
@@ -193,6 +225,11 @@ void stall_generator::add_interleaving(const place_table& table, trial_purpose p
     for (const site_label& each : sites) add_stall(draft, each, draw_length(scale));
 }
 
+/// One stall has all the delay of its trial, so it outlasts whatever such a delay can.
+void stall_generator::add_at_exchange(schedule& draft) {
+    add_stall(draft, sweep_.take_turn(random_), ladder_ ? drawn_stall_max : draw_length({}));
+}
+
 /// Otherwise a process often ends before its other threads have run. A survey has this place only
 /// if one of them could run. Computing takes no time, so they need only the time of their stalls.
 void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
@@ -224,6 +261,20 @@ void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
     const bool is_parallel = varies_processors_ && has_several_processors(draft);
     const auto& [node, table] = draw_node(tables_.at(is_parallel ? 1 : 0));
     const std::size_t others = draft.deviations.size();
+    if (!is_survey && has_loopback_kinds_ && has_loopback_places(table) &&
+        (!plan_.allows(fault_kind::stall) || program_odds.loopback_faults(random_))) {
+        add_loopback_faults(table, plan_, random_, draft);
+        if (plan_.sizes.at(static_cast<std::size_t>(fault_kind::loopback_delay)).empty())
+            bound_delay(draft, others);
+        draft = canonical(std::move(draft));
+        return;
+    }
+    if (!is_survey && !sweep_.empty() && program_odds.exchange_stall(random_)) {
+        add_at_exchange(draft);
+        bound_delay(draft, others);
+        draft = canonical(std::move(draft));
+        return;
+    }
     // An interleaving finds its bugs early, and accesses need many trials.
     constexpr std::uint64_t many_accesses = 1'000;
     constexpr std::uint64_t early_trials = 512;

@@ -8,27 +8,31 @@
 #include <partita/trials/stalls.hpp>
 
 #include "delay_ladder.hpp"
+#include "exchange_sweep.hpp"
 #include "interleaving.hpp"
 #include "inventory.hpp"
 #include "place_table.hpp"
 
 namespace partita::detail {
 
-/// Adds stalls to the schedules of a random search. It draws them from the places that *surveys*
+/// Adds stalls, and the faults of the loopback interface, to the schedules of a random search. It draws them from the places that *surveys*
 /// have reached: a few trials that ask for wanted::survey. The output depends only on the seed and
 /// the sequence of calls.
 class stall_generator {
    public:
-    /// `base` is the undisturbed schedule, and must outlive this. Requires: the plan allows stalls.
+    /// `base` is the undisturbed schedule, and must outlive this. Requires: applies_to() the plan.
     stall_generator(const application&, const schedule& base, const fault_plan&,
                     std::uint64_t seed);
+
+    [[nodiscard]] static bool applies_to(const fault_plan&);
 
     /// Returns a schedule that should be surveyed before the next batch, if there is one.
     [[nodiscard]] std::optional<schedule> next_survey();
     void learn(const schedule&, const trial_report&);
 
-    /// Whether a survey has seen two threads at once.
+    /// Whether a survey has seen a place for one of the plan's kinds.
     [[nodiscard]] bool has_places() const { return !tables_.front().empty(); }
+    [[nodiscard]] bool has_loopback() const;
     /// `keeps_world`: it seldom varies the world's seed. Requires: has_places().
     void add_stalls(schedule&, bool keeps_world);
 
@@ -45,6 +49,7 @@ class stall_generator {
     void add_interleaving(const place_table&, trial_purpose, schedule&);
     void add_at_accesses(const place_table&, schedule&);
     void add_in_turn(const std::string& node, schedule&);
+    void add_at_exchange(schedule&);
     void add_at_exit(const place_table&, schedule&);
     void bound_delay(schedule&, std::size_t first);
     [[nodiscard]] duration draw_length(duration scale);
@@ -54,6 +59,11 @@ class stall_generator {
     std::set<std::string> servers_;
     bool varies_processors_ = false;
     bool varies_start_ = false;
+    bool has_body_ = false;
+    bool has_loopback_kinds_;
+    std::uint64_t start_work_ = 0;        // see trial_tally
+    std::uint64_t work_in_seed_ = 0;      // since the last trial with a start of its own
+    exchange_sweep sweep_;                // only with a body
     std::array<node_tables, 2> tables_;   // as the base has it, and with several processors
     std::optional<delay_ladder> ladder_;  // only for a single program, and lengths that are drawn
     std::uint64_t trials_ = 0;

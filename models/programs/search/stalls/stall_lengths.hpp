@@ -4,13 +4,18 @@
 #include <iterator>
 #include <vector>
 
+#include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/duration.hpp>
 
 /// Reads and changes the stalls of a valid schedule.
 namespace partita::detail {
 
-[[nodiscard]] inline bool is_stall_line(const deviation& line) { return line.action == "stall"; }
+/// A delay on the loopback interface counts as a stall, because a timeout cannot tell them apart.
+[[nodiscard]] inline bool is_stall_line(const deviation& line) {
+    return line.action == "stall" ||
+           (line.action == "delay" && line.site.parts().place().starts_with(loopback_prefix));
+}
 
 /// Requires: it is a stall.
 [[nodiscard]] inline std::chrono::nanoseconds stall_length(const deviation& stall) {

@@ -17,6 +17,19 @@ namespace partita {
 enum class place_kind : std::uint8_t { call, lock, atomic, access };
 inline constexpr std::size_t place_kinds = 4;
 
+/// Begins the place at which a thread has written a request or a reply to a TCP socket of its own
+/// machine: `loopback SET`, `loopback "GET /orders"`.
+inline constexpr std::string_view loopback_prefix = "loopback ";
+
+/// What the faults at such a place do.
+struct loopback_effect {
+    duration stall{0};  ///< of the thread, after its write
+    duration delay{0};
+    /// The bytes that arrive before the others; 0 selects the middle.
+    std::optional<std::uint64_t> split{};
+    bool resets = false;
+};
+
 /// One visit of a place, such as `munmap`, `return from futex`, `start` or `sell+0x1c`.
 struct chosen_visit {
     std::string place;
@@ -35,6 +48,7 @@ enum class survey_depth : std::uint8_t {
 struct thread_watch {
     std::vector<chosen_visit> choices;
     survey_depth depth = survey_depth::none;
+    bool reads_loopback = false;  ///< the machine reports all visits of those places
 };
 
 struct thread_visit {
@@ -53,6 +67,8 @@ class thread_site_port {
     [[nodiscard]] virtual std::optional<thread_watch> watch(node_id) = 0;
     /// Returns how long the thread stalls; usually 0.
     virtual duration visit(node_id, const thread_visit&) = 0;
+    /// The same for a place on the loopback interface. Adds to the effect.
+    virtual void visit_loopback(node_id, const thread_visit&, loopback_effect&) {}
 
    protected:
     ~thread_site_port() = default;

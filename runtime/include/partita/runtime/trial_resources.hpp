@@ -51,6 +51,12 @@ struct trial_resources {
     /// False from the moment of a power loss, although the handler of the node runs on.
     std::function<bool(node_id)> is_up{};
     std::shared_ptr<detail::shared_volumes> volumes{};  ///< set by the first machine that has one
+    /// What programs have done before the body of a test. `work` has only a small part of it.
+    std::uint64_t start_work = 0;
+    /// How often a thread of a program has woken or started another, since that body began.
+    std::uint64_t wakeups = 0;
+    /// Called when child_port::has_children() of a node changes. May be empty.
+    std::function<void(node_id, bool)> on_children{};
 };
 
 }  // namespace partita

@@ -21,6 +21,8 @@ class byte_queue {
     long move_to(io_buffer&);
     /// Requires: `count` is at most size().
     void drop(std::size_t count);
+    /// The same from the end.
+    void drop_last(std::size_t count) { bytes_.resize(bytes_.size() - count); }
 
    private:
     std::string bytes_;

@@ -19,6 +19,7 @@
 #include "../sites/debugger.hpp"
 #include "../sites/position.hpp"
 #include "../sites/visits.hpp"
+#include "../tasks/children.hpp"
 #include "../tasks/crash_points.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
@@ -229,6 +230,10 @@ void receive_machine_record(const protocol::record& next) {
     } else if (next.is<protocol::signal_job>()) {
         const auto request = next.as<protocol::signal_job>();
         signal_job(request.job, request.signal, request.to_all != 0);
+    } else if (next.is<protocol::signal_child>()) {
+        signal_child(next.as<protocol::signal_child>(), next.data);
+    } else if (next.is<protocol::enter_directory>()) {
+        machine().start_directory = next.data;
     } else if (next.is<protocol::freeze>()) {
         become_snapshot();
     } else if (next.is<protocol::list_waits>()) {

@@ -12,6 +12,7 @@
 #include "../memory/address_space.hpp"
 #include "../memory/loader.hpp"
 #include "../sites/visits.hpp"
+#include "../tasks/children.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
@@ -117,6 +118,7 @@ long clone_task(unsigned long flags, long stack, user<int> id_in_parent, user<in
     if (self.call.is_retry) return wait_for_vfork();
     TRY(check_clone_flags(flags));
     process& owner = has(flags, CLONE_THREAD) ? *self.owner : copy_process(*self.owner, flags);
+    if (&owner != self.owner) note_fork(*self.owner, owner);
     thread& child = copy_thread(self, owner);
     if (stack != 0) child.registers[REG_RSP] = stack;
     if (has(flags, CLONE_SETTLS)) child.thread_pointer = thread_pointer;
@@ -181,6 +183,7 @@ void reset_for_program(process& owner) {
     }
     owner.exit_signal = SIGCHLD;
     owner.has_executed = true;
+    disown_children(owner);
     owner.own_changes.wake();
 }
 

@@ -16,10 +16,12 @@
 #include "../memory/loader.hpp"
 #include "../memory/memory_use.hpp"
 #include "../proc/waits.hpp"
+#include "../sites/body.hpp"
 #include "../sites/breakpoints.hpp"
 #include "../sites/coverage.hpp"
 #include "../sites/debugger.hpp"
 #include "../sites/loops.hpp"
+#include "../sites/stack_dump.hpp"
 #include "../sites/visits.hpp"
 #include "../tasks/crash_points.hpp"
 #include "../tasks/gaps.hpp"
@@ -131,7 +133,7 @@ bool advance(thread& self) {
         exit_process(SIGKILL);
     } else if (owner.is_stopped) {
         park(self, thread::phase::stopped);
-    } else if (wait_if_held(self)) {
+    } else if (begin_dump(self) || wait_if_held(self)) {
         return false;
     } else if (self.stop.bytes != 0) {
         return true;  // no signal interrupts an instruction
@@ -217,6 +219,8 @@ void begin_call(thread& self) {
     self.call.is_active = true;
     if (self.registers[REG_RAX] != SYS_futex) self.contention = {};
     if (machine().memory_bytes_max != 0) check_memory_use(self);
+    check_body(self);
+    follow_dump(self);
     visit_call(self, self.registers[REG_RAX], false);
 }
 

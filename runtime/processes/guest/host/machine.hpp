@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <protocol/container_records.hpp>
+#include <protocol/machine_records.hpp>
 
 #include "../base/abi.hpp"
 
@@ -43,7 +44,9 @@ struct container_settings : protocol::configure_container {
 
 /// What the simulator has configured.
 struct machine_settings {
-    std::string real_home;          ///< the directory that protocol::working_directory shows
+    std::string real_home;  ///< the directory that protocol::working_directory shows
+    /// Of each job, unless the machine has an image.
+    std::string start_directory{protocol::working_directory};
     std::vector<known_host> hosts;  ///< numbered from 1
     std::size_t own_host = 0;       ///< from 1; 0 if the node has no network
     std::optional<container_settings> container;

@@ -23,6 +23,7 @@ struct tcp_tables {
     /// A subset of `ports`, so that a handshake does not scan the accepted sockets.
     port_table listeners;
     std::map<ip_flow, tcp_socket*> connections;
+    std::uint32_t local_connections = 0;  ///< that have been made
 };
 constinit shared_state<tcp_tables> tcp_state;
 
@@ -38,6 +39,7 @@ tcp_socket::tcp_socket(int address_family, unsigned owner)
 
 tcp_socket::~tcp_socket() {
     if (phase_ == phase::listening) stop_listening();
+    receive_delayed(true);
     if (phase_ == phase::closed) return;
     const bool discards = options_.lingering.l_onoff != 0 && options_.lingering.l_linger == 0;
     const bool has_ended = has_sent_finish_ && has_received_finish_;
@@ -205,6 +207,7 @@ void tcp_socket::try_handshake() {
     }
     local_peer_ = &listener->admit(flow_.reversed());
     local_peer_->local_peer_ = this;
+    connection_ = local_peer_->connection_ = ++tcp_state->local_connections;
     on_connected();
 }
 
@@ -279,6 +282,8 @@ void tcp_socket::finish() {
 }
 
 void tcp_socket::on_finish() {
+    is_finish_delayed_ = !delayed_.empty();
+    if (is_finish_delayed_) return;
     has_received_finish_ = true;
     shut(SHUT_RD);
 }
@@ -291,6 +296,7 @@ void tcp_socket::abort() {
 }
 
 void tcp_socket::on_reset(int error) {
+    receive_delayed(true);  // a reset does not overtake data
     const int state = linux_state();
     if (state != TCP_CLOSE) error_ = state == TCP_CLOSE_WAIT && error == ECONNRESET ? EPIPE : error;
     detach();
@@ -308,6 +314,7 @@ void tcp_socket::detach() {
 }
 
 void tcp_socket::disconnect() {
+    receive_delayed(true);
     if (phase_ == phase::listening) stop_listening();
     if (phase_ != phase::closed) error_ = ECONNRESET;
     abort();

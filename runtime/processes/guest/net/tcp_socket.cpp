@@ -28,6 +28,7 @@ long tcp_socket::send_message(io_buffer& buffer, const socket_message& message) 
 
     const long space = options_.send_bytes - unsent_bytes();
     if (space <= 0) return -EAGAIN;
+    if (is_urgent && local_peer_ != nullptr) local_peer_->receive_delayed(true);
     const long count = TRY(transmit(buffer, as<std::size_t>(space)));
     count_data(traffic_->sent, count);
     if (local_peer_ != nullptr) {
@@ -37,7 +38,11 @@ long tcp_socket::send_message(io_buffer& buffer, const socket_message& message) 
             local_peer_->notify(POLLPRI);
             signal_owner_of(*local_peer_, SIGURG);
         }
-        local_peer_->on_data(count);
+        if (is_urgent) {
+            local_peer_->on_data(count);
+        } else {
+            deliver_locally(as<std::size_t>(count));
+        }
     } else if (!is_remote_) {
         on_reset(ECONNRESET);  // the answer of a closed peer
     }
@@ -46,7 +51,10 @@ long tcp_socket::send_message(io_buffer& buffer, const socket_message& message) 
 }
 
 long tcp_socket::transmit(io_buffer& buffer, std::size_t limit) {
-    if (local_peer_ != nullptr) return local_peer_->received_.append(buffer, limit);
+    if (local_peer_ != nullptr) {
+        byte_queue& delayed = local_peer_->delayed_;
+        return (delayed.empty() ? local_peer_->received_ : delayed).append(buffer, limit);
+    }
     const std::string bytes = TRY(buffer.take(limit));
     if (is_remote_) {
         for (std::size_t start = 0; start < bytes.size(); start += protocol::data_bytes_max) {
@@ -61,7 +69,7 @@ long tcp_socket::transmit(io_buffer& buffer, std::size_t limit) {
 /// A local peer holds all bytes at once. Those that exceed its receive buffer count as unsent.
 long tcp_socket::unsent_bytes() const {
     if (local_peer_ == nullptr) return unacknowledged_;
-    const long held = as<long>(local_peer_->received_.size());
+    const long held = as<long>(local_peer_->received_.size() + local_peer_->delayed_.size());
     return std::max(0L, held - local_peer_->options_.receive_bytes);
 }
 

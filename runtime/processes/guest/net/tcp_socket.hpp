@@ -2,16 +2,25 @@
 
 #include <list>
 
+#include <protocol/thread_records.hpp>
+
 #include "../base/byte_queue.hpp"
 #include "ip_socket.hpp"
 
 namespace partita::guest {
 
+/// Sees a write to a socket of the same machine before its peer does, and returns what happens to
+/// the bytes. It must set protocol::loopback_write::thread.
+using loopback_observer = protocol::loopback_fault (*)(protocol::loopback_write, std::string_view);
+/// Call during the boot.
+void set_loopback_observer(loopback_observer);
+
 /// A TCP socket. It exchanges a few events with its peer: data, the end of the stream, a reset, and
 /// free space. To another node they travel as records, and the simulator runs the protocol. To a
 /// socket of this node they are calls of the on_ functions.
 ///
-/// tcp_connections.cpp begins and ends connections; tcp_socket.cpp transfers their data.
+/// tcp_connections.cpp begins and ends connections; tcp_socket.cpp transfers their data, and
+/// tcp_loopback.cpp applies faults to it within the machine.
 class tcp_socket final : public ip_socket {
    public:
     tcp_socket(int address_family, unsigned owner);
@@ -47,6 +56,12 @@ class tcp_socket final : public ip_socket {
     struct handshake_timer final : timer {
         explicit handshake_timer(tcp_socket& client) : target(client) {}
         void on_expiry() override { target.try_handshake(); }
+        tcp_socket& target;
+    };
+
+    struct arrival_timer final : timer {
+        explicit arrival_timer(tcp_socket& receiver) : target(receiver) {}
+        void on_expiry() override { target.receive_delayed(false); }
         tcp_socket& target;
     };
 
@@ -96,6 +111,11 @@ class tcp_socket final : public ip_socket {
     void on_reset(int error);
     void on_space();
 
+    /// Lets the local peer read the last `count` bytes of one of its two queues, now or later.
+    void deliver_locally(std::size_t count);
+    /// Without `takes_all`, the rest of a split write keeps waiting.
+    void receive_delayed(bool takes_all);
+
     long transmit(io_buffer&, std::size_t limit);
     long receive_stream(io_buffer&, const socket_message&);
     long receive_urgent(io_buffer&, socket_message&);
@@ -125,6 +145,12 @@ class tcp_socket final : public ip_socket {
 
     std::optional<traffic_counts> traffic_;  // from the end of the handshake
     byte_queue received_;
+    std::uint32_t connection_ = 0;  // numbers the connections within the machine
+    // What a fault keeps from arriving, with all that the local peer has sent since.
+    byte_queue delayed_;
+    std::size_t first_delayed_bytes_ = 0;  // unless 0, these arrive before the others
+    bool is_finish_delayed_ = false;
+    arrival_timer arrival_timer_{*this};
     std::optional<urgent_byte> urgent_;
     long unacknowledged_ = 0;  // bytes that the simulator holds
     bool awaits_space_ = false;

@@ -41,8 +41,10 @@ std::string socket_text(const socket& target) {
     auto address = target.peer_name(true);
     if (address.ok()) {
         auto peer = ip_endpoint::parse(*address, target.family);
-        return (target.type == SOCK_STREAM ? "the connection to " : "datagrams from ") +
-               endpoint_text(*peer);
+        // A socket that listens has no port at its other end.
+        if (peer->port != 0)
+            return (target.type == SOCK_STREAM ? "the connection to " : "datagrams from ") +
+                   endpoint_text(*peer);
     }
     auto own = ip_endpoint::parse(target.name(), target.family);
     return "port " + std::to_string(own->port);

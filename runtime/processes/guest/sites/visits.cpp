@@ -6,9 +6,12 @@
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../tasks/scheduler.hpp"
+#include "body.hpp"
 #include "breakpoints.hpp"
 #include "coverage.hpp"
+#include "loopback.hpp"
 #include "position.hpp"
+#include "stack_dump.hpp"
 
 namespace partita::guest {
 namespace {
@@ -32,6 +35,10 @@ void receive_thread_record(const protocol::record& next) {
     watch_settings& settings = visits->settings;
     if (next.is<protocol::code_points>()) return receive_code_points(next.data);
     if (next.is<protocol::watch_coverage>()) return start_coverage();
+    if (next.is<protocol::await_body>()) return await_body(next.data);
+    if (next.is<protocol::await_dump>()) return await_dump(next.as<protocol::await_dump>().stall);
+    if (next.is<protocol::loopback_fault>())
+        return receive_loopback_fault(next.as<protocol::loopback_fault>());
     ++settings.version;
     if (next.is<protocol::watch_threads>()) {
         settings.is_active = true;
@@ -87,7 +94,10 @@ bool awaits_child(const thread& other) {
 
 watch_settings& watching() { return visits->settings; }
 
-void start_sites() { set_receiver(protocol::subject::threads, receive_thread_record); }
+void start_sites() {
+    set_receiver(protocol::subject::threads, receive_thread_record);
+    start_loopback();
+}
 
 void number_thread(thread& added, bool begins_program) {
     watch_settings& settings = visits->settings;
@@ -133,8 +143,9 @@ long visit(thread& self, protocol::point_visit report, std::uint32_t place, bool
 }
 
 void stall(thread& self, long time) {
-    hold(self, time);
     send_position(self);
+    if (takes_dump(self)) return;
+    hold(self, time);
     send(protocol::thread_stalled{self.number, self.stop.bytes != 0}, self.name);
 }
 

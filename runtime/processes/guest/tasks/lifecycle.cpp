@@ -5,6 +5,7 @@
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
+#include "children.hpp"
 #include "scheduler.hpp"
 #include "signals.hpp"
 
@@ -131,6 +132,8 @@ void join_job(process& member, unsigned number) {
     if (job.processes++ == 0) job.first = member.id;
 }
 
+bool is_first_of_job(const process& member) { return (*jobs)[member.job].first == member.id; }
+
 void note_input_read(unsigned number) {
     if (const auto job = jobs->find(number); job != jobs->end()) job->second.has_read_input = true;
 }
@@ -179,6 +182,7 @@ void exit_process(int status) {
     owner.files.reset();
     owner.semaphore_undo.reset();
     owner.carrier.reset();
+    disown_children(owner);
     give_children_away(owner);
     if (controls_group_of(find_process(owner.parent), owner)) hang_up_if_orphaned(owner.group);
     owner.own_changes.wake();

@@ -22,6 +22,8 @@ void set_death_hook(void (*)(int status));
 
 /// Adds the process to a job. The first one becomes the job's first process.
 void join_job(process&, unsigned job);
+/// Requires: it has not exited.
+bool is_first_of_job(const process&);
 /// Records for protocol::job_ended that a process reads the job's standard input.
 void note_input_read(unsigned job);
 /// Sends a signal to the first process of the job, or to all of its processes.

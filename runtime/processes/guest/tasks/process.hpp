@@ -239,6 +239,13 @@ struct process {
     bool has_sanitizer = false;
     bool has_ignored_abort = false;  ///< only process 1 can
 
+    // See children.hpp.
+    bool is_supervised = false;
+    bool is_frozen_child = false;
+    bool has_waited_again = false;  ///< at a later time than `first_wait`
+    long first_wait = never;
+    std::uint64_t last_turn = 0;  ///< the number of the switch at which it last began to run
+
     bool is_stopped = false;
     int first_thread_status = 0;    ///< its status if the other threads exit one by one
     std::optional<int> status;      ///< as from wait(); set once it has exited

@@ -5,6 +5,7 @@
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
+#include "children.hpp"
 #include "crash_points.hpp"
 #include "gaps.hpp"
 
@@ -38,6 +39,8 @@ struct scheduler_state {
     long deferred_work_time = 0;
     bool is_clock_ahead = false;  ///< of the simulator, by the time of some work
     std::uint64_t unreported_calls = 0;
+    std::uint32_t unreported_wakeups = 0;
+    std::uint64_t turns = 0;
     std::uint64_t activity = 0;
     wait_queue paused_threads;
 };
@@ -75,7 +78,10 @@ void count_empty_poll(thread& self) {
 }
 
 void let_simulator_run(long deadline) {
-    ask(protocol::idle{deadline, std::exchange(scheduler->unreported_calls, 0)});
+    protocol::idle state{deadline, std::exchange(scheduler->unreported_calls, 0),
+                         std::exchange(scheduler->unreported_wakeups, 0)};
+    describe_children(state);
+    ask(state);
 }
 
 void stop_at_crash_point() {
@@ -161,12 +167,17 @@ long wait_for(wait_queue& queue) {
 void wake(thread& target) {
     if (target.state != thread::phase::waiting) return;
     target.state = thread::phase::runnable;
-    if (&target != scheduler->current) scheduler->runnable.push_back(&target);
+    if (&target == scheduler->current) return;
+    scheduler->runnable.push_back(&target);
+    if (scheduler->current != nullptr && target.number != 0) ++scheduler->unreported_wakeups;
 }
+
+void forget_wakeups() { scheduler->unreported_wakeups = 0; }
 
 void suspend(thread& self) {
     self.state = thread::phase::waiting;
     self.has_waited = true;
+    note_wait(self);
     if (!std::exchange(self.call.is_retry, true)) self.call.blocked_since = now();
     self.polling.weight = self.polling.clock_reads = self.polling.work_pauses = 0;
     self.polling.has_polled = false;
@@ -240,6 +251,7 @@ void switch_thread() {
     }
     state.current = state.runnable.front();
     state.runnable.pop_front();
+    state.current->owner->last_turn = ++state.turns;
     if (!keeps_turn) state.slice = 0;
 }
 

@@ -71,4 +71,7 @@ bool has_other_carriers();
 /// of another process calls `prepare` when it first has the turn.
 std::vector<protocol::forked_process> fork_all_carriers(void (*prepare)());
 
+/// Begins the count of protocol::idle::wakeups again.
+void forget_wakeups();
+
 }  // namespace partita::guest

@@ -96,8 +96,8 @@ inline ino_t serial_of_own(std::uint64_t number) { return number + 1; }
 /// Returns a real descriptor of a file with these bytes, for file_system::open_image().
 long open_bytes(std::string_view);
 
-/// The names and types in a directory of the real machine, without `.`, `..` and the default
-/// corpus. Empty if it does not exist.
+/// The names and types in a directory of the real machine, without `.`, `..` and Partita's
+/// own files. Empty if it does not exist.
 result<std::vector<listed_entry>> list_real_directory(const std::string& original);
 /// Gives an image the size of a regular file, or the target of a link, of the real machine.
 long describe_real_file(inode& image, const std::string& original, const struct stat&);

@@ -16,6 +16,8 @@ namespace {
 
 /// The default corpus appears while a search runs.
 constexpr std::string_view corpus_prefix = "partita.db";
+/// So does the directory of `partita test`.
+constexpr std::string_view tests_directory = ".partita";
 
 constinit shared_state<std::map<std::string, file_substitute>> substitutes;
 
@@ -161,7 +163,8 @@ result<std::vector<listed_entry>> list_real_directory(const std::string& origina
         for (long position = 0; position < size;) {
             const auto* const entry = as<const dirent64*>(buffer + position);
             const std::string_view name(entry->d_name);
-            if (name != "." && name != ".." && !name.starts_with(corpus_prefix))
+            if (name != "." && name != ".." && !name.starts_with(corpus_prefix) &&
+                name != tests_directory)
                 entries.push_back({std::string(name), entry->d_type});
             position += entry->d_reclen;
         }

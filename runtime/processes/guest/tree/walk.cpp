@@ -153,7 +153,7 @@ std::shared_ptr<file_context> new_file_context() {
     auto context = std::make_shared<file_context>();
     context->root = context->directory = tree::root_entry();
     const std::string_view path =
-        machine().container ? machine().container->working_directory : protocol::working_directory;
+        machine().container ? machine().container->working_directory : machine().start_directory;
     auto home =
         tree::path_walk(context->root, false).run(context->root, path, tree::last_link::follows);
     // A program may have removed it.

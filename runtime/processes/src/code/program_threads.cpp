@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
+#include <filesystem>
 
 #include <partita/runtime/progress.hpp>
 #include <partita/text/duration.hpp>
@@ -9,6 +11,7 @@
 
 #include "machine/guest_process.hpp"
 #include "output/job_output.hpp"
+#include "runtime_stacks.hpp"
 
 namespace partita::detail {
 namespace {
@@ -85,16 +88,22 @@ thread_wait wait_in(const protocol::record& next, std::int64_t uptime) {
 }  // namespace
 
 program_threads::program_threads(const program& target, node_id id, thread_site_port* sites)
-    : program_(target), node_(id), sites_(sites) {}
+    : program_(target), node_(id), sites_(sites), awaits_body_(!target.body_text.empty()) {}
 
 void program_threads::take_records(std::string& records) {
     coverage_.take_records(records);
-    if (!std::exchange(has_sent_loops_, true) && !program_.loops.empty())
-        protocol::append_record(records, protocol::watch_loops{});
+    if (!std::exchange(has_sent_settings_, true)) {
+        if (!program_.loops.empty()) protocol::append_record(records, protocol::watch_loops{});
+        if (awaits_body_)
+            protocol::append_record(records, protocol::await_body{}, program_.body_text);
+    }
+    if (awaits_body_) return;
     if (const auto watch = sites_ == nullptr ? std::nullopt : sites_->watch(node_)) {
         watcher_ = std::exchange(sites_, nullptr);
         depth_ = watch->depth;
         bool has_instructions = depth_ >= survey_depth::all;
+        if (program_.dumped_stall != 0)
+            protocol::append_record(records, protocol::await_dump{program_.dumped_stall});
         for (const chosen_visit& each : watch->choices) {
             const auto number = static_cast<std::uint32_t>(places_.size() + 1);
             const std::uint32_t place = places_.emplace(each.place, number).first->second;
@@ -108,7 +117,8 @@ void program_threads::take_records(std::string& records) {
             records, protocol::watch_threads{.surveys_calls = depth_ != survey_depth::none,
                                              .surveys_generated = depth_ >= survey_depth::all,
                                              .asks = depth_ == survey_depth::offers,
-                                             .has_instructions = has_instructions});
+                                             .has_instructions = has_instructions,
+                                             .reads_loopback = watch->reads_loopback});
     }
 }
 
@@ -228,6 +238,44 @@ void program_threads::visit(const protocol::point_visit& report, const record_si
     sink(reply);
 }
 
+void program_threads::visit_loopback(const protocol::record& next, const record_sink& sink) {
+    const auto write = next.as<protocol::loopback_write>();
+    loopback_effect effect;
+    for (const std::string& place : loopback_.places_in(write, next.data)) {
+        const duration earlier = effect.stall;
+        watcher_->visit_loopback(node_,
+                                 {.place = place,
+                                  .group = name_hash(loopback_prefix),
+                                  .is_own_code = false,
+                                  .thread = write.thread,
+                                  .is_concurrent = true},
+                                 effect);
+        if (effect.stall != earlier) stall_ = {.place = place, .time = effect.stall};
+    }
+    std::uint64_t first_bytes = effect.split.value_or(0);
+    if (effect.split && first_bytes == 0) first_bytes = write.bytes / 2;
+    first_bytes = std::min<std::uint64_t>(first_bytes, write.bytes - 1);
+    std::string reply;
+    if (effect.resets || effect.delay != duration{0} || first_bytes != 0) {
+        protocol::append_record(reply, protocol::loopback_fault{
+                                           effect.delay.count(),
+                                           static_cast<std::uint32_t>(first_bytes), effect.resets});
+    }
+    protocol::append_record(reply, protocol::reply{effect.stall.count()});
+    sink(reply);
+}
+
+void program_threads::end_at_dump(context& self, const protocol::record& next) {
+    std::map<std::uint64_t, std::uint32_t> threads;
+    protocol::dumped_thread each;
+    for (std::string_view rest = next.data; !rest.empty(); rest.remove_prefix(sizeof each)) {
+        std::memcpy(&each, rest.data(), sizeof each);
+        threads[each.pointer] = static_cast<std::uint32_t>(each.number);
+    }
+    self.note(read_runtime_stacks(dump_, threads, next.as<protocol::dump_ended>().thread));
+    cannot_simulate("dumped stall: the program has printed its stacks, and cannot continue");
+}
+
 std::vector<stack_frame> program_threads::take_stack() {
     return call_stack(std::exchange(position_, {}));
 }
@@ -271,6 +319,16 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
                             const record_sink& sink) {
     if (next.is<protocol::point_visit>()) {
         visit(next.as<protocol::point_visit>(), sink);
+    } else if (next.is<protocol::loopback_write>()) {
+        visit_loopback(next, sink);
+    } else if (next.is<protocol::choose_dump>()) {
+        std::string reply;
+        protocol::append_record(reply, protocol::reply{dump_entry_for(position_)});
+        sink(reply);
+    } else if (next.is<protocol::dump_text>()) {
+        dump_ += next.data;
+    } else if (next.is<protocol::dump_ended>()) {
+        end_at_dump(self, next);
     } else if (next.is<protocol::point_entered>()) {
         coverage_.add(next.as<protocol::point_entered>());
     } else if (next.is<protocol::describe_coverage>()) {
@@ -312,3 +370,12 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
 }
 
 }  // namespace partita::detail
+
+void partita::prepare_places(const std::string& executable) {
+    std::error_code error;
+    const std::filesystem::path path = std::filesystem::canonical(executable, error);
+    const auto bytes = static_cast<std::int64_t>(std::filesystem::file_size(path, error));
+    if (const detail::code_file* const file =
+            error ? nullptr : detail::code_file::open(path, bytes))
+        (void)detail::sites_in(*file);
+}

@@ -14,6 +14,7 @@
 #include "call_stack.hpp"
 #include "instructions.hpp"
 #include "machine_coverage.hpp"
+#include "requests/loopback_reader.hpp"
 
 namespace partita::detail {
 
@@ -28,7 +29,9 @@ class program_threads {
 
     /// Adds the records that tell the guest kernel what to watch, once that is known.
     void take_records(std::string& records);
-    /// Handles any record of subject::threads. Emits the reply, if it has one. `uptime` is the
+    /// Call for protocol::body_begun, which apply() does not handle.
+    void begin_body() { awaits_body_ = false; }
+    /// Handles any other record of subject::threads. Emits the reply, if it has one. `uptime` is the
     /// machine's monotonic clock.
     void apply(context&, const protocol::record&, std::int64_t uptime, const record_sink&);
     /// The answers to `list_waits` so far.
@@ -52,13 +55,16 @@ class program_threads {
     void describe_code(const protocol::record&, const record_sink&);
     [[nodiscard]] const place_details& details_of(const protocol::point_visit&);
     void visit(const protocol::point_visit&, const record_sink&);
+    void visit_loopback(const protocol::record&, const record_sink&);
+    [[noreturn]] void end_at_dump(context&, const protocol::record&);
     [[noreturn]] void end_at_loop(context&, const protocol::loop_found&);
 
     const program& program_;
     node_id node_;
     thread_site_port* sites_;  // null once it has answered
     thread_site_port* watcher_ = nullptr;
-    bool has_sent_loops_ = false;
+    bool has_sent_settings_ = false;
+    bool awaits_body_;
     survey_depth depth_ = survey_depth::none;
     std::map<std::string, std::uint32_t> places_;  // the chosen ones, with their numbers
     std::vector<const code_file*> files_;          // by their number less 1; null: generated code
@@ -68,6 +74,8 @@ class program_threads {
     std::vector<thread_wait> waits_;
     std::optional<crash_backtrace> crash_;
     machine_coverage coverage_;
+    requests::loopback_reader loopback_;
+    std::string dump_;
 };
 
 }  // namespace partita::detail

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <partita/runtime/thread_site_port.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -74,6 +75,8 @@ std::string to_text(const thread_stall& stall) {
                          : stall.place == "start"             ? " at its start"
                          : stall.place.starts_with("return ") ? " at the " + stall.place
                                                               : " before " + stall.place;
+    if (stall.place.starts_with(loopback_prefix))
+        moment = " after it has sent " + stall.place.substr(loopback_prefix.size());
     if (stall.splits_access) moment = " between the read and the write of an update";
     return "stalls for " + to_text(stall.time) + moment +
            (stall.place == "start" ? "" : stack_text(stall.stack));

@@ -127,6 +127,10 @@ std::uint32_t owner_of_project(const machine_files& files) {
     return ::stat(files.project().c_str(), &status) == 0 ? status.st_uid : 0;
 }
 
+std::string simulated_path(const std::string& path) {
+    return (fs::path(protocol::working_directory) / path).lexically_normal();
+}
+
 result<void> check_format(const machine_files& files, const std::string& executable,
                           const std::string& name) {
     constexpr std::size_t machine_offset = 18;
@@ -191,6 +195,10 @@ result<void> check_program_files(const program& target, const machine_files& fil
         if (const auto groups = container_groups(target, files, *owner); !groups)
             return tl::unexpected(groups.error());
     }
+    if (std::error_code ignored;
+        !target.start_directory.empty() &&
+        !fs::is_directory(files.real_file(target.start_directory), ignored))
+        return fail(error_code::not_found, "no directory " + shown(target.start_directory));
     const launch start = launch_of(target, files, target.command, {}, *owner);
     return find_executable(files, start).and_then([&](const std::string& executable) {
         return files.is_regular_file(executable)
@@ -223,6 +231,9 @@ std::string configuration_records(const program& target, const machine_files& fi
         protocol::append_record(
             records, protocol::add_host{each.node == self, address_of(target.hosts, each)}, names);
     }
+    if (!target.start_directory.empty())
+        protocol::append_record(records, protocol::enter_directory{},
+                                simulated_path(target.start_directory));
     if (!target.container) return records;
     const auto groups = container_groups(target, files, *owner);
     if (!groups) cannot_simulate("no user: " + groups.error().message);
@@ -233,9 +244,12 @@ std::string job_record(const program& target, const machine_files& files,
                        const std::vector<std::string>& command, const job_request& request) {
     const auto owner = account_of(files, request.user.empty() ? user_of(target) : request.user);
     if (!owner) cannot_simulate("no user: " + owner.error().message);
-    const launch start = launch_of(target, files, command, request.node, *owner);
-    const auto executable = find_executable(files, start);
+    launch start = launch_of(target, files, command, request.node, *owner);
+    auto executable = find_executable(files, start);
     if (!executable) cannot_simulate("no program: " + executable.error().message);
+    // A test may start itself again, from any directory.
+    if (!target.start_directory.empty() && !executable->starts_with('/'))
+        start.arguments.front() = *executable = simulated_path(*executable);
     std::string words = *executable + '\0';
     for (const auto* const list : {&start.arguments, &start.variables}) {
         for (const std::string& each : *list) words += each + '\0';

@@ -28,6 +28,7 @@
 #include "inspection.hpp"
 #include "kernel_timers.hpp"
 #include "launch.hpp"
+#include "machine_children.hpp"
 #include "machine_notes.hpp"
 #include "machine_timers.hpp"
 #include "machine_warnings.hpp"
@@ -45,9 +46,11 @@ namespace partita {
 /// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
 class process_actor::session final : public machine_port,
                                      public reset_port,
+                                     public detail::machine_children,
                                      public inspected_machine {
    public:
-    session(process_actor& owner, program target) : owner_(owner), program_(std::move(target)) {}
+    session(process_actor& owner, program target)
+        : machine_children(target.faulty_children), owner_(owner), program_(std::move(target)) {}
     session(const session&) = delete;
     session& operator=(const session&) = delete;
     ~session() {
@@ -283,6 +286,13 @@ class process_actor::session final : public machine_port,
             protocol::append_record(requests_, protocol::signal_job{job, signal, 1});
     }
 
+    void request_child_signal(protocol::signal_child request, const std::string& name) override {
+        if (program_job_ == 0) return;
+        request.job = program_job_;
+        protocol::append_record(requests_, request, name);
+        wake();
+    }
+
     void request_stop(duration grace) {
         const std::optional<container>& settings = program_.container;
         const auto signal = static_cast<std::uint16_t>(settings ? settings->stop_signal : SIGTERM);
@@ -358,9 +368,35 @@ class process_actor::session final : public machine_port,
         if (protocol::is_of_coverage(next)) return next;
         if (trial_resources* const resources = node_->resources()) {
             resources->work += next.is<protocol::input_used>() ? file_work : record_work;
-            if (next.is<protocol::idle>()) resources->work += next.as<protocol::idle>().calls;
+            if (next.is<protocol::idle>()) count_idle(next.as<protocol::idle>(), *resources);
         }
         return next;
+    }
+
+    void count_idle(const protocol::idle& state, trial_resources& resources) {
+        resources.work += state.calls;
+        resources.wakeups += state.wakeups;
+        if (count_children(state) && resources.on_children)
+            resources.on_children(node_->id(), has_children());
+    }
+
+    /// Trials share all that precedes this, and only repeat its records.
+    void begin_body() {
+        constexpr std::uint64_t work_per_repeated_work = 16;
+        if (trial_resources* const resources = node_->resources()) {
+            resources->start_work = resources->work;
+            resources->work /= work_per_repeated_work;
+            resources->wakeups = 0;
+        }
+        std::string records;
+        threads_->begin_body();
+        threads_->take_records(records);
+        if (program_.body_seed != 0) {
+            seeds_.later.random = mix_bits(seeds_.later.random + program_.body_seed);
+            protocol::append_record(records, seeds_.later);
+        }
+        protocol::append_record(records, protocol::reply{});
+        process_->send_encoded(records);
     }
 
     void send_requests() {
@@ -425,6 +461,7 @@ class process_actor::session final : public machine_port,
             case protocol::subject::disk:
                 return apply_to_disk(self, next);
             case protocol::subject::threads:
+                if (next.is<protocol::body_begun>()) return begin_body();
                 return threads_->apply(
                     self, next, clock_->read(),
                     [this](std::string_view records) { process_->send_encoded(records); });
@@ -485,6 +522,10 @@ class process_actor::session final : public machine_port,
             if (is_kill_pending_) return;
             detail::note_child_crash(self, next, printing_, threads_->last_crash(),
                                      node_->real_clock().now(), files_);
+        } else if (next.is<protocol::child_signalled>()) {
+            const auto [id, signal] = next.as<protocol::child_signalled>();
+            self.note(child_fault{std::string(next.data), id, signal == SIGKILL});
+            if (signal == SIGKILL) owner_.on_child_killed(self);
         } else if (next.is<protocol::sanitized_exit>()) {
             const auto [job, id] = next.as<protocol::sanitized_exit>();
             if (is_kill_pending_ && job == program_job_) return;

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -107,6 +108,22 @@ void add_testify_line(reported_error& error, std::string_view text) {
     }
 }
 
+/// Many tests pass the log of their subject to t.Log. An error in that log is left only if the test
+/// has no message of its own.
+void remove_log_lines(error_list& errors) {
+    const auto is_routine = [](const reported_error& it) {
+        return contains_any(it.message, {"[TRACE]", "[DEBUG]", "[INFO]", "[WARN]", "\tDEBUG\t",
+                                         "\tINFO\t", "\tWARN\t", "level=debug", "level=info",
+                                         "level=warn", "level=DEBUG", "level=INFO", "level=WARN"});
+    };
+    const auto is_logged_error = [](const reported_error& it) {
+        return contains_any(it.message,
+                            {"[ERR]", "[ERROR]", "\tERROR\t", "level=error", "level=ERROR"});
+    };
+    if (!std::ranges::all_of(errors, is_routine)) std::erase_if(errors, is_routine);
+    if (!std::ranges::all_of(errors, is_logged_error)) std::erase_if(errors, is_logged_error);
+}
+
 /// t.Log and t.Error print the same form, so each message of a failed test counts.
 error_list read_go_test(report_lines report) {
     std::vector<std::string_view> failed;
@@ -133,6 +150,7 @@ error_list read_go_test(report_lines report) {
             add_testify_line(errors.back(), text);
         }
     }
+    remove_log_lines(errors);
     // The last message is most likely the failure.
     std::ranges::reverse(errors);
     for (const std::string_view each : failed) errors.push_back({.test = std::string(each)});

@@ -8,6 +8,7 @@
 #include <partita/text/hash.hpp>
 
 #include "../../protocol/machine_records.hpp"
+#include "../../protocol/thread_records.hpp"
 
 namespace partita::detail {
 namespace {
@@ -93,7 +94,7 @@ protocol::record conversation::receive() {
     } else {
         output_.bytes += bytes;
     }
-    is_after_start_ = next.is<protocol::start_ended>();
+    is_after_start_ = next.is<protocol::start_ended>() || next.is<protocol::body_begun>();
     has_job_ended_ = has_job_ended_ || next.is<protocol::job_ended>();
     details_.can_freeze = is_after_start_ || next.is<protocol::idle>();
     if (details_.can_freeze) details_.cost = real_time() - start_;

@@ -66,7 +66,7 @@ class conversation {
     std::size_t added_bytes_ = 0;     // to the tree, since the set-up
     std::uint64_t setup_digest_ = 0;  // of its inputs
     running_machine machine_;
-    bool is_after_start_ = false;  // the last record was start_ended
+    bool is_after_start_ = false;  // the last record was start_ended or body_begun
     bool has_job_ended_ = false;   // since all threads last waited
 
     // The current exchange.

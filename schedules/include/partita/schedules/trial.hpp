@@ -100,6 +100,13 @@ struct site_traffic {
     std::uint32_t connection = 0;  ///< see request_reader::last_connection()
 };
 
+/// From this time on, a fault can or cannot affect a single process of the node.
+struct children_mark {
+    std::string node;
+    bool has_children = false;
+    std::chrono::nanoseconds time{0};
+};
+
 /// When things happened in a trial of programs. Times count from the beginning of the first step.
 struct trial_timeline {
     std::vector<std::chrono::nanoseconds> site_times;  ///< of trial_report::sites
@@ -108,6 +115,7 @@ struct trial_timeline {
     std::vector<site_traffic> traffic{};
     /// For each digest in site_traffic::request, the first name that has it.
     std::map<std::uint32_t, std::string> request_names{};
+    std::vector<children_mark> children{};
 };
 
 /// The code of one executable or library that programs have entered.
@@ -166,6 +174,8 @@ struct trial_tally {
     std::vector<entered_code> code{};            ///< only if coverage is recorded
     /// Why later trials cannot share the set-up of this one. Empty if they can.
     std::string unshared{};
+    std::uint64_t start_work = 0;  ///< see trial_resources
+    std::uint64_t wakeups = 0;     ///< the same
 };
 
 /// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator

@@ -15,7 +15,9 @@ namespace partita {
 /// A search of stalls varies these parameters of programs, unless they are set.
 inline constexpr std::string_view processors_parameter = "processor-count";
 inline constexpr std::string_view start_parameter = "start-bytes";
-/// The default of both.
+/// Its value is the number of a stall in the trial; see application::runtime_stacks_in.
+inline constexpr std::string_view dump_parameter = "dump-stall";
+/// The default of the first two.
 inline constexpr std::string_view automatic_value = "auto";
 
 /// The lengths of the stalls that a random search draws, unless its plan names sizes.
@@ -30,6 +32,7 @@ struct stall_coverage {
 };
 using stall_coverages = std::array<stall_coverage, place_kinds>;
 
+/// The delays on the loopback interface count too.
 [[nodiscard]] std::size_t stall_count(const schedule&);
 
 struct nearby_stalls {

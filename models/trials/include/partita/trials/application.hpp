@@ -280,6 +280,12 @@ struct thread_step {
     duration stall{0};  ///< 0 unless it is a stall
 };
 
+/// Where one goroutine, or one thread of an interpreter, is.
+struct runtime_phrase {
+    std::string text;  ///< `goroutine 7 stalls in cart.Add (cart.go:12)`
+    bool stalls = false;
+};
+
 /// Bounds of one trial; hitting one is the verdict `inconclusive`, never a hang.
 struct trial_bounds {
     std::uint64_t events_max = 1'000'000;
@@ -427,6 +433,8 @@ struct application {
         amend;
     /// Returns nothing for an event that no thread has caused. Most need `detail_parameter`.
     std::function<std::optional<thread_step>(const trace&, const traced_event&)> thread_step_in;
+    /// After a trial with dump_parameter: a phrase for each goroutine or thread of an interpreter.
+    std::function<std::vector<runtime_phrase>(const trace&)> runtime_stacks_in;
     /// Counts the operations of clients that are not commands, for the summary of a search.
     std::function<std::vector<function_outcomes>(const trace&)> operations_in;
     /// Parameters with the values `off` and `on`; each may be empty. They add the output of the

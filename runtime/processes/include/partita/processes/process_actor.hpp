@@ -28,6 +28,9 @@ struct network_host {
 /// What survives a power loss; see docs/disks.md.
 enum class disk_model : std::uint8_t { ext4, posix };
 
+/// Which processes of a program a fault selects among, unless it names one; see docs/inner-faults.md.
+enum class faulty_children : std::uint8_t { none, workers, all };
+
 /// An unchanged Linux program and its environment.
 struct program {
     /// The executable and its arguments. A name without `/` is searched in PATH.
@@ -63,6 +66,15 @@ struct program {
     bool has_crash_points = false;
     /// Unless set, the machine has the files of this computer.
     std::optional<partita::container> container{};
+    /// Where its commands start, relative to `directory`. Their executables are still found from
+    /// there, and get absolute names. Empty: in `directory`, with the names as they are.
+    std::string start_directory{};
+    /// Unless empty, its threads have sites only once it has written this text to any descriptor.
+    std::string body_text{};
+    std::uint64_t body_seed = 0;  ///< unless 0, changes its random bytes from then on
+    /// Unless 0, the trial ends at the stall with this number, with a runtime_stacks.
+    std::uint32_t dumped_stall = 0;
+    partita::faulty_children faulty_children = partita::faulty_children::workers;
 };
 
 /// The real file or directory that a path of the program's machine shows at first. It need not
@@ -108,6 +120,14 @@ struct child_finding {
     std::int32_t process = 0;
 };
 PARTITA_MESSAGE(child_finding, program, process)
+
+/// A note: a fault has killed or frozen one process of the program.
+struct child_fault {
+    std::string program;
+    std::int32_t process = 0;
+    bool is_kill = false;
+};
+PARTITA_MESSAGE(child_fault, program, process, is_kill)
 
 /// A note: the first process of the program exited with 0 and left children, as a daemon does. They
 /// have been killed.
@@ -255,7 +275,9 @@ class process_actor : public behaviour {
     virtual void on_exit(context&, int /*status*/, const std::string& /*description*/) {}
     /// The program has ended after the fault `kill` or `stop`.
     virtual void on_killed(context&, const program_end&) {}
-    /// Called before the program starts again after that.
+    /// A fault has killed another process of the program than its first.
+    virtual void on_child_killed(context&) {}
+    /// Called before the program starts again after on_killed().
     virtual void on_restart(context&) {}
     virtual void on_job_line(context&, job_id, output_stream, std::string_view /*line*/) {}
     virtual void on_job_exit(context&, job_id, const program_end&) {}

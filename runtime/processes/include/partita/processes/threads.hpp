@@ -38,6 +38,27 @@ PARTITA_MESSAGE(thread_stall, place, time, thread, name, splits_access, stack)
 /// `stalls for 4ms before munmap in unmap (file.c:12)`.
 [[nodiscard]] std::string to_text(const thread_stall&);
 
+/// A goroutine, or a thread of Python.
+struct runtime_stack {
+    std::string name{};   ///< `goroutine 7`, `thread 2`
+    std::string state{};  ///< `chan receive`; may be empty
+    bool stalls = false;
+    std::vector<stack_frame> frames{};
+};
+PARTITA_MESSAGE(runtime_stack, name, state, stalls, frames)
+
+/// A note: what the runtime of the program's language shows at a stall; see program::dumped_stall.
+struct runtime_stacks {
+    std::vector<runtime_stack> stacks{};  ///< the one that stalls first
+};
+PARTITA_MESSAGE(runtime_stacks, stacks)
+
+/// `goroutine 7 stalls in cart.Add (cart.go:12)`, `goroutine 1 waits (chan receive) in ...`.
+[[nodiscard]] std::string to_text(const runtime_stack&);
+
+/// Reads the executable now, so that the processes that this one forks need not.
+void prepare_places(const std::string& executable);
+
 /// A note: a process dies of SIGSEGV, SIGBUS, SIGILL, SIGFPE or SIGABRT.
 struct crash_backtrace {
     std::string program;

@@ -1,0 +1,29 @@
+#include <cli/options/variables.hpp>
+
+#include <algorithm>
+#include <cstdlib>
+#include <string_view>
+
+#include <cli/report/failure.hpp>
+#include <partita/text/quote.hpp>
+
+namespace partita::cli {
+
+std::string assignment_for(const std::string& argument) {
+    const std::string name = argument.substr(0, argument.find('='));
+    const auto is_digit = [](char it) { return it >= '0' && it <= '9'; };
+    const auto fits = [&](char it) {
+        return it == '_' || is_digit(it) || (it >= 'a' && it <= 'z') || (it >= 'A' && it <= 'Z');
+    };
+    if (name.empty() || is_digit(name.front()) || !std::ranges::all_of(name, fits))
+        throw failure("--env: found " + shown(name) + ", expected NAME or NAME=VALUE");
+    const char* const value =
+        name != argument ? argument.c_str() + name.size() + 1 : std::getenv(name.c_str());
+    if (value == nullptr) throw failure("--env " + name + ": the variable is not set");
+    // A schedule has the command in one line.
+    if (std::string_view(value).find('\n') != std::string_view::npos)
+        throw failure("--env " + name + ": expected a value of one line");
+    return name + "=" + value;
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,248 @@
+#include <cli/searches/test_search.hpp>
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include <cli/options/replaying.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/searches/exploration.hpp>
+#include <partita/faults/fault_row.hpp>
+#include <partita/text/list.hpp>
+#include <partita/trials/delays.hpp>
+#include <partita/trials/test_parameters.hpp>
+#include <partita/workers/interruptions.hpp>
+
+std::string_view partita::to_text(test_status status) {
+    constexpr std::array<std::string_view, 7> names{
+        "always failing", "flaky",  "not supported", "sensitive to time",
+        "not run",        "stable", "skipped"};
+    return names.at(static_cast<std::size_t>(status));
+}
+
+namespace partita::cli {
+namespace {
+
+/// A record of the test needs only these parts.
+trial_report essentials_of(const trial_report& report) {
+    trial_report part;
+    part.verdict = report.verdict;
+    part.violation = report.violation;
+    part.trace_hash = report.trace_hash;
+    return part;
+}
+
+test_failure failure_with(test_status status, const schedule& input, const trial_report& report) {
+    return {.status = status,
+            .schedule = with_named_events(input, report),
+            .report = essentials_of(report)};
+}
+
+test_failure unsupported(const schedule& input, const std::string& reason) {
+    trial_report report;
+    report.verdict = verdict::inconclusive;
+    report.violation = violation{"bounds", "not supported", reason};
+    return {.status = test_status::unsupported, .schedule = input, .report = report};
+}
+
+bool has_used_all_places(const explore_outcome& outcome) {
+    // By then the delay has reached its highest step.
+    constexpr std::uint64_t trials_min = 200;
+    const auto is_used = [](const stall_coverage& it) { return it.used == it.reached; };
+    const auto is_empty = [](const stall_coverage& it) { return it.reached == 0; };
+    if (!outcome.stalls) return outcome.is_saturated;
+    if (std::ranges::all_of(*outcome.stalls, is_empty) && outcome.inventory.empty())
+        return outcome.trials >= trials_without_threads;
+    return outcome.trials >= trials_min && std::ranges::all_of(*outcome.stalls, is_used) &&
+           (outcome.inventory.empty() || outcome.is_saturated);
+}
+
+}  // namespace
+
+test_search::test_search(const session& invocation, const listed_test& test,
+                         const suite_options& options, const isolation_options& isolation)
+    : invocation_(invocation), test_(test), options_(options), isolation_(isolation) {}
+
+test_failure test_search::classify_first_failure(const subject& target, const outcome& first,
+                                                 test_findings& findings) const {
+    constexpr int other_seeds = 5;
+    // A long computation is no failure of the test.
+    if (first.violation.value().kind == "hang")
+        return unsupported(target.base, first.violation->explanation + "; see --watchdog");
+    schedule other = target.base;
+    other.application.parameters.try_emplace(std::string(start_parameter), "fresh");
+    for (int seed = 1; seed <= other_seeds; ++seed) {
+        other.application.parameters["seed"] = std::to_string(seed + other_seeds);
+        ++findings.trials;
+        if (run_isolated(target.app, other, isolation_).verdict == verdict::holds)
+            return failure_with(test_status::flaky, target.base, first);
+    }
+    return failure_with(test_status::failing, target.base, first);
+}
+
+test_findings test_search::run_once(bool tries_other_seeds) const {
+    std::optional<subject> target;
+    try {
+        target = subject_of(invocation_, test_, options_);
+    } catch (const failure& error) {
+        return {.failures = {unsupported({}, error.what())}};
+    }
+    const outcome first = run_isolated(target->app, target->base, isolation_);
+    test_findings findings{.trials = 1, .digest = first.trace_hash, .wakeups = first.tally.wakeups};
+    for (const printed_line& each : first.printed) {
+        const auto report =
+            test_.read_report != nullptr ? test_.read_report(each.text) : std::nullopt;
+        if (report) findings.reported[report->name] = report->is_skipped;
+    }
+    const auto own = findings.reported.find(test_.reported_name);
+    if (first.verdict == verdict::inconclusive) {
+        findings.failures = {failure_with(test_status::unsupported, target->base, first)};
+    } else if (first.verdict == verdict::violated) {
+        findings.failures = {tries_other_seeds
+                                 ? classify_first_failure(*target, first, findings)
+                                 : failure_with(test_status::failing, target->base, first)};
+    } else if (own != findings.reported.end()) {
+        findings.is_skipped = own->second;
+    } else if (!test_.reported_name.empty() && !first.is_output_cut) {
+        findings.failures = {
+            unsupported(target->base, "the program exits with 0, but has not run this test")};
+    }
+    return findings;
+}
+
+void test_search::replay(const std::vector<counterexample>& stored, test_findings& findings) const {
+    if (stored.empty()) return;
+    const subject target = subject_of(invocation_, test_, options_);
+    for (const counterexample& each : stored) {
+        schedule input = each.schedule;
+        for (const std::string& name : {std::string("command"), std::string(directory_parameter)}) {
+            input.application.parameters.erase(name);
+            if (const auto now = target.base.application.parameters.find(name);
+                now != target.base.application.parameters.end())
+                input.application.parameters.insert(*now);
+        }
+        const replayed result = replay_stored(
+            invocation_, as_stored(with_schedule(each, input), each.id, corpus_usual), isolation_);
+        const replay_outcome& outcome = result.outcome;
+        findings.trials += 1 + outcome.neighbours;
+        if (!result.reproduces()) {
+            const bool is_fixed = status_of(result) == counterexample_status::fixed;
+            (is_fixed ? findings.fixed_ids : findings.stale_ids).push_back(each.id);
+            continue;
+        }
+        // A fix may leave a timeout that the stored stalls are long enough to miss.
+        process_runner trials(target.app, {}, isolation_);
+        delay_screen screen(target.app, options_.delay_max, {},
+                            traced_in_worker(target.app, isolation_));
+        if (screen.is_doubtful(outcome.replayed, outcome.report) &&
+            !screen.screen(outcome.replayed, outcome.report, trials)) {
+            findings.fixed_ids.push_back(each.id);
+            continue;
+        }
+        test_failure& again = findings.failures.emplace_back(
+            failure_with(test_status::flaky, outcome.replayed, outcome.report));
+        again.delay_min =
+            delay_of(with_least_delay(outcome.replayed, outcome.report, trials).smallest);
+        if (!result.fails_differently && outcome.replayed == each.schedule)
+            again.stored_id = each.id;
+    }
+}
+
+test_findings test_search::search(const test_search_limits& limits) const {
+    listed_test variant = test_;
+    if (limits.ignores_body) variant.body.clear();
+    const subject target = subject_of(invocation_, variant, options_);
+    const fault_plan plan = random_plan_of(options_.plan, target);
+    explore_options options;
+    options.seed = limits.seed;
+    options.trials_max = limits.trials_max;
+    // A twin would take as long as many short searches. Each finding is still run again.
+    const exploration result =
+        explore_isolated({.app = target.app,
+                          .reference = target.base.application,
+                          .plan = plan,
+                          .options = options,
+                          .progress = progress_no_form,
+                          .compares = false,
+                          .budget = limits.budget,
+                          .keeps_going = limits.keeps_going || test_.is_whole_program,
+                          .delay_max = options_.delay_max},
+                         isolation_);
+    const explore_outcome& outcome = result.outcome;
+    test_findings findings{.trials = outcome.trials,
+                           .inconclusive = outcome.inconclusive,
+                           .digest = outcome.digest,
+                           .is_exhausted = has_used_all_places(outcome)};
+    for (const fault_kind kind : outcome.acting_kinds) findings.kinds.emplace_back(to_text(kind));
+    if (std::ranges::count(outcome.acting_kinds, fault_kind::stall) != 0)
+        findings.delay_reached = delay_reached_in(outcome.trials);
+    if (const auto leak = leak_in(target.app, result, isolation_)) {
+        findings.failures = {unsupported(leak->schedule, "two runs of one schedule differ")};
+        return findings;
+    }
+    const auto add = [&](test_status status, const shrink_outcome& found,
+                         std::optional<duration> delay) {
+        if (found.report.verdict != verdict::violated) return;
+        findings.failures.push_back(failure_with(status, found.smallest, found.report));
+        findings.failures.back().delay_min = delay.value_or(delay_of(found.smallest));
+    };
+    for (const bug_group& each : result.groups)
+        add(test_status::flaky, each.shrunk, each.delay_min);
+    if (result.groups.empty() && result.smallest)
+        add(test_status::flaky, *result.smallest, result.delay_min);
+    for (const sensitive_failure& each : result.sensitive_to_time)
+        add(test_status::sensitive, each.least, std::nullopt);
+    if (2 * outcome.inconclusive > outcome.trials && outcome.first_inconclusive) {
+        const auto& [input, report] = *outcome.first_inconclusive;
+        findings.failures.push_back(failure_with(test_status::unsupported, input, report));
+    }
+    return findings;
+}
+
+counterexample test_search::counterexample_for(const test_failure& found,
+                                               std::uint64_t seed) const {
+    const subject target = subject_of(invocation_, test_, options_);
+    return counterexample_of(target.app, found.schedule, found.report, "random",
+                             std::to_string(seed),
+                             origin_of(target, random_plan_of(options_.plan, target)));
+}
+
+std::string reason_of(const test_failure& found) {
+    const violation& problem = found.report.violation.value();
+    const bool has_errors = found.status != test_status::unsupported && problem.failure &&
+                            !problem.failure->errors.empty() && problem.kind == "program failed";
+    if (!has_errors) return problem.explanation;
+    // The row has the name of the test, so only those of its subtests and of others are news.
+    std::vector<reported_error> errors = problem.failure->errors;
+    const auto test = test_of(found.schedule);
+    for (reported_error& each : errors) {
+        const bool has_more =
+            !each.message.empty() || !each.assertion.empty() || !each.type.empty();
+        if (test && has_more && test->second.ends_with(each.test)) each.test.clear();
+    }
+    return errors_text(errors);
+}
+
+std::string condition_of(const test_failure& found) {
+    if (found.status != test_status::flaky && found.status != test_status::sensitive) return "";
+    std::set<std::string_view> others;
+    for (const deviation& each : found.schedule.deviations) {
+        const fault_kind kind = parse_action(each).value().kind;
+        if (kind != fault_kind::stall && kind != fault_kind::loopback_delay)
+            others.insert(row_of(kind).plural);
+    }
+    for (const step& each : found.schedule.steps) {
+        const auto* const words = std::get_if<fault_step>(&each);
+        const auto fault = words != nullptr ? parse_fault(*words) : result<read_fault>();
+        if (words != nullptr && fault && !fault->ends) others.insert(row_of(fault->kind).plural);
+    }
+    if (others.empty() && found.delay_min == duration{0})
+        return "fails without a fault, depending on its random numbers";
+    if (others.empty()) return format_least_delay(found.delay_min);
+    return "fails with " + joined(others) +
+           (found.delay_min == duration{0} ? ""
+                                           : ", and a delay of " + delay_text(found.delay_min));
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,106 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <cli/searches/test_suite.hpp>
+#include <partita/corpus/counterexample.hpp>
+#include <partita/workers/messages.hpp>
+
+namespace partita {
+
+/// The worst first.
+enum class test_status : std::uint8_t {
+    failing,
+    flaky,
+    unsupported,
+    sensitive,
+    not_run,
+    stable,
+    skipped
+};
+/// `always failing`, `sensitive to time`.
+[[nodiscard]] std::string_view to_text(test_status);
+
+}  // namespace partita
+
+/// What is done with one test: its first run, the replays of its stored failures, and searches.
+namespace partita::cli {
+
+/// A test without threads can differ only by its random bytes and the order of its directories.
+inline constexpr std::uint64_t trials_without_threads = 8;
+
+struct test_failure {
+    test_status status = test_status::flaky;
+    partita::schedule schedule{};
+    trial_report report{};  ///< has a violation
+    duration delay_min{0};
+    std::string stored_id{};  ///< of the counterexample whose replay it is
+};
+PARTITA_MESSAGE(test_failure, status, schedule, report, delay_min, stored_id)
+
+/// The result of any of the functions below.
+struct test_findings {
+    std::vector<test_failure> failures{};
+    std::uint64_t trials = 0;
+    std::uint64_t inconclusive = 0;
+    std::uint64_t digest = 0;
+    bool is_skipped = false;
+    std::uint64_t wakeups = 0;  ///< of the first run; see trial_tally
+    /// Whether more trials would only repeat the places that have had stalls.
+    bool is_exhausted = false;
+    duration delay_reached{0};
+    std::vector<std::string> kinds{};  ///< of which a fault has acted
+    /// The stored failures that no longer occur, and those that could not be replayed.
+    std::vector<std::string> fixed_ids{};
+    std::vector<std::string> stale_ids{};
+    /// Of a group: whether each test that it has reported was skipped.
+    std::map<std::string, bool> reported{};
+};
+PARTITA_MESSAGE(test_findings, failures, trials, inconclusive, digest, is_skipped, wakeups,
+                is_exhausted, delay_reached, kinds, fixed_ids, stale_ids, reported)
+
+struct test_search_limits {
+    std::uint64_t seed = 0;
+    std::uint64_t trials_max = 0;
+    std::optional<std::chrono::nanoseconds> budget{};
+    bool keeps_going = false;
+    bool ignores_body = false;  ///< see listed_test::is_body_guessed
+};
+
+/// All functions throw `interrupted` after a signal, unless they have partial results.
+class test_search {
+   public:
+    /// All arguments must outlive this.
+    test_search(const session&, const listed_test&, const suite_options&, const isolation_options&);
+
+    /// `tries_other_seeds`: after a failure, to tell a flaky test from one that always fails.
+    [[nodiscard]] test_findings run_once(bool tries_other_seeds) const;
+    /// Replays them with the command that the test has now.
+    void replay(const std::vector<counterexample>& stored, test_findings&) const;
+    /// Requires: run_once() has found no failure.
+    [[nodiscard]] test_findings search(const test_search_limits&) const;
+
+    /// For the corpus. Runs the trial again. Requires: it is flaky or always failing.
+    [[nodiscard]] counterexample counterexample_for(const test_failure&, std::uint64_t seed) const;
+
+   private:
+    [[nodiscard]] test_failure classify_first_failure(const subject&, const outcome&,
+                                                      test_findings&) const;
+
+    const session& invocation_;
+    const listed_test& test_;
+    const suite_options& options_;
+    const isolation_options& isolation_;
+};
+
+/// Why the test has failed or cannot run, in the words of its runner if these are known.
+[[nodiscard]] std::string reason_of(const test_failure&);
+/// What it needs: `fails with a delay of 1 ms or more`. Empty if it is not flaky or sensitive.
+[[nodiscard]] std::string condition_of(const test_failure&);
+
+}  // namespace partita::cli

@@ -1,0 +1,335 @@
+#include <cli/suites/suite_report.hpp>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+
+#include <cli/options/reproduction.hpp>
+#include <cli/report/json_report.hpp>
+#include <cli/report/junit.hpp>
+#include <cli/searches/sensitivity.hpp>
+#include <partita/faults/fault_row.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/legible.hpp>
+#include <partita/trials/host_names.hpp>
+
+namespace partita::cli {
+namespace {
+
+// ---- rows ----
+
+struct failure_row {
+    test_status status = test_status::flaky;
+    std::string because;
+    std::optional<std::string> condition;
+    std::optional<std::uint64_t> delay_min_us;
+    partita::violation violation;
+    std::optional<partita::schedule> schedule;
+    std::optional<std::string> id;
+    bool was_stored = false;
+    std::optional<std::string> replay;
+    std::optional<std::string> page;
+};
+PARTITA_PARTIAL_MESSAGE(failure_row, status, because, condition, delay_min_us, violation, schedule,
+                        id, was_stored, replay, page)
+
+struct test_row {
+    std::string name;
+    std::string runner;
+    test_status status = test_status::stable;
+    std::uint64_t trials = 0;
+    double seconds = 0;
+    bool exhausted = false;
+    std::vector<failure_row> failures{};
+};
+PARTITA_PARTIAL_MESSAGE(test_row, name, runner, status, trials, seconds, exhausted, failures)
+
+std::optional<std::string> replay_command(const suite_report& report, const kept_failure& kept) {
+    const schedule& input = kept.found.schedule;
+    if (input.application.name.empty()) return std::nullopt;
+    std::vector<std::string> words{report.invocation.program, "replay",
+                                   kept.id.empty() ? kept.file : kept.id, "--trace"};
+    if (!kept.id.empty() && report.args.corpus != corpus_usual)
+        words.insert(words.end(), {"--corpus", report.args.corpus});
+    if (!words[2].empty()) return legible_command(words);
+    std::string document = run_document(report.invocation, input, std::nullopt);
+    document.pop_back();
+    return document;
+}
+
+failure_row row_of_failure(const suite_report& report, const kept_failure& kept) {
+    const test_failure& found = kept.found;
+    const std::string condition = condition_of(found);
+    return {.status = found.status,
+            .because = reason_of(found),
+            .condition = only_if(!condition.empty(), condition),
+            .delay_min_us = only_if(!condition.empty(), microseconds_in(found.delay_min)),
+            .violation = found.report.violation.value(),
+            .schedule = only_if(!found.schedule.application.name.empty(), found.schedule),
+            .id = only_if(!kept.id.empty(), kept.id),
+            .was_stored = !found.stored_id.empty(),
+            .replay = replay_command(report, kept),
+            .page = only_if(!kept.page.empty(), kept.page)};
+}
+
+/// The tests that the program has reported as failed, or else the whole.
+std::vector<std::string> failed_names(const listed_test& test, const violation& problem) {
+    std::vector<std::string> names;
+    if (test.is_whole_program && problem.failure) {
+        for (const reported_error& each : problem.failure->errors) {
+            if (!each.test.empty() && std::ranges::count(names, each.test) == 0)
+                names.push_back(each.test);
+        }
+    }
+    return names.empty() ? std::vector{test.name} : names;
+}
+
+bool is_exhausted(const listed_test& test, const test_record& record) {
+    return record.efforts[0].is_exhausted &&
+           (!test.is_body_guessed || record.efforts[1].is_exhausted);
+}
+
+/// In the order of the list.
+std::vector<test_row> rows_of(const suite_report& report) {
+    std::vector<test_row> rows;
+    for (std::size_t index = 0; index < report.results.suite.tests.size(); ++index) {
+        const listed_test& test = report.results.suite.tests[index];
+        const test_record& record = report.results.progress.records[index];
+        test_row row{.name = test.name,
+                     .runner = test.runner,
+                     .status = record.status(),
+                     .trials = record.trials,
+                     .seconds = std::chrono::duration<double>(record.time()).count(),
+                     .exhausted = is_exhausted(test, record)};
+        const auto first = std::ssize(rows);
+        if (record.failures.empty()) rows.push_back(row);
+        for (const kept_failure& each : record.failures) {
+            for (const std::string& name :
+                 failed_names(test, each.found.report.violation.value())) {
+                auto own =
+                    std::ranges::find(rows.begin() + first, rows.end(), name, &test_row::name);
+                if (own == rows.end()) {
+                    own = rows.insert(own, row);
+                    own->name = name;
+                    own->status = each.found.status;
+                }
+                own->failures.push_back(row_of_failure(report, each));
+            }
+        }
+    }
+    return rows;
+}
+
+// ---- totals ----
+
+struct suite_totals {
+    std::uint64_t trials = 0;
+    std::uint64_t inconclusive = 0;
+    std::vector<std::string> fixed{};
+    std::vector<std::string> stale{};
+    std::vector<std::string> not_tried{};
+};
+PARTITA_PARTIAL_MESSAGE(suite_totals, trials, inconclusive, fixed, stale, not_tried)
+
+std::vector<std::string> untried_in(const suite_report& report) {
+    if (report.args.runs_once) return {"any fault (--once)"};
+    const std::vector<listed_test>& tests = report.results.suite.tests;
+    std::vector<std::string> lines;
+    if (std::ranges::any_of(
+            tests, [](const listed_test& it) { return !it.body.empty() && !it.is_body_guessed; }))
+        lines.emplace_back("stalls before a test's body");
+    if (tests.size() > 1) lines.emplace_back("several tests in one process");
+    if (!report.args.suite.plan.kinds)
+        lines.emplace_back("kills, freezes, resets and faults of the disk (--kinds)");
+    return lines;
+}
+
+suite_totals totals_of(const suite_report& report) {
+    suite_totals totals{.not_tried = untried_in(report)};
+    for (std::size_t index = 0; index < report.results.suite.tests.size(); ++index) {
+        const test_record& record = report.results.progress.records[index];
+        const std::string& name = report.results.suite.tests[index].name;
+        totals.trials += record.trials;
+        totals.inconclusive += record.inconclusive;
+        if (!record.fixed_ids.empty() && record.status() > test_status::flaky)
+            totals.fixed.push_back(name);
+        if (!record.stale_ids.empty()) totals.stale.push_back(name);
+    }
+    return totals;
+}
+
+/// What the tests without a failure have survived.
+std::string stable_text(const suite_report& report) {
+    std::uint64_t count = 0;
+    std::uint64_t trials = 0;
+    std::uint64_t exhausted = 0;
+    std::uint64_t unsearched = 0;
+    duration delay{0};
+    std::set<fault_kind> kinds;
+    for (std::size_t index = 0; index < report.results.suite.tests.size(); ++index) {
+        const test_record& record = report.results.progress.records[index];
+        if (record.status() != test_status::stable) continue;
+        ++count;
+        trials += record.trials;
+        const bool is_done = is_exhausted(report.results.suite.tests[index], record);
+        exhausted += is_done ? 1 : 0;
+        unsearched += !is_done && record.kinds.empty() ? 1 : 0;
+        delay = std::max(delay, record.delay_reached);
+        for (const std::string& each : record.kinds) kinds.insert(parse_fault_kind(each).value());
+    }
+    if (count == 0) return "";
+    if (report.args.runs_once) return "passed: " + counted(count, "test");
+    const auto kind_text = [&](fault_kind it) {
+        return std::string(row_of(it).plural) +
+               (it == fault_kind::stall ? " of up to " + to_text(delay) + " in all" : "");
+    };
+    std::string text = "stable: " + counted(count, "test") + " in " + counted(trials, "trial");
+    if (!kinds.empty()) text += ", with " + joined_names(kinds, kind_text);
+    if (exhausted != 0) text += "; " + grouped(exhausted) + " exhausted";
+    if (unsearched != 0) text += "; " + grouped(unsearched) + " had no fault within the budget";
+    return text;
+}
+
+// ---- text ----
+
+std::string status_text(const suite_report& report, test_status status) {
+    return report.args.runs_once && status == test_status::failing ? "failing"
+                                                                   : std::string(to_text(status));
+}
+
+std::string failure_text(const failure_row& row) {
+    constexpr std::size_t indent = 8;
+    std::string text;
+    if (row.condition) text += "    " + *row.condition + (row.was_stored ? ", as stored\n" : "\n");
+    text += wrapped("    because: " + legible(row.because), indent);
+    if (row.page) text += "    page: " + legible(*row.page) + "\n";
+    if (row.replay) text += "    replay: " + *row.replay + "\n";
+    return text;
+}
+
+std::string names_text(const std::string& label, std::vector<std::string> names) {
+    constexpr std::size_t names_max = 10;
+    if (names.empty()) return "";
+    if (const std::size_t count = names.size(); count > names_max) {
+        names.resize(names_max);
+        names.push_back("and " + grouped(count - names_max) + " more");
+    }
+    return wrapped(label + ": " + legible(joined(names)));
+}
+
+}  // namespace
+
+verdict suite_report::verdict() const {
+    test_status worst = test_status::skipped;
+    for (const test_record& each : results.progress.records) worst = std::min(worst, each.status());
+    if (worst <= test_status::flaky) return verdict::violated;
+    const auto is_open = [](const test_record& it) {
+        return it.status() == test_status::unsupported || it.status() == test_status::not_run;
+    };
+    // A search in which nothing was tried could not have failed.
+    const auto was_searched = [](const test_record& it) {
+        return !it.kinds.empty() || it.efforts[0].is_exhausted || !it.failures.empty();
+    };
+    const bool is_empty =
+        worst == test_status::skipped ||
+        (!args.runs_once && std::ranges::none_of(results.progress.records, was_searched));
+    return results.is_interrupted || is_empty ||
+                   std::ranges::any_of(results.progress.records, is_open)
+               ? verdict::inconclusive
+               : verdict::holds;
+}
+
+std::string suite_report::as_text() const {
+    constexpr std::size_t failures_max = 3;
+    std::vector<test_row> rows = rows_of(*this);
+    // The worst come last, next to the summary.
+    std::ranges::stable_sort(rows, std::greater{}, &test_row::status);
+    std::string text;
+    std::map<test_status, std::uint64_t> counts;
+    for (const test_row& row : rows) {
+        ++counts[row.status];
+        if (row.failures.empty()) continue;
+        text += status_text(*this, row.status) + ": " + legible(row.name) + "\n";
+        for (std::size_t index = 0; index < std::min(row.failures.size(), failures_max); ++index) {
+            const failure_row& each = row.failures[index];
+            if (index != 0) text += "  also " + status_text(*this, each.status) + ":\n";
+            text += failure_text(each);
+        }
+        if (row.failures.size() > failures_max)
+            text += "  and " + grouped(row.failures.size() - failures_max) +
+                    " more, which --json has\n";
+        text += "\n";
+    }
+    const suite_totals totals = totals_of(*this);
+    text +=
+        names_text("fixed", totals.fixed) + names_text("stored failures are stale", totals.stale);
+    if (const std::string stable = stable_text(*this); !stable.empty()) text += wrapped(stable);
+    std::vector<std::string> untried = totals.not_tried;
+    if (totals.inconclusive != 0)
+        untried.push_back("the end of " + counted(totals.inconclusive, "inconclusive trial"));
+    if (!untried.empty()) text += wrapped("not tried: " + joined(untried, "; "));
+    for (const std::string& each : results.suite.notes) text += wrapped("note: " + each);
+    if (results.is_interrupted) text += "interrupted: the same command continues\n";
+    const auto count_text = [&](const auto& it) {
+        const bool has_passed = args.runs_once && it.first == test_status::stable;
+        return grouped(it.second) + " " + (has_passed ? "passed" : status_text(*this, it.first));
+    };
+    return text +
+           wrapped(
+               "verdict: " + std::string(to_text(verdict())) + ": " +
+               joined_names(counts, count_text) +
+               (args.runs_once ? "" : " (--seed " + std::to_string(results.progress.seed) + ")"));
+}
+
+namespace {
+
+struct suite_json {
+    partita::verdict verdict = partita::verdict::holds;
+    std::uint64_t seed = 0;
+    bool interrupted = false;
+    bool resumed = false;
+    double seconds = 0;
+    flattened<suite_totals> totals;
+    std::vector<std::string> notes;
+    std::vector<test_row> tests;
+};
+PARTITA_PARTIAL_MESSAGE(suite_json, verdict, seed, interrupted, resumed, seconds, totals, notes,
+                        tests)
+
+}  // namespace
+
+std::string suite_report::as_json_text() const {
+    return as_json(
+               suite_json{.verdict = verdict(),
+                          .seed = results.progress.seed,
+                          .interrupted = results.is_interrupted,
+                          .resumed = results.has_resumed,
+                          .seconds = std::chrono::duration<double>(results.progress.time).count(),
+                          .totals = {totals_of(*this)},
+                          .notes = results.suite.notes,
+                          .tests = rows_of(*this)}) +
+           "\n";
+}
+
+std::string suite_report::as_junit() const {
+    std::vector<junit_case> cases;
+    for (const test_row& row : rows_of(*this)) {
+        junit_case& entry = cases.emplace_back();
+        entry.name = row.name;
+        entry.application = row.runner;
+        entry.seconds = row.seconds;
+        entry.message = status_text(*this, row.status);
+        if (!row.failures.empty()) entry.message += ": " + row.failures.front().because;
+        for (const failure_row& each : row.failures)
+            entry.details += status_text(*this, each.status) + ":\n" + failure_text(each);
+        if (row.status <= test_status::flaky) {
+            entry.outcome = junit_case::result::failed;
+        } else if (row.status != test_status::stable && row.status != test_status::sensitive) {
+            entry.outcome = junit_case::result::skipped;
+        }
+    }
+    return junit_report(cases, "partita test");
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,52 @@
+#include <cli/suites/test_record.hpp>
+
+#include <algorithm>
+#include <iterator>
+
+namespace partita::cli {
+namespace {
+
+auto rank_of(const test_failure& found) { return std::pair(found.status, found.delay_min); }
+
+bool has_same_cause(const test_failure& one, const test_failure& other) {
+    return same_failure(one.report.violation.value(), other.report.violation.value());
+}
+
+}  // namespace
+
+test_status test_record::status() const {
+    if (!failures.empty()) return failures.front().found.status;
+    if (!has_run) return test_status::not_run;
+    return is_skipped ? test_status::skipped : test_status::stable;
+}
+
+void test_record::count(const test_findings& findings) {
+    trials += findings.trials;
+    inconclusive += findings.inconclusive;
+    delay_reached = std::max(delay_reached, findings.delay_reached);
+    for (const std::string& each : findings.kinds) {
+        if (std::ranges::count(kinds, each) == 0) kinds.push_back(each);
+    }
+    std::ranges::copy(findings.fixed_ids, std::back_inserter(fixed_ids));
+    std::ranges::copy(findings.stale_ids, std::back_inserter(stale_ids));
+}
+
+bool test_record::is_news(const test_failure& found) const {
+    return std::ranges::none_of(failures, [&](const kept_failure& it) {
+        // The corpus needs no second counterexample for a shorter delay.
+        const bool is_as_good =
+            it.found.status <= test_status::flaky || rank_of(it.found) <= rank_of(found);
+        return is_as_good && has_same_cause(it.found, found);
+    });
+}
+
+void test_record::add(kept_failure kept) {
+    if (!is_news(kept.found)) return;
+    std::erase_if(failures,
+                  [&](const kept_failure& it) { return has_same_cause(it.found, kept.found); });
+    failures.push_back(std::move(kept));
+    std::ranges::stable_sort(failures, {},
+                             [](const kept_failure& it) { return rank_of(it.found); });
+}
+
+}  // namespace partita::cli

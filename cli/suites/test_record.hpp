@@ -1,0 +1,70 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <cli/options/input_files.hpp>
+#include <cli/searches/test_search.hpp>
+
+namespace partita::cli {
+
+/// A failure, and where the user finds it.
+struct kept_failure {
+    test_failure found;
+    std::string id{};    ///< in the corpus, as short as it can be
+    std::string file{};  ///< has the schedule, if the corpus does not
+    std::string page{};
+};
+PARTITA_MESSAGE(kept_failure, found, id, file, page)
+
+/// The searches of a test with its body, or those without.
+struct search_effort {
+    std::uint64_t searches = 0;
+    duration time{0};
+    bool is_exhausted = false;
+};
+PARTITA_MESSAGE(search_effort, searches, time, is_exhausted)
+
+/// All that one command has learned about a test.
+struct test_record {
+    bool has_run = false;
+    bool is_skipped = false;
+    std::uint64_t wakeups = 0;
+    duration first_time{0};  ///< real, of its first run
+    input_files stamps{};    ///< of the project's files that this has read
+    std::array<search_effort, 2> efforts{};
+    std::uint64_t trials = 0;
+    std::uint64_t inconclusive = 0;
+    duration delay_reached{0};
+    std::vector<std::string> kinds{};
+    std::vector<std::string> fixed_ids{};
+    std::vector<std::string> stale_ids{};
+    std::vector<kept_failure> failures{};  ///< the worst first, and one for each cause
+
+    [[nodiscard]] test_status status() const;
+    [[nodiscard]] duration time() const { return first_time + efforts[0].time + efforts[1].time; }
+    /// Adds all but the failures.
+    void count(const test_findings&);
+    /// Whether the failure is new, or needs less delay than the one with its cause.
+    [[nodiscard]] bool is_news(const test_failure&) const;
+    void add(kept_failure);
+};
+PARTITA_MESSAGE(test_record, has_run, is_skipped, wakeups, first_time, stamps, efforts, trials,
+                inconclusive, delay_reached, kinds, fixed_ids, stale_ids, failures)
+
+/// A described value as bytes for a pipe or a file, and the reverse.
+template <typename Value>
+[[nodiscard]] std::string bytes_of(const Value& value) {
+    payload bytes;
+    encode(bytes, value);
+    return {reinterpret_cast<const char*>(bytes.bytes().data()), bytes.size()};
+}
+template <typename Value>
+[[nodiscard]] bool read_bytes(std::string_view bytes, Value& value) {
+    return decode(std::as_bytes(std::span(bytes)), value);
+}
+
+}  // namespace partita::cli

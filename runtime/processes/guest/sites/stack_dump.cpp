@@ -1,0 +1,88 @@
+#include "stack_dump.hpp"
+
+#include <protocol/thread_records.hpp>
+
+#include "../base/heap.hpp"
+#include "../base/user_memory.hpp"
+#include "../host/link.hpp"
+#include "../tasks/scheduler.hpp"
+#include "../tasks/signals.hpp"
+#include "visits.hpp"
+
+namespace partita::guest {
+namespace {
+
+struct dump_state {
+    unsigned stalls_left = 0;
+    const thread* printer = nullptr;
+    long entry = 0;  ///< the reply to protocol::choose_dump, until the thread has been diverted
+};
+constinit shared_state<dump_state> dump;
+
+/// The stack below the red zone gets an empty text, and a return address of 0.
+void call_with_empty_text(thread& self, long function) {
+    constexpr long red_zone_bytes = 128;
+    constexpr long alignment = 16;
+    const long text = (self.registers[REG_RSP] - red_zone_bytes - alignment) & -alignment;
+    const long top = text - as<long>(sizeof(long));
+    for (const long each : {text, top}) (void)user<long>{each}.write(0);
+    self.registers[REG_RDI] = text;
+    self.registers[REG_RSP] = top;
+    self.registers[REG_RIP] = function;
+}
+
+[[noreturn]] void end_dump(const thread& self) {
+    std::vector<protocol::dumped_thread> threads;
+    for (const thread* const each : self.owner->threads)
+        threads.push_back({as<std::uint64_t>(each->thread_pointer), each->number});
+    send(protocol::dump_ended{self.number},
+         {as<const char*>(threads.data()), threads.size() * sizeof threads.front()});
+    halt();
+}
+
+}  // namespace
+
+void await_dump(unsigned stall) { dump->stalls_left = stall; }
+
+bool takes_dump(thread& self) {
+    constexpr long frozen_time = 3'600 * second;
+    if (dump->stalls_left == 0 || --dump->stalls_left != 0) return false;
+    send(protocol::choose_dump{});
+    dump->entry = exchange_records_unnoticed();
+    if (dump->entry == 0) end_dump(self);
+    dump->printer = &self;
+    watching().is_active = false;
+    for (const auto& [id, owner] : all_processes()) {
+        for (thread* const each : owner.threads) {
+            if (each != &self) hold(*each, frozen_time);
+        }
+    }
+    return true;
+}
+
+bool begin_dump(thread& self) {
+    if (dump->printer != &self || dump->entry == 0) return false;
+    self.call = {};
+    self.stop = {};
+    if (const long entry = std::exchange(dump->entry, 0); entry != protocol::dump_by_signal) {
+        call_with_empty_text(self, entry);
+    } else {
+        self.mask &= ~signal_bit(SIGABRT);
+        deliver_signal(self, signal_from_kernel(SIGABRT));
+    }
+    return true;
+}
+
+void follow_dump(const thread& self) {
+    constexpr long standard_error = 2;
+    constexpr std::size_t piece_bytes_max = 64 << 10;
+    if (dump->printer != &self) return;
+    const long number = self.registers[REG_RAX];
+    if (number == SYS_exit_group || number == SYS_tgkill) end_dump(self);
+    if (number != SYS_write || self.registers[REG_RDI] != standard_error) return;
+    const auto count = as<std::size_t>(self.registers[REG_RDX]);
+    auto bytes = read_bytes({self.registers[REG_RSI]}, std::min(count, piece_bytes_max));
+    if (bytes.ok()) send(protocol::dump_text{}, *bytes);
+}
+
+}  // namespace partita::guest
