@@ -79,7 +79,7 @@ class isolated_search {
             outcome.found.reset();
             outcome.report.reset();
         }
-        outcome.interrupted = outcome.interrupted || has_unmeasured_failure_;
+        outcome.interrupted = outcome.interrupted || result_.unmeasured.has_value();
         result_.sensitive_to_time = screen_.listed();
         result_.delay_max = screen_.delay_max();
         result_.seconds = bar.seconds() - result_.shrink_seconds;
@@ -121,7 +121,7 @@ class isolated_search {
             try {
                 screened_ = screen_.screen(failing, report, counted_);
             } catch (const interrupted&) {
-                has_unmeasured_failure_ = true;
+                result_.unmeasured.emplace(failing, report);
             }
             if (!screened_) return true;
             announce(screened_->smallest, screened_->report);
@@ -308,7 +308,6 @@ class isolated_search {
     delay_screen screen_;
     std::optional<shrink_outcome> screened_;  // the last failure, if its delay had to be measured
     bool is_examined_ = false;                // the last failure
-    bool has_unmeasured_failure_ = false;
     real_clock::time_point start_ = real_clock::now();
     exploration result_;
     std::optional<trial_report> first_report_;  // of the first group, as it was generated

@@ -44,6 +44,8 @@ struct exploration {
     std::optional<duration> delay_min{};  ///< of `smallest`
     std::vector<sensitive_failure> sensitive_to_time{};
     duration delay_max{};  ///< the threshold at the end of the search
+    /// A failure whose least delay is not known, because a signal has ended its measure.
+    std::optional<std::pair<schedule, trial_report>> unmeasured{};
 };
 
 struct exploration_request {

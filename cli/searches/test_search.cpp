@@ -15,9 +15,9 @@
 #include <partita/workers/interruptions.hpp>
 
 std::string_view partita::to_text(test_status status) {
-    constexpr std::array<std::string_view, 7> names{
-        "always failing", "flaky",  "not supported", "sensitive to time",
-        "not run",        "stable", "skipped"};
+    constexpr std::array<std::string_view, 8> names{
+        "always failing", "flaky",        "not supported", "sensitive to time",
+        "not run",        "not searched", "stable",        "skipped"};
     return names.at(static_cast<std::size_t>(status));
 }
 
@@ -67,9 +67,6 @@ test_search::test_search(const session& invocation, const listed_test& test,
 test_failure test_search::classify_first_failure(const subject& target, const outcome& first,
                                                  test_findings& findings) const {
     constexpr int other_seeds = 5;
-    // A long computation is no failure of the test.
-    if (first.violation.value().kind == "hang")
-        return unsupported(target.base, first.violation->explanation + "; see --watchdog");
     schedule other = target.base;
     other.application.parameters.try_emplace(std::string(start_parameter), "fresh");
     for (int seed = 1; seed <= other_seeds; ++seed) {
@@ -93,11 +90,16 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
     for (const printed_line& each : first.printed) {
         const auto report =
             test_.read_report != nullptr ? test_.read_report(each.text) : std::nullopt;
-        if (report) findings.reported[report->name] = report->is_skipped;
+        if (report && (report->has_ended || first.verdict == verdict::holds))
+            findings.reported[report->name] = report->is_skipped;
     }
     const auto own = findings.reported.find(test_.reported_name);
     if (first.verdict == verdict::inconclusive) {
         findings.failures = {failure_with(test_status::unsupported, target->base, first)};
+    } else if (first.violation && first.violation->kind == "hang") {
+        // A long computation is no failure of the test.
+        findings.failures = {
+            unsupported(target->base, first.violation->explanation + "; see --watchdog")};
     } else if (first.verdict == verdict::violated) {
         findings.failures = {tries_other_seeds
                                  ? classify_first_failure(*target, first, findings)
@@ -105,10 +107,33 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
     } else if (own != findings.reported.end()) {
         findings.is_skipped = own->second;
     } else if (!test_.reported_name.empty() && !first.is_output_cut) {
-        findings.failures = {
-            unsupported(target->base, "the program exits with 0, but has not run this test")};
+        findings.failures = {unsupported(
+            target->base, "the program exits with 0, but reports no result for this test")};
     }
     return findings;
+}
+
+/// A fix may leave a timeout that the stored stalls are long enough to miss.
+test_failure test_search::measured_again(const subject& target,
+                                         const replay_outcome& outcome) const {
+    test_failure again = failure_with(test_status::flaky, outcome.replayed, outcome.report);
+    again.delay_min = delay_of(outcome.replayed);
+    process_runner trials(target.app, {}, isolation_);
+    delay_screen screen(target.app, options_.delay_max, {},
+                        traced_in_worker(target.app, isolation_));
+    try {
+        const std::optional<shrink_outcome> least =
+            screen.is_doubtful(outcome.replayed, outcome.report)
+                ? screen.screen(outcome.replayed, outcome.report, trials)
+                : with_least_delay(outcome.replayed, outcome.report, trials);
+        const shrink_outcome measured = least ? *least : screen.listed().front().least;
+        if (!least)
+            again = failure_with(test_status::sensitive, measured.smallest, measured.report);
+        again.delay_min = delay_of(measured.smallest);
+    } catch (const interrupted&) {
+        // It has failed as it was stored, which counts without a measure.
+    }
+    return again;
 }
 
 void test_search::replay(const std::vector<counterexample>& stored, test_findings& findings) const {
@@ -129,22 +154,12 @@ void test_search::replay(const std::vector<counterexample>& stored, test_finding
         if (!result.reproduces()) {
             const bool is_fixed = status_of(result) == counterexample_status::fixed;
             (is_fixed ? findings.fixed_ids : findings.stale_ids).push_back(each.id);
+            if (is_fixed) findings.fixed_failures.push_back(each.violation);
             continue;
         }
-        // A fix may leave a timeout that the stored stalls are long enough to miss.
-        process_runner trials(target.app, {}, isolation_);
-        delay_screen screen(target.app, options_.delay_max, {},
-                            traced_in_worker(target.app, isolation_));
-        if (screen.is_doubtful(outcome.replayed, outcome.report) &&
-            !screen.screen(outcome.replayed, outcome.report, trials)) {
-            findings.fixed_ids.push_back(each.id);
-            continue;
-        }
-        test_failure& again = findings.failures.emplace_back(
-            failure_with(test_status::flaky, outcome.replayed, outcome.report));
-        again.delay_min =
-            delay_of(with_least_delay(outcome.replayed, outcome.report, trials).smallest);
-        if (!result.fails_differently && outcome.replayed == each.schedule)
+        test_failure& again = findings.failures.emplace_back(measured_again(target, outcome));
+        if (again.status == test_status::flaky && !result.fails_differently &&
+            outcome.replayed == each.schedule)
             again.stored_id = each.id;
     }
 }
@@ -177,7 +192,16 @@ test_findings test_search::search(const test_search_limits& limits) const {
     for (const fault_kind kind : outcome.acting_kinds) findings.kinds.emplace_back(to_text(kind));
     if (std::ranges::count(outcome.acting_kinds, fault_kind::stall) != 0)
         findings.delay_reached = delay_reached_in(outcome.trials);
-    if (const auto leak = leak_in(target.app, result, isolation_)) {
+    if (result.unmeasured) {
+        const auto& [input, report] = *result.unmeasured;
+        findings.failures.push_back(
+            unsupported(input,
+                        "a trial has failed, but the time ended before its least delay was "
+                        "known: " +
+                            report.violation.value().explanation));
+    }
+    if (const auto leak =
+            interruptions::came() == 0 ? leak_in(target.app, result, isolation_) : std::nullopt) {
         findings.failures = {unsupported(leak->schedule, "two runs of one schedule differ")};
         return findings;
     }

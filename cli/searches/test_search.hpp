@@ -9,6 +9,7 @@
 
 #include <cli/searches/test_suite.hpp>
 #include <partita/corpus/counterexample.hpp>
+#include <partita/schedules/replay.hpp>
 #include <partita/workers/messages.hpp>
 
 namespace partita {
@@ -20,6 +21,7 @@ enum class test_status : std::uint8_t {
     unsupported,
     sensitive,
     not_run,
+    not_searched,
     stable,
     skipped
 };
@@ -57,12 +59,13 @@ struct test_findings {
     std::vector<std::string> kinds{};  ///< of which a fault has acted
     /// The stored failures that no longer occur, and those that could not be replayed.
     std::vector<std::string> fixed_ids{};
+    std::vector<violation> fixed_failures{};
     std::vector<std::string> stale_ids{};
     /// Of a group: whether each test that it has reported was skipped.
     std::map<std::string, bool> reported{};
 };
 PARTITA_MESSAGE(test_findings, failures, trials, inconclusive, digest, is_skipped, wakeups,
-                is_exhausted, delay_reached, kinds, fixed_ids, stale_ids, reported)
+                is_exhausted, delay_reached, kinds, fixed_ids, fixed_failures, stale_ids, reported)
 
 struct test_search_limits {
     std::uint64_t seed = 0;
@@ -89,6 +92,7 @@ class test_search {
     [[nodiscard]] counterexample counterexample_for(const test_failure&, std::uint64_t seed) const;
 
    private:
+    [[nodiscard]] test_failure measured_again(const subject&, const replay_outcome&) const;
     [[nodiscard]] test_failure classify_first_failure(const subject&, const outcome&,
                                                       test_findings&) const;
 

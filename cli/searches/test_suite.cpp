@@ -17,7 +17,8 @@ void declare(declaration& command, suite_options& options) {
     command.word({"--list", "COMMAND",
                   "For any other runner: a shell command that prints one name per line"},
                  options.list);
-    command.word({"--run", "COMMAND", "With --list: runs one test, whose name replaces {}"},
+    command.word({"--run", "COMMAND",
+                  "With --list: runs one test, whose name replaces {} or else comes last"},
                  options.run);
     command.words({"--env", "NAME[=VALUE]",
                    "A variable for the tests, by default with your value; schedules store it; may "

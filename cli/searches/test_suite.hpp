@@ -32,6 +32,7 @@ void declare(declaration&, suite_options&);
 struct reported_test {
     std::string name;  ///< see listed_test::reported_name
     bool is_skipped = false;
+    bool has_ended = true;  ///< otherwise it has passed only if the whole program has
 };
 using report_reader = std::optional<reported_test> (*)(std::string_view line);
 

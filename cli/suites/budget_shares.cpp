@@ -28,8 +28,8 @@ bool budget_shares::needs_time(entry each) const {
     const test_status status = records_[each.first].status();
     const bool has_more_to_find = settings_.keeps_going || tests_[each.first].is_whole_program;
     return !effort_of(each).is_exhausted &&
-           (status == test_status::stable || status == test_status::sensitive ||
-            (status == test_status::flaky && has_more_to_find));
+           (status == test_status::stable || status == test_status::not_searched ||
+            status == test_status::sensitive || (status == test_status::flaky && has_more_to_find));
 }
 
 /// The runtime of Go wakes a few threads even for a test without goroutines.

@@ -61,6 +61,8 @@ kept_failure failure_keeper::keep(test_failure found, const test_search& search,
         }
     } catch (const failure& error) {
         complain(std::string("warning: not saved: ") + error.what());
+    } catch (const interrupted&) {
+        // A file needs no further trial.
     }
     try {
         kept.file = write_schedule(own.schedule);

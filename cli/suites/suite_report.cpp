@@ -132,6 +132,12 @@ struct suite_totals {
 };
 PARTITA_PARTIAL_MESSAGE(suite_totals, trials, inconclusive, fixed, stale, not_tried)
 
+bool has_had_faults(const suite_report& report) {
+    return std::ranges::any_of(report.results.progress.records, [](const test_record& it) {
+        return !it.kinds.empty() || !it.failures.empty();
+    });
+}
+
 std::vector<std::string> untried_in(const suite_report& report) {
     if (report.args.runs_once) return {"any fault (--once)"};
     const std::vector<listed_test>& tests = report.results.suite.tests;
@@ -140,8 +146,12 @@ std::vector<std::string> untried_in(const suite_report& report) {
             tests, [](const listed_test& it) { return !it.body.empty() && !it.is_body_guessed; }))
         lines.emplace_back("stalls before a test's body");
     if (tests.size() > 1) lines.emplace_back("several tests in one process");
-    if (!report.args.suite.plan.kinds)
+    lines.emplace_back("other dates");
+    if (!report.args.suite.plan.kinds) {
         lines.emplace_back("kills, freezes, resets and faults of the disk (--kinds)");
+    } else if (!has_had_faults(report)) {
+        lines.emplace_back("the faults of --kinds, which have found no place to act");
+    }
     return lines;
 }
 
@@ -152,8 +162,7 @@ suite_totals totals_of(const suite_report& report) {
         const std::string& name = report.results.suite.tests[index].name;
         totals.trials += record.trials;
         totals.inconclusive += record.inconclusive;
-        if (!record.fixed_ids.empty() && record.status() > test_status::flaky)
-            totals.fixed.push_back(name);
+        if (record.is_fixed()) totals.fixed.push_back(name);
         if (!record.stale_ids.empty()) totals.stale.push_back(name);
     }
     return totals;
@@ -164,7 +173,6 @@ std::string stable_text(const suite_report& report) {
     std::uint64_t count = 0;
     std::uint64_t trials = 0;
     std::uint64_t exhausted = 0;
-    std::uint64_t unsearched = 0;
     duration delay{0};
     std::set<fault_kind> kinds;
     for (std::size_t index = 0; index < report.results.suite.tests.size(); ++index) {
@@ -172,9 +180,7 @@ std::string stable_text(const suite_report& report) {
         if (record.status() != test_status::stable) continue;
         ++count;
         trials += record.trials;
-        const bool is_done = is_exhausted(report.results.suite.tests[index], record);
-        exhausted += is_done ? 1 : 0;
-        unsearched += !is_done && record.kinds.empty() ? 1 : 0;
+        exhausted += is_exhausted(report.results.suite.tests[index], record) ? 1 : 0;
         delay = std::max(delay, record.delay_reached);
         for (const std::string& each : record.kinds) kinds.insert(parse_fault_kind(each).value());
     }
@@ -182,12 +188,11 @@ std::string stable_text(const suite_report& report) {
     if (report.args.runs_once) return "passed: " + counted(count, "test");
     const auto kind_text = [&](fault_kind it) {
         return std::string(row_of(it).plural) +
-               (it == fault_kind::stall ? " of up to " + to_text(delay) + " in all" : "");
+               (it == fault_kind::stall ? " of up to " + to_text(delay) + " per trial" : "");
     };
     std::string text = "stable: " + counted(count, "test") + " in " + counted(trials, "trial");
     if (!kinds.empty()) text += ", with " + joined_names(kinds, kind_text);
     if (exhausted != 0) text += "; " + grouped(exhausted) + " exhausted";
-    if (unsearched != 0) text += "; " + grouped(unsearched) + " had no fault within the budget";
     return text;
 }
 
@@ -225,15 +230,12 @@ verdict suite_report::verdict() const {
     for (const test_record& each : results.progress.records) worst = std::min(worst, each.status());
     if (worst <= test_status::flaky) return verdict::violated;
     const auto is_open = [](const test_record& it) {
-        return it.status() == test_status::unsupported || it.status() == test_status::not_run;
+        return it.status() == test_status::unsupported || it.status() == test_status::not_run ||
+               it.status() == test_status::not_searched;
     };
     // A search in which nothing was tried could not have failed.
-    const auto was_searched = [](const test_record& it) {
-        return !it.kinds.empty() || it.efforts[0].is_exhausted || !it.failures.empty();
-    };
     const bool is_empty =
-        worst == test_status::skipped ||
-        (!args.runs_once && std::ranges::none_of(results.progress.records, was_searched));
+        worst == test_status::skipped || (args.suite.plan.kinds && !has_had_faults(*this));
     return results.is_interrupted || is_empty ||
                    std::ranges::any_of(results.progress.records, is_open)
                ? verdict::inconclusive
@@ -264,6 +266,14 @@ std::string suite_report::as_text() const {
     const suite_totals totals = totals_of(*this);
     text +=
         names_text("fixed", totals.fixed) + names_text("stored failures are stale", totals.stale);
+    for (const test_status each : {test_status::not_run, test_status::not_searched}) {
+        std::vector<std::string> names;
+        for (const test_row& row : rows) {
+            if (row.status == each) names.push_back(row.name);
+        }
+        const char* const reason = results.is_interrupted ? "" : " within --budget";
+        text += names_text(std::string(to_text(each)) + reason, std::move(names));
+    }
     if (const std::string stable = stable_text(*this); !stable.empty()) text += wrapped(stable);
     std::vector<std::string> untried = totals.not_tried;
     if (totals.inconclusive != 0)

@@ -25,6 +25,9 @@ namespace {
 
 using suite_clock = task_pool::clock;
 
+/// A finding is still measured and shrunk when its time is over.
+constexpr duration overtime_min = 30s;
+
 /// What a task returns.
 struct task_result {
     test_findings findings{};  ///< without its failures
@@ -171,6 +174,7 @@ class suite_run {
         if (auto result = take(end, tests_[index], record)) {
             record.has_run = true;
             record.is_skipped = result->findings.is_skipped;
+            record.needs_search = !args_.runs_once;
             record.wakeups = result->findings.wakeups;
             record.first_time = result->first_time;
             record.stamps = std::move(result->stamps);
@@ -192,8 +196,9 @@ class suite_run {
                 wait_until_at_most(args_.workers.jobs - 1);
                 if (!may_start()) break;
                 const duration time_max = first_time_max() * (has_stored ? replays_per_run : 1);
+                const duration left = time_left() + (has_stored ? overtime_min : 0s);
                 pool_.start([&] { return bytes_of(first_run(tests_[index])); },
-                            suite_clock::now() + std::min(time_max, time_left()),
+                            suite_clock::now() + std::min(time_max, left),
                             [this, index, time_max](const task_pool::task_end& it) {
                                 take_first_run(index, it, time_max);
                             });
@@ -318,8 +323,6 @@ class suite_run {
     }
 
     void search() {
-        // A finding is still measured and shrunk when its turn is over.
-        constexpr duration overtime_min = 30s;
         constexpr duration turn_min = 100ms;
         if (!may_start()) return;
         duration searched{0};

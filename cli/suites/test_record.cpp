@@ -17,7 +17,20 @@ bool has_same_cause(const test_failure& one, const test_failure& other) {
 test_status test_record::status() const {
     if (!failures.empty()) return failures.front().found.status;
     if (!has_run) return test_status::not_run;
-    return is_skipped ? test_status::skipped : test_status::stable;
+    if (is_skipped) return test_status::skipped;
+    const bool was_searched =
+        !kinds.empty() || std::ranges::any_of(efforts, &search_effort::is_exhausted);
+    return needs_search && !was_searched ? test_status::not_searched : test_status::stable;
+}
+
+bool test_record::is_fixed() const {
+    const auto has_returned = [&](const violation& stored) {
+        return std::ranges::any_of(failures, [&](const kept_failure& it) {
+            return same_failure(stored, it.found.report.violation.value());
+        });
+    };
+    return !fixed_failures.empty() && status() > test_status::flaky &&
+           std::ranges::none_of(fixed_failures, has_returned);
 }
 
 void test_record::count(const test_findings& findings) {
@@ -27,7 +40,7 @@ void test_record::count(const test_findings& findings) {
     for (const std::string& each : findings.kinds) {
         if (std::ranges::count(kinds, each) == 0) kinds.push_back(each);
     }
-    std::ranges::copy(findings.fixed_ids, std::back_inserter(fixed_ids));
+    std::ranges::copy(findings.fixed_failures, std::back_inserter(fixed_failures));
     std::ranges::copy(findings.stale_ids, std::back_inserter(stale_ids));
 }
 

@@ -32,6 +32,7 @@ PARTITA_MESSAGE(search_effort, searches, time, is_exhausted)
 struct test_record {
     bool has_run = false;
     bool is_skipped = false;
+    bool needs_search = false;  ///< to count as stable
     std::uint64_t wakeups = 0;
     duration first_time{0};  ///< real, of its first run
     input_files stamps{};    ///< of the project's files that this has read
@@ -40,20 +41,23 @@ struct test_record {
     std::uint64_t inconclusive = 0;
     duration delay_reached{0};
     std::vector<std::string> kinds{};
-    std::vector<std::string> fixed_ids{};
+    std::vector<violation> fixed_failures{};  ///< that were stored, and whose replays hold
     std::vector<std::string> stale_ids{};
     std::vector<kept_failure> failures{};  ///< the worst first, and one for each cause
 
     [[nodiscard]] test_status status() const;
     [[nodiscard]] duration time() const { return first_time + efforts[0].time + efforts[1].time; }
+    /// Whether a stored failure no longer occurs, in its replay or with any other delay.
+    [[nodiscard]] bool is_fixed() const;
     /// Adds all but the failures.
     void count(const test_findings&);
     /// Whether the failure is new, or needs less delay than the one with its cause.
     [[nodiscard]] bool is_news(const test_failure&) const;
     void add(kept_failure);
 };
-PARTITA_MESSAGE(test_record, has_run, is_skipped, wakeups, first_time, stamps, efforts, trials,
-                inconclusive, delay_reached, kinds, fixed_ids, stale_ids, failures)
+PARTITA_MESSAGE(test_record, has_run, is_skipped, needs_search, wakeups, first_time, stamps,
+                efforts, trials, inconclusive, delay_reached, kinds, fixed_failures, stale_ids,
+                failures)
 
 /// A described value as bytes for a pipe or a file, and the reverse.
 template <typename Value>

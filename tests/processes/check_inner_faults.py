@@ -73,6 +73,13 @@ class Children(InnerCase):
     def test_a_kill_of_the_server_of_a_test_is_found(self):
         self.assertIn("kill_child program", self.search_local(CAREFUL, "--kinds=kill", code=1))
 
+    def test_a_pool_that_lasts_for_milliseconds_loses_a_worker(self):
+        program = ("import multiprocessing, time\ntime.sleep(1)\n"
+                   "with multiprocessing.Pool(1) as pool:\n"
+                   "    pool.apply_async(time.sleep, [0.01]).get(1)\n")
+        self.assertIn("kill_child program", self.search_local(program, "--kinds=kill_child",
+                                                              code=1))
+
     def test_a_frozen_child_answers_late(self):
         text = self.run_local(CAREFUL, "wait 50ms", "fault freeze_child program", "wait 2050ms",
                               "fault end freeze_child program")

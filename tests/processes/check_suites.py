@@ -176,6 +176,13 @@ class Results(SuiteCase):
         self.assertIn("failing: wrong", self.partita("test", "--once", *self.listed("wrong"),
                                                      code=1))
 
+    def test_a_test_without_a_fault_is_not_stable(self):
+        self.build()
+        tests = self.search(*self.listed("booking"), "--kinds=kill_child", code=4, budget="2s")
+        self.assertEqual(tests["booking"]["failures"], [])
+        text = self.text("test", "--budget=1ms", *self.listed("booking", "start"), code=4)
+        self.assertRegex(text, r"not (run|searched) within --budget: [^:]*start")
+
     def test_names_stay_text(self):
         self.build()
         name = "wrong </script><b>&\"' $(touch x) ../\x1b[31m"
@@ -209,6 +216,14 @@ class StoredFailures(SuiteCase):
         self.build()
         tests = self.search(*self.listed("booking"), code=1)
         self.assertTrue(tests["booking"]["failures"][0]["was_stored"])
+
+    def test_a_lower_threshold_is_no_fix(self):
+        self.build()
+        self.search("--delay-max=1h", *self.listed("timeout"), code=1)
+        tests = self.search(*self.listed("timeout"), code=0, budget="1s")
+        self.assert_statuses(tests, {"timeout": "sensitive to time"})
+        self.assertEqual(self.result["fixed"], [])
+        self.partita("regress", code=1)
 
     def test_a_gate_fails_only_for_a_new_test(self):
         self.build()
@@ -261,6 +276,17 @@ class Go(SuiteCase):
         subprocess.run(["go", "test", "-c", "-o", "built"], check=True)
         self.assertEqual(len(self.search("--once", "--", "./built", code=0)), 3)
 
+    def test_flags_select_as_they_do_for_go(self):
+        write("go.mod", "module shop", "go 1.19")
+        write("shop_test.go", """package shop
+import ("fmt"; "os"; "testing")
+var runs int
+func TestMain(m *testing.M) { fmt.Print("a TestServer\\nstarts..."); os.Exit(m.Run()) }
+func TestA(t *testing.T) { t.Run("x", func(*testing.T) {}); t.Run("y", (*testing.T).Fail) }
+func TestB(t *testing.T) { if runs++; runs > 1 { t.Fail() } }""")
+        tests = self.search("--once", "--", "go", "test", "-count=2", "-run=A/x|B", code=1)
+        self.assert_statuses(tests, {"TestA": "stable", "TestB": "always failing"})
+
 
 class Pytest(SuiteCase):
     def test_faults_begin_after_the_fixtures(self):
@@ -279,7 +305,7 @@ class Cargo(SuiteCase):
     def test_a_package_is_built_and_searched(self):
         write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"', 'edition = "2021"')
         write("src/lib.rs", RUST_TESTS)
-        tests = self.search("--", "cargo", "test", "--offline", code=1, budget="10s")
+        tests = self.search("--", "cargo", "test", "--offline", "-q", code=1, budget="10s")
         self.assert_statuses(tests, {"shop::start": "flaky", "shop::panics": "stable",
                                      "shop::ignored": "skipped"})
         self.assertIn("not started", tests["shop::start"]["failures"][0]["because"])
@@ -301,6 +327,13 @@ class GoogleTestAndCTest(SuiteCase):
               "set_tests_properties(variable PROPERTIES ENVIRONMENT A=1)")
         tests = self.search("--", "ctest", "--test-dir", "build", code=1, budget="10s")
         self.assert_statuses(tests, {"start": "flaky", "fails": "stable", "variable": "stable"})
+
+    def test_repeated_names_and_timeouts_of_ctest_count(self):
+        write("CTestTestfile.cmake", "add_test(same /bin/true)", "subdirs(sub)")
+        write("sub/CTestTestfile.cmake", "add_test(same /bin/false)", "add_test(slow /bin/sleep 2)",
+              "set_tests_properties(slow PROPERTIES TIMEOUT 1)")
+        self.assert_statuses(self.search("--once", "--", "ctest", code=1), {
+            "same": "stable", "same (2)": "always failing", "slow": "always failing"})
 
 
 if __name__ == "__main__":

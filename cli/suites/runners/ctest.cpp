@@ -1,6 +1,8 @@
 // CTest. Most of its tests are plain commands, which run without it.
 
 #include <algorithm>
+#include <map>
+#include <variant>
 
 #include <cli/report/failure.hpp>
 #include <cli/suites/runners/runner.hpp>
@@ -30,6 +32,11 @@ std::optional<reported_test> read_ctest_report(std::string_view line) {
     return reported_test{between(test->substr(0, end), ": ", "").value(), is_skipped};
 }
 
+std::string seconds_in(const json_reader& number) {
+    const auto* const digits = std::get_if<json_digits>(&number.value().is);
+    return digits != nullptr ? digits->text : std::to_string(number.count());
+}
+
 std::optional<listed_test> ctest_entry(const json_reader& entry, const word_list& ctest) {
     // Only ctest can judge a test with one of these.
     const word_list special = words_in(
@@ -49,10 +56,12 @@ std::optional<listed_test> ctest_entry(const json_reader& entry, const word_list
     });
     if (filter != words.end()) use_googletest(test, filter->substr(filter_flag.size()));
     bool needs_ctest = words.empty();
+    word_list time_limit;
     for (const json_reader& each :
          entry.has("properties") ? entry["properties"].items() : std::vector<json_reader>{}) {
         const std::string& name = each["name"].text();
         if (name == "DISABLED") return std::nullopt;
+        if (name == "TIMEOUT") time_limit = {"timeout", "--verbose", seconds_in(each["value"])};
         if (name == "WORKING_DIRECTORY") test.directory = project_path(each["value"].text());
         for (const json_reader& variable :
              name == "ENVIRONMENT" ? each["value"].items() : std::vector<json_reader>{})
@@ -62,7 +71,7 @@ std::optional<listed_test> ctest_entry(const json_reader& entry, const word_list
     }
     if (!needs_ctest) {
         if (words.front().find('/') == std::string::npos) words.front().insert(0, "./");
-        test.command = test.command + words;
+        test.command = test.command + time_limit + words;
         return test;
     }
     // Of two patterns, ctest takes the last.
@@ -90,8 +99,13 @@ test_suite list_ctest(const word_list& command) {
     return value_or_throw(
         read_json(json, "the list of ctest", bounds, [&](const json_reader& root) {
             test_suite suite;
+            std::map<std::string, int> uses;  // two directories may use one name
             for (const json_reader& each : root["tests"].items()) {
-                if (auto test = ctest_entry(each, ctest)) suite.tests.push_back(std::move(*test));
+                std::optional<listed_test> test = ctest_entry(each, ctest);
+                if (!test) continue;
+                if (const int use = ++uses[test->name]; use > 1)
+                    test->name += " (" + std::to_string(use) + ")";
+                suite.tests.push_back(std::move(*test));
             }
             return suite;
         }));

@@ -1,7 +1,9 @@
 // `go test`, and the programs that `go test -c` builds.
 
 #include <algorithm>
-#include <array>
+#include <cctype>
+#include <climits>
+#include <map>
 
 #include <cli/options/files.hpp>
 #include <cli/suites/runners/runner.hpp>
@@ -12,34 +14,49 @@ namespace {
 
 /// The flags of a test program.
 struct go_flags {
-    word_list others;       ///< that each trial gets
-    std::string selection;  ///< of tests, from `-test.run`
-    std::string subtests;   ///< the rest of that, with its slash
+    word_list others;     ///< that each trial gets
+    std::string pattern;  ///< of `-test.run`
 };
 
-/// Leaves out what selects or repeats tests, and what writes files for the go command.
+/// Splits a pattern as Go does: not within brackets or parentheses, or after a backslash.
+word_list parts_of_pattern(const std::string& pattern, char separator) {
+    word_list parts(1);
+    int brackets = 0;
+    int parentheses = 0;
+    for (std::size_t index = 0; index < pattern.size(); ++index) {
+        const char each = pattern[index];
+        if (each == separator && brackets == 0 && parentheses == 0) {
+            parts.emplace_back();
+            continue;
+        }
+        parts.back() += each;
+        if (each == '\\' && index + 1 < pattern.size()) parts.back() += pattern[++index];
+        brackets = std::max(brackets + (each == '[' ? 1 : 0) - (each == ']' ? 1 : 0), 0);
+        if (brackets == 0) parentheses += (each == '(' ? 1 : 0) - (each == ')' ? 1 : 0);
+    }
+    return parts;
+}
+
+/// Leaves out what selects tests, and what writes files for the go command.
 go_flags read_go_flags(const word_list& arguments) {
     const word_list with_value = words_in(
-        "run count list bench fuzz shuffle testlogfile coverprofile gocoverdir outputdir "
+        "run list bench fuzz shuffle testlogfile coverprofile gocoverdir outputdir "
         "fuzzcachedir");
-    go_flags flags{.others = {}, .selection = ".", .subtests = ""};
+    go_flags flags{.others = {}, .pattern = "."};
     for (std::size_t index = 0; index < arguments.size(); ++index) {
         const std::string& word = arguments[index];
         const std::size_t sign = word.find('=');
         const std::string name =
             word.starts_with('-') ? between(word.substr(0, sign), "-test.", "").value_or("") : "";
-        if (name == "v") continue;
+        if (name == "v" || word == "-test.count=1") continue;
         if (std::ranges::count(with_value, name) == 0) {
             flags.others.push_back(word);
             continue;
         }
         const bool takes_next = sign == std::string::npos && index + 1 < arguments.size();
         const std::string value = takes_next ? arguments[++index] : word.substr(sign + 1);
-        if (name != "run" || value.empty()) continue;
-        flags.selection = value.substr(0, value.find('/'));
-        flags.subtests = value.substr(flags.selection.size());
+        if (name == "run" && !value.empty()) flags.pattern = value;
     }
-    if (flags.selection.empty()) flags.selection = ".";
     return flags;
 }
 
@@ -49,34 +66,69 @@ std::optional<reported_test> read_go_report(std::string_view line) {
     return std::nullopt;
 }
 
+/// The name at the end of a line. TestMain may have printed before it, without a line break.
+std::optional<std::string> go_test_at_end(const std::string& line) {
+    const auto is_foreign = [](char it) {
+        const auto byte = static_cast<unsigned char>(it);
+        return byte <= SCHAR_MAX && std::isalnum(byte) == 0 && it != '_';
+    };
+    const std::string word(std::find_if(line.rbegin(), line.rend(), is_foreign).base(), line.end());
+    const std::size_t begin =
+        std::min({word.find("Test"), word.find("Example"), word.find("Fuzz")});
+    return begin == word.npos ? std::nullopt : std::optional(word.substr(begin));
+}
+
+/// `list` returns what the program prints for a pattern.
+word_list go_tests_for(const std::string& pattern, const auto& list) {
+    const word_list lines = lines_in(list(pattern.empty() ? "." : pattern));
+    const auto is_name = [](const std::string& it) { return go_test_at_end(it) == it; };
+    const auto may_have_name = [](const std::string& it) { return go_test_at_end(it).has_value(); };
+    const bool is_noisy =
+        std::ranges::count_if(lines, may_have_name) != std::ranges::count_if(lines, is_name);
+    const word_list noise = is_noisy ? lines_in(list("^$")) : word_list{};
+    word_list names;
+    for (const std::string& each : lines) {
+        const std::optional<std::string> name = go_test_at_end(each);
+        if (name && std::ranges::count(noise, each) == 0) names.push_back(*name);
+    }
+    return names;
+}
+
 /// `program` has the runner, the directory, and the prefix of the names.
 void add_go_tests(listed_test program, const std::string& executable, const word_list& arguments,
                   test_suite& suite) {
-    constexpr std::array prefixes{"Test", "Example", "Fuzz"};
     const go_flags flags = read_go_flags(arguments);
     const auto command_for = [&](const std::string& pattern) {
-        return word_list{executable, "-test.v", "-test.run=" + pattern + flags.subtests} +
-               flags.others;
+        return word_list{executable, "-test.v", "-test.run=" + pattern} + flags.others;
     };
+    const auto list = [&](const std::string& pattern) {
+        return output_of(word_list{executable, "-test.list=" + pattern} + flags.others, {},
+                         program.directory);
+    };
+    // Each alternative has a pattern for tests, and then one for each level of subtests.
+    word_list alternatives = parts_of_pattern(flags.pattern, '|');
+    if (flags.pattern.find('/') == std::string::npos) alternatives = {flags.pattern};
+    word_list names;
+    std::map<std::string, word_list> patterns;
+    for (const std::string& each : alternatives) {
+        const std::string selection = parts_of_pattern(each, '/').front();
+        for (const std::string& name : go_tests_for(selection, list)) {
+            if (!patterns.contains(name)) names.push_back(name);
+            patterns[name].push_back("^" + name + "$" + each.substr(selection.size()));
+        }
+    }
     const std::string prefix = program.name.empty() ? "" : program.name + "::";
     program.read_report = read_go_report;
-    const std::string listing =
-        output_of(word_list{executable, "-test.list=" + flags.selection} + flags.others, {},
-                  program.directory);
-    for (const std::string& name : lines_in(listing)) {
-        // TestMain may print too.
-        if (std::ranges::none_of(prefixes, [&](const char* it) { return name.starts_with(it); }) ||
-            name.find_first_of(" \t:.") != std::string::npos)
-            continue;
+    for (const std::string& name : names) {
         listed_test& test = suite.tests.emplace_back(program);
         test.name = prefix + name;
         test.reported_name = name;
-        test.command = command_for("^" + name + "$");
+        test.command = command_for(joined(patterns[name], "|"));
         test.body = "=== RUN";
         test.group = suite.groups.size();
     }
     program.name = prefix + "*";
-    program.command = command_for(flags.selection);
+    program.command = command_for(flags.pattern);
     suite.groups.push_back(std::move(program));
 }
 

@@ -16,9 +16,11 @@ std::optional<reported_test> read_rust_report(std::string_view line) {
     const std::size_t dots = line.find(" ... ");
     if (!line.starts_with("test ") || dots == line.npos) return std::nullopt;
     const bool is_ignored = line.substr(dots).starts_with(" ... ignored");
-    // The output of a child process can precede the result, and the program then decides alone.
     if (line.ends_with("FAILED")) return std::nullopt;
-    return reported_test{between(line, "test ", " ").value(), is_ignored};
+    // The name appears before the test runs, and the output of a child can follow it.
+    return reported_test{.name = between(line, "test ", " ").value(),
+                         .is_skipped = is_ignored,
+                         .has_ended = is_ignored || line.ends_with(" ok")};
 }
 
 /// `program` has the runner, the directory, the prefix of the names, and the variables and the
@@ -106,7 +108,10 @@ test_suite list_cargo_test(const word_list& command) {
         word_list words;
         for (const std::string& each : own) words.push_back(with_simulated_paths(each));
         words.push_back(link_to(program.original, name));
-        const word_list arguments(program.arguments.begin(), program.arguments.end() - 1);
+        // A quiet program does not name the tests that it runs.
+        word_list arguments = program.arguments;
+        std::erase_if(arguments,
+                      [](const std::string& it) { return it == "--list" || it == "--quiet"; });
         listed_test whole{
             .runner = "cargo", .name = name, .command = words, .directory = directory};
         if (program_contains(program.original, rust_harness_mark))

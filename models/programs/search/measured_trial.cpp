@@ -94,6 +94,25 @@ class moment_reader {
             add({.time = time + settle_time, .node = node}, "after its last disk operation");
     }
 
+    /// A pool of workers may begin and end between two other moments. Call after all others.
+    void add_times_with_children() {
+        constexpr std::size_t marks_max = 64;
+        const std::vector<children_mark>& marks = timeline_.children;
+        for (std::size_t index = 0; index < std::min(marks.size(), marks_max); ++index) {
+            const children_mark& begin = marks[index];
+            const auto end =
+                std::ranges::find(marks.begin() + static_cast<std::ptrdiff_t>(index) + 1,
+                                  marks.end(), begin.node, &children_mark::node);
+            if (!begin.has_children || begin.time < duration{0} || end == marks.end()) continue;
+            const node_id node(begin.node);
+            const auto is_within = [&](const moment& it) {
+                return it.node == node && it.time > begin.time && it.time < end->time;
+            };
+            if (end->time > begin.time && std::ranges::none_of(trial_.moments, is_within))
+                add({.time = (begin.time + end->time) / 2, .node = node}, "while it has children");
+        }
+    }
+
    private:
     /// As the first node sees it that has a site for it.
     struct open_connection {
@@ -278,6 +297,7 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
     if (!report.tally.operations.empty()) operations = 0;
     for (const function_outcomes& each : report.tally.operations) operations += each.ok;
     reader.add_quiet_moments(nodes, times.empty() ? work_end : times.back());
+    reader.add_times_with_children();
     std::ranges::stable_sort(moments, {}, &moment::time);
     add_output(moments, report.tally.timeline.lines);
     std::ranges::stable_sort(moments, {}, &moment::time);
