@@ -269,9 +269,12 @@ unit_outcome run_unit(const session& invocation, const suite_search& suite,
         first.wakeups == 0 && !suite.options.plan.kinds && !test.is_body_guessed
             ? std::min(suite.trials, trials_without_threads)
             : suite.trials;
-    add(search.search({.seed = seed, .trials_max = trials}));
+    add(search.search({.seed = seed, .trials_max = trials, .virtual_time = first.virtual_time}));
     if (test.is_body_guessed && result.found.empty())
-        add(search.search({.seed = seed, .trials_max = trials, .ignores_body = true}));
+        add(search.search({.seed = seed,
+                           .trials_max = trials,
+                           .virtual_time = first.virtual_time,
+                           .ignores_body = true}));
     return result;
 }
 

@@ -9,6 +9,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/searches/exploration.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/test_parameters.hpp>
@@ -23,6 +24,8 @@ std::string_view partita::to_text(test_status status) {
 
 namespace partita::cli {
 namespace {
+
+constexpr std::string_view bound_parameter = "recovers";
 
 /// A record of the test needs only these parts.
 trial_report essentials_of(const trial_report& report) {
@@ -44,6 +47,17 @@ test_failure unsupported(const schedule& input, const std::string& reason) {
     report.verdict = verdict::inconclusive;
     report.violation = violation{"bounds", "not supported", reason};
     return {.status = test_status::unsupported, .schedule = input, .report = report};
+}
+
+/// A trial in which a test hangs takes long if its timers keep firing, so a short test gets a
+/// shorter bound. That still outlasts the usual timeout of a minute, whose message says more.
+suite_options with_bound_for(duration virtual_time, suite_options options) {
+    constexpr int factor = 10;
+    constexpr duration bound = 2min;
+    if (factor * virtual_time <= bound)
+        options.set.insert(options.set.begin(),
+                           std::string(bound_parameter) + "=" + to_text(bound));
+    return options;
 }
 
 bool has_used_all_places(const explore_outcome& outcome) {
@@ -86,7 +100,10 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
         return {.failures = {unsupported({}, error.what())}};
     }
     const outcome first = run_isolated(target->app, target->base, isolation_);
-    test_findings findings{.trials = 1, .digest = first.trace_hash, .wakeups = first.tally.wakeups};
+    test_findings findings{.trials = 1,
+                           .digest = first.trace_hash,
+                           .wakeups = first.tally.wakeups,
+                           .virtual_time = first.counters.virtual_time};
     for (const printed_line& each : first.printed) {
         const auto report =
             test_.read_report != nullptr ? test_.read_report(each.text) : std::nullopt;
@@ -138,10 +155,12 @@ test_failure test_search::measured_again(const subject& target,
 
 void test_search::replay(const std::vector<counterexample>& stored, test_findings& findings) const {
     if (stored.empty()) return;
-    const subject target = subject_of(invocation_, test_, options_);
+    const subject target =
+        subject_of(invocation_, test_, with_bound_for(findings.virtual_time, options_));
     for (const counterexample& each : stored) {
         schedule input = each.schedule;
-        for (const std::string& name : {std::string("command"), std::string(directory_parameter)}) {
+        for (const std::string& name : {std::string("command"), std::string(directory_parameter),
+                                        std::string(bound_parameter)}) {
             input.application.parameters.erase(name);
             if (const auto now = target.base.application.parameters.find(name);
                 now != target.base.application.parameters.end())
@@ -167,7 +186,8 @@ void test_search::replay(const std::vector<counterexample>& stored, test_finding
 test_findings test_search::search(const test_search_limits& limits) const {
     listed_test variant = test_;
     if (limits.ignores_body) variant.body.clear();
-    const subject target = subject_of(invocation_, variant, options_);
+    const subject target =
+        subject_of(invocation_, variant, with_bound_for(limits.virtual_time, options_));
     const fault_plan plan = random_plan_of(options_.plan, target);
     explore_options options;
     options.seed = limits.seed;

@@ -53,6 +53,7 @@ struct test_findings {
     std::uint64_t digest = 0;
     bool is_skipped = false;
     std::uint64_t wakeups = 0;  ///< of the first run; see trial_tally
+    duration virtual_time{0};   ///< of the same
     /// Whether more trials would only repeat the places that have had stalls.
     bool is_exhausted = false;
     duration delay_reached{0};
@@ -65,13 +66,15 @@ struct test_findings {
     std::map<std::string, bool> reported{};
 };
 PARTITA_MESSAGE(test_findings, failures, trials, inconclusive, digest, is_skipped, wakeups,
-                is_exhausted, delay_reached, kinds, fixed_ids, fixed_failures, stale_ids, reported)
+                virtual_time, is_exhausted, delay_reached, kinds, fixed_ids, fixed_failures,
+                stale_ids, reported)
 
 struct test_search_limits {
     std::uint64_t seed = 0;
     std::uint64_t trials_max = 0;
     std::optional<std::chrono::nanoseconds> budget{};
     bool keeps_going = false;
+    duration virtual_time{0};   ///< of the first run
     bool ignores_body = false;  ///< see listed_test::is_body_guessed
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <chrono>
+#include <iterator>
 
 namespace partita::cli {
 namespace {
@@ -58,6 +59,24 @@ void budget_shares::enqueue(entry each) {
     seconds_ += seconds;
 }
 
+// Findings make turns overrun, so the lightest tests would often get none. But they are soon
+// exhausted, so they may have a part of the time out of turn.
+budget_shares::entry budget_shares::take_next() {
+    constexpr double light_part = 0.25;
+    const auto is_new = [&](const auto& it) {
+        return !it.second.second && effort_of(it.second).searches == 0 && needs_time(it.second);
+    };
+    auto next = waiting_.begin();
+    if (light_seconds_ < light_part * all_seconds_) {
+        const auto lightest = std::find_if(waiting_.rbegin(), waiting_.rend(), is_new);
+        if (lightest != waiting_.rend()) {
+            next = std::prev(lightest.base());
+            out_of_turn_.insert(next->second);
+        }
+    }
+    return waiting_.extract(next).value().second;
+}
+
 // Each search begins again, so a few long ones do more than many short ones. But a short first one
 // soon shows the failures, and which tests need no more time.
 std::optional<test_turn> budget_shares::take(duration time_left) {
@@ -74,7 +93,7 @@ std::optional<test_turn> budget_shares::take(duration time_left) {
         seconds_ -= in_seconds(effort_of(failed).time);
     }
     if (waiting_.empty()) return std::nullopt;
-    const entry next = waiting_.extract(waiting_.begin()).value().second;
+    const entry next = take_next();
     const search_effort& effort = effort_of(next);
     const double spent = in_seconds(effort.time);
     taken_[next] = spent;
@@ -104,7 +123,11 @@ void budget_shares::give_back(const test_turn& turn) {
     const entry each{turn.test, turn.ignores_body};
     --count_;
     weights_ -= weight_of(each);
-    seconds_ -= taken_.extract(each).mapped();
+    const double before = taken_.extract(each).mapped();
+    const double used = in_seconds(effort_of(each).time) - before;
+    seconds_ -= before;
+    all_seconds_ += used;
+    if (out_of_turn_.erase(each) != 0) light_seconds_ += used;
     enqueue(each);
 }
 

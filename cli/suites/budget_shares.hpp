@@ -47,6 +47,8 @@ class budget_shares {
     [[nodiscard]] double weight_of(entry) const;
     [[nodiscard]] double seconds_min_of(entry) const;
     void enqueue(entry);
+    /// Requires: one is waiting.
+    [[nodiscard]] entry take_next();
 
     const std::vector<listed_test>& tests_;
     const std::vector<test_record>& records_;
@@ -58,6 +60,9 @@ class budget_shares {
     double weights_ = 0;
     double seconds_ = 0;
     std::map<entry, double> taken_;  // with the seconds that each had before
+    std::set<entry> out_of_turn_;    // among those
+    double all_seconds_ = 0;         // of the turns that have ended
+    double light_seconds_ = 0;       // of those out of turn
 };
 
 }  // namespace partita::cli

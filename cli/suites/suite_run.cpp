@@ -176,6 +176,7 @@ class suite_run {
             record.is_skipped = result->findings.is_skipped;
             record.needs_search = !args_.runs_once;
             record.wakeups = result->findings.wakeups;
+            record.virtual_time = result->findings.virtual_time;
             record.first_time = result->first_time;
             record.stamps = std::move(result->stamps);
         } else if (end.is_late && time_left() > duration{0}) {
@@ -289,6 +290,7 @@ class suite_run {
                            .trials_max = turn.trials_max,
                            .budget = turn.time,
                            .keeps_going = args_.keeps_going,
+                           .virtual_time = record.virtual_time,
                            .ignores_body = turn.ignores_body}),
             search, record);
     }

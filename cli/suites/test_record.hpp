@@ -34,6 +34,7 @@ struct test_record {
     bool is_skipped = false;
     bool needs_search = false;  ///< to count as stable
     std::uint64_t wakeups = 0;
+    duration virtual_time{0};
     duration first_time{0};  ///< real, of its first run
     input_files stamps{};    ///< of the project's files that this has read
     std::array<search_effort, 2> efforts{};
@@ -55,9 +56,9 @@ struct test_record {
     [[nodiscard]] bool is_news(const test_failure&) const;
     void add(kept_failure);
 };
-PARTITA_MESSAGE(test_record, has_run, is_skipped, needs_search, wakeups, first_time, stamps,
-                efforts, trials, inconclusive, delay_reached, kinds, fixed_failures, stale_ids,
-                failures)
+PARTITA_MESSAGE(test_record, has_run, is_skipped, needs_search, wakeups, virtual_time, first_time,
+                stamps, efforts, trials, inconclusive, delay_reached, kinds, fixed_failures,
+                stale_ids, failures)
 
 /// A described value as bytes for a pipe or a file, and the reverse.
 template <typename Value>
