@@ -73,7 +73,7 @@ def gaps_in(command: str, text: str) -> Iterator[str]:
 def commands_page(texts: dict[str, str]) -> str:
     page = COMMANDS_HEAD
     for command, text in texts.items():
-        text = re.sub(r"  -h,--help .*\n", "", text).replace("Options:\n\n", "\n")
+        text = re.sub(r"  -h,--help .*\n(?: {30}.*\n)*", "", text).replace("Options:\n\n", "\n")
         lines = re.sub(r"\n\n+", "\n\n", text).strip().splitlines()
         page += f"\n## {command or 'partita'}\n\n"
         page += "".join(f"    {line}".rstrip() + "\n" for line in lines)

@@ -44,6 +44,7 @@ struct explore_arguments {
     std::string corpus;
     std::string progress;
     std::optional<std::string> html;
+    bool is_verbose = false;
     bool json = false;
 };
 
@@ -307,6 +308,19 @@ std::string format_delay(const std::optional<duration>& delay_min) {
     return delay_min > duration{0} ? format_least_delay(*delay_min) + "\n" : "";
 }
 
+/// The commands, faults and notes of the trial, if they fit on the screen below `result`. `why` is
+/// the place for a longer account.
+std::string format_account(const explore_report& report, const schedule& failing,
+                           const std::string& result) {
+    // Of 24 lines, the seed, the summary and the next commands take seven.
+    constexpr std::ptrdiff_t lines_max = 17;
+    const application& app = report.target.app;
+    if (app.told.empty()) return "";
+    const std::string text =
+        format_history(app, run_isolated(app, failing, isolation_of(report.args.workers)));
+    return report.args.is_verbose || std::ranges::count(result + text, '\n') <= lines_max ? text : "";
+}
+
 /// Formats the verdict, then the counterexample or the first inconclusive trial.
 std::string format_result(const explore_report& report) {
     const auto& finding = report.finding.group;
@@ -334,8 +348,7 @@ std::string format_result(const explore_report& report) {
         if (report.args.no_shrink) return text;  // the rest takes further trials
         const application& app = report.target.app;
         const isolation_options isolation = isolation_of(report.args.workers);
-        if (!app.told.empty())
-            text += format_history(app, run_isolated(app, finding->schedule, isolation));
+        text += format_account(report, finding->schedule, text);
         text += format_model_need(app, finding->schedule, finding->shrunk.report, isolation);
     } else if (const auto& first = report.first_inconclusive.value_or_null) {
         text += format_first_inconclusive(first->reason.value_or_null);
@@ -413,13 +426,41 @@ std::string format_search_limit(const explore_report& report) {
                        : "until the default amount of work was done; --budget searches for longer";
 }
 
-std::string format_search(const explore_report& report) {
+std::string counts_of(const explore_report& report) {
     std::string counts = counted(report.trials, "trial") + ", " +
                          counted(report.executions, "execution") + ", " + grouped(report.failing) +
                          " failing";
     if (report.inconclusive != 0) counts += ", " + grouped(report.inconclusive) + " inconclusive";
     if (report.known_failures)
         counts += ", " + grouped(*report.known_failures) + " with a known failure";
+    return counts;
+}
+
+/// What the user has set, apart from the target itself.
+std::vector<std::string> chosen_settings(const explore_report& report) {
+    trial_frame frame = report.bounds;
+    std::erase_if(frame.parameters, [&](const std::string& it) {
+        return it.starts_with("command=") || it.starts_with(report.target.app.file_parameter + "=");
+    });
+    return shared_settings(frame);
+}
+
+/// After a failure, what else the search has tried hardly matters.
+std::string format_summary(const explore_report& report) {
+    const std::string searched =
+        fields("searched", {counts_of(report), format_search_limit(report)});
+    const std::string remarks = format_uncontrolled(report.target.app, report.target.base);
+    if (report.finding.group && !report.args.keeps_going) return searched + remarks;
+    std::vector<occurrence_report> missed = report.sometimes;
+    std::erase_if(missed, [](const occurrence_report& it) { return it.trials != 0; });
+    return searched + fields("settings", chosen_settings(report)) +
+           format_coverage_summary(report.tested) + format_occurrences(missed, report.trials) +
+           remarks;
+}
+
+std::string format_search(const explore_report& report) {
+    if (!report.args.is_verbose) return format_summary(report);
+    const std::string counts = counts_of(report);
     const std::string limit = format_search_limit(report);
     const fault_plan searched = searched_part_of(report.bounds.plan, report.result.outcome);
     std::vector<std::string> fault_lines = random_bound_lines(
@@ -477,10 +518,21 @@ std::vector<group_report> group_reports(const exploration& result, const finding
     return reports;
 }
 
+/// The commands of a cluster file are the work of its clients.
+bool can_draw_commands(const application& app) {
+    return !app.script && !app.commands.empty() &&
+           detail::system_of(app).faults->exhaustive_plan().allows(fault_kind::omission);
+}
+
 int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
+    warn_of_idle_options(args.plan, target);
+    if (args.options.commands_max != 0 && !can_draw_commands(target.app))
+        warn_of_idle_option("--commands", "the search draws no commands for this target");
+    if (args.trial.latency && is_judged_by_delay(target.app))
+        warn_of_idle_option("--latency", "a single program has no links");
     check_delay_max(target.app, args.delay_max);
     check_first_start(target.app, target.base, args.options.judges_first_start);
     start_coverage(target.app, args.code);
@@ -525,6 +577,8 @@ int explore_with(const session& invocation, explore_arguments args) {
     } else {
         print(format_report(report));
         if (!store.all().empty()) {
+            if (const auto id = store.name_of(store.all().front()))
+                print(explain_line(invocation, *id, args.corpus));
             print(store.replay_of_first(invocation)
                       .value_or(
                           "replay: " +
@@ -548,7 +602,7 @@ int explore_with(const session& invocation, explore_arguments args) {
 }  // namespace
 
 void add_explore(declaration& parser, session& invocation, detail::code_mapper mapper) {
-    declaration command = parser.sub("explore", "Try random workloads and faults",
+    declaration command = parser.sub("explore", "Search for a failure with random faults",
                                      "lampson-2pc --kinds omission --seed 1 --trials 10000");
     auto& args = command.runs<explore_arguments>(invocation, explore_with);
     declare(command, args.trial);
@@ -581,6 +635,7 @@ void add_explore(declaration& parser, session& invocation, detail::code_mapper m
     declare_corpus(command, args.corpus);
     declare(command, args.code, mapper);
     declare_html(command, args.html);
+    command.toggle("--verbose", "Also print all bounds, settings and counters", args.is_verbose);
     command.toggle("--json", "Print JSON", args.json);
 }
 

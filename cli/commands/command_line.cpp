@@ -24,8 +24,9 @@ namespace partita::cli {
 namespace {
 
 constexpr const char* program_about =
-    "Runs unchanged servers, or C++ actors, with a virtual clock, network and disk. Searches their "
-    "faults, and reports a short schedule that violates a property. Also checks histories.\n"
+    "Runs unchanged programs, or C++ actors, with a virtual clock, network and disk. Searches "
+    "their "
+    "faults, and reduces each failure to a schedule that replays.\n"
     "Exit codes: 0 holds, 1 violated, 2 bad input, 3 nondeterminism, 4 inconclusive.";
 
 std::string name_of(int argc, char** argv) {
@@ -71,7 +72,10 @@ void adapt_help(CLI::App& root, const std::string& program, const application& o
 }
 
 void declare_all(CLI::App& root, session& invocation, const optional_parts& parts) {
-    root.footer("\nExample: " + invocation.program + " exhaust lampson-2pc --nodes 4");
+    root.footer("\nExample: " + invocation.program +
+                (parts.list_suite != nullptr ? " test -- go test ./..."
+                                             : " exhaust lampson-2pc --nodes 4"));
+    root.set_help_flag("-h,--help", "Print the everyday options; --help prints all");
     root.set_version_flag("--version", build_in_words());
     root.require_subcommand(1);
     invocation.declared = &root;
@@ -189,11 +193,16 @@ int run_words(session invocation, std::vector<std::string> words, const optional
     words = with_program_target(invocation, std::move(words));
     CLI::App root(program_about, invocation.program);
     declare_all(root, invocation, parts);
+    const bool asks_for_all = std::ranges::count(words, "--help") != 0;
     std::ranges::reverse(words);  // CLI11 expects reverse order
     try {
         root.parse(words);
     } catch (const CLI::CallForHelp&) {
-        group_help(root);
+        if (asks_for_all) {
+            group_help(root);
+        } else {
+            shorten_help(root);
+        }
         print(help_text(root));
     } catch (const CLI::CallForVersion&) {
         print(build_in_words() + "\n");

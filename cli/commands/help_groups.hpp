@@ -4,8 +4,9 @@
 
 namespace partita::cli {
 
-/// Sorts the commands in the help by task, and the options of each long list by subject. A command
-/// or an option that is hidden stays so.
+/// Sorts the commands, and the options of commands that have many, into groups for `--help`.
 void group_help(CLI::App& root);
+/// Hides all but the everyday commands and options, for `-h`.
+void shorten_help(CLI::App& root);
 
 }  // namespace partita::cli

@@ -21,6 +21,7 @@
 #include <partita/processes/call_support.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/isolation.hpp>
@@ -40,6 +41,7 @@ struct doctor_arguments {
     bool table = false;
     bool checks_only_keys = false;
     bool prints_cluster = false;
+    bool is_verbose = false;
     bool json = false;
 };
 
@@ -189,9 +191,11 @@ struct gap_report {
 };
 PARTITA_MESSAGE(gap_report, node, program, call, text)
 
+constexpr std::string_view still_running = "is still running";
+
 struct doctor_report {
     std::string verdict = "supported";
-    std::string ending = "is still running";
+    std::string ending{still_running};
     std::uint64_t threads = 0;
     std::set<std::string> simulated;  ///< system calls
     std::set<std::string> absent;     ///< those that returned ENOSYS
@@ -271,44 +275,79 @@ int judge(const subject& target, const outcome& result, doctor_report& report) {
 
 constexpr std::size_t label_columns = 17;
 
-void print_report(const doctor_report& report) {
-    const auto row = [](std::string_view label, const std::string& text) {
-        if (!text.empty()) print(hanging(std::string(label) + ":", text, label_columns));
+void print_row(std::string_view label, const std::string& text) {
+    if (!text.empty()) print(hanging(std::string(label) + ":", text, label_columns));
+}
+
+/// The command is not wrapped, so that it can be copied.
+void print_advice(const session& invocation, const doctor_arguments& args, bool is_cluster,
+                  const doctor_report& report) {
+    const auto advise = [&](const std::string& purpose, std::vector<std::string> words) {
+        words.insert(words.begin(), invocation.program);
+        print_row("next", purpose);
+        print(std::string(label_columns, ' ') + legible_command(words) + "\n");
     };
-    row("verdict", report.verdict);
-    row("program", report.ending);
-    for (const gap_report& each : report.gaps) {
-        row("gap", each.call + ", used by " + each.program + " on " + each.node +
-                       (each.text.empty() ? "" : ": " + each.text));
+    const auto on_target = [&](std::vector<std::string> words) {
+        for (const std::string& each : args.set) words.insert(words.end(), {"--set", each});
+        if (!is_cluster) words.emplace_back("--");
+        words.insert(words.end(), args.command.begin(), args.command.end());
+        return words;
+    };
+    if (report.verdict == "unsupported") {
+        advise(
+            "switch off the feature that needs the gap, if the program has such an option. "
+            "If it works in spite of the gap, search it:",
+            on_target({"explore"}));
+    } else if (report.verdict == "nondeterministic") {
+        print_row("next", "check that no other process changes the files that the program reads");
+    } else if (report.verdict != "supported") {
+        advise("read what it prints:", on_target({"run", "--live"}));
+    } else if (report.ending == still_running) {
+        advise("a server needs clients, so start a project for it:",
+               {"new", "my-test", "--service"});
+    } else {
+        advise("search it for failures:", on_target({"explore"}));
     }
-    for (const std::string& each : report.crashes) row("child", each);
+}
+
+void print_problems(const doctor_report& report) {
+    print_row("verdict", report.verdict);
+    print_row("program", report.ending);
+    for (const gap_report& each : report.gaps) {
+        print_row("gap", each.call + ", used by " + each.program + " on " + each.node +
+                             (each.text.empty() ? "" : ": " + each.text));
+    }
+    for (const std::string& each : report.crashes) print_row("child", each);
+    for (const std::string& each : report.notes.value_or(std::vector<std::string>{}))
+        print_row("note", each);
+}
+
+void print_details(const doctor_report& report) {
     for (const auto& [machine, digest] :
          report.images.value_or(std::map<std::string, std::string>{}))
-        row("image", std::string(machine).append(" ").append(digest));
-    for (const std::string& each : report.notes.value_or(std::vector<std::string>{}))
-        row("note", each);
-    row("threads", std::to_string(report.threads));
+        print_row("image", std::string(machine).append(" ").append(digest));
+    print_row("threads", std::to_string(report.threads));
     const std::vector<call_support> calls = supported_calls();
     std::set<std::string> limits = report.limits;  // those that no row below repeats
     for (const std::string_view level : support_levels) {
         const auto names = report.levels.find(std::string(level));
         if (names == report.levels.end()) continue;
         if (level == support_levels.front()) {
-            row(level, joined(names->second));
+            print_row(level, joined(names->second));
             continue;
         }
         for (const std::string& name : names->second) {
             const call_support& call = *std::ranges::find(calls, name, &call_support::name);
             const std::string note(call.note);
             const char* const separator = level == "partial" ? "; lacks: " : ": ";
-            row(level, name + (call.error.empty() ? "" : " (" + call.error + ")") +
-                           (note.empty() ? "" : separator + note));
+            print_row(level, name + (call.error.empty() ? "" : " (" + call.error + ")") +
+                                 (note.empty() ? "" : separator + note));
             limits.erase(name + ": " + note);
         }
     }
-    for (const std::string& each : limits) row("limit", each);
-    row("opens", joined(report.files));
-    row("not controlled", report.uncontrolled);
+    for (const std::string& each : limits) print_row("limit", each);
+    print_row("opens", joined(report.files));
+    print_row("not controlled", report.uncontrolled);
 }
 
 /// Prints what needs no image. Returns an exit code if the command ends with that.
@@ -328,7 +367,12 @@ std::optional<int> examine_compose(const doctor_arguments& args,
     const compose::translation file = value_or_throw(compose::translate_file(path));
     keys = report_keys(file);
     const bool ends = args.checks_only_keys || file.refusal();
-    if (!args.json) print(format_keys(*keys, label_columns));
+    compose_report shown_keys = *keys;
+    if (!args.is_verbose && !args.checks_only_keys) {
+        shown_keys.honoured.clear();
+        shown_keys.harmless.clear();
+    }
+    if (!args.json) print(format_keys(shown_keys, label_columns));
     if (args.json && ends) print_json(*keys);
     (void)value_or_throw(compose::cluster_text_of(path).value());  // throws the refusal
     return ends ? std::optional<int>(exit_code::holds) : std::nullopt;
@@ -373,7 +417,9 @@ int examine(const session& invocation, const doctor_arguments& args) {
     if (args.json) {
         print_json(report);
     } else {
-        print_report(report);
+        print_problems(report);
+        if (args.is_verbose) print_details(report);
+        print_advice(invocation, args, is_cluster, report);
     }
     return code;
 }
@@ -399,6 +445,7 @@ void add_doctor(declaration& parser, session& invocation) {
                    args.checks_only_keys);
     command.toggle("--print", "Only print the cluster file of a Compose file", args.prints_cluster);
     declare(command, args.workers, false);
+    command.toggle("--verbose", "Also list the calls, files and keys that work", args.is_verbose);
     command.toggle("--json", "Print JSON", args.json);
 }
 

@@ -77,8 +77,7 @@ void declare_own_options(declaration& parser, const session& invocation,
     parser.number(
         {"--time-limit", "SECONDS", "Real time for the search (default: 60 for a random search)"},
         {1, 31'536'000}, args.time_limit_s);
-    parser.number({"--test-count", "N", "Search for N times the time limit"}, {1, 100},
-                  args.test_count);
+    parser.number({"--test-count", "N", "Multiplies --time-limit by N"}, {1, 100}, args.test_count);
     parser.word({"--rate", "R", "Requests per virtual second; 0: none"}, args.rate);
     parser.word({"--concurrency", "N", "At most N clients at once (default: 3); 2n: two per node"},
                 args.concurrency);
@@ -86,7 +85,7 @@ void declare_own_options(declaration& parser, const session& invocation,
                   args.latency_ms);
     parser.choice({"--latency-dist", "NAME", "constant (default), uniform or exponential"},
                   {"constant", "uniform", "exponential"}, args.latency_distribution);
-    parser.word({"--nemesis", "LIST", "partition (default), none, or any of --kinds"},
+    parser.word({"--nemesis", "LIST", "The same as --kinds, or none (default: partition)"},
                 args.nemesis);
     parser.word({"--nemesis-interval", "SECONDS", "No effect: the search times the faults"},
                 args.nemesis_interval);

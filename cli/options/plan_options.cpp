@@ -5,6 +5,7 @@
 #include <span>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/terminal.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -172,16 +173,27 @@ void declare(declaration& parser, plan_options& options) {
          "Faults allowed, as KIND[=MAX][:SIZE] separated by commas: omission=2,delay:500ms. "
          "'usual' and 'all' name groups of kinds"},
         options.kinds);
-    parser.number({"--omissions", "K",
-                   "At most K omissions per schedule; a 'fault omission' step counts as one"},
-                  count, options.omissions);
-    parser.number({"--crashes", "F", "At most F crashes in one schedule"}, count, options.crashes);
+    parser.number(
+        {"--omissions", "K", "Adds omission=K to the kinds; a 'fault omission' step counts as one"},
+        count, options.omissions);
+    parser.number({"--crashes", "F", "Adds crash=F to the kinds"}, count, options.crashes);
     parser.number({"--tolerance", "F", "At most F nodes that crash, pause or are cut off"},
                   {0, 1'000}, options.tolerance);
     parser.word({"--only", "NODES", "Inject faults only into these nodes, separated by commas"},
                 options.only);
     parser.toggle("--membership", "Also inject faults into the overlay's messages",
                   options.membership);
+}
+
+void warn_of_idle_option(const std::string& option, const std::string& reason) {
+    complain("warning: " + option + " has no effect: " + reason);
+}
+
+void warn_of_idle_options(const plan_options& options, const subject& target) {
+    if (options.membership && target.config().is("overlay", "none"))
+        warn_of_idle_option("--membership", "the nodes have no overlay");
+    if (options.tolerance > 1U && target.config().number("nodes") == 1 && !target.app.file)
+        warn_of_idle_option("--tolerance", "there is only one node");
 }
 
 fault_plan random_plan_of(const plan_options& options, const subject& target) {
@@ -223,16 +235,21 @@ std::vector<fault_kind> named_kinds(const plan_options& options, const subject& 
     return kinds;
 }
 
+std::vector<fault_kind> possible_kinds(const subject& target) {
+    const bool has_custom_faults = std::ranges::any_of(
+        target.app.custom_faults, [](const auto& it) { return bool(it.words); });
+    std::vector<fault_kind> kinds = all_fault_kinds(target.app);
+    std::erase_if(kinds, [&](fault_kind it) {
+        return (it == fault_kind::custom && !has_custom_faults) ||
+               (it == fault_kind::overlay_change && target.config().is("overlay", "none"));
+    });
+    return kinds;
+}
+
 std::vector<std::string> faults_left_off(const fault_plan& plan, const subject& target) {
-    const application& app = target.app;
-    const bool has_custom_faults =
-        std::ranges::any_of(app.custom_faults, [](const auto& it) { return bool(it.words); });
     std::vector<std::string> names;
-    for (const fault_kind kind : all_fault_kinds(app)) {
-        const bool is_pointless =
-            (kind == fault_kind::custom && !has_custom_faults) ||
-            (kind == fault_kind::overlay_change && target.config().is("overlay", "none"));
-        if (!plan.allows(kind) && !is_pointless) names.emplace_back(to_text(kind));
+    for (const fault_kind kind : possible_kinds(target)) {
+        if (!plan.allows(kind)) names.emplace_back(to_text(kind));
     }
     std::vector<std::string> lines;
     if (!names.empty()) lines.push_back("kinds that are off (--kinds): " + joined(names));

@@ -22,6 +22,11 @@ struct plan_options {
 };
 void declare(declaration&, plan_options&);
 
+/// Says on standard error that the option has no effect, and why.
+void warn_of_idle_option(const std::string& option, const std::string& reason);
+/// Does so for each of these options that cannot apply to the subject.
+void warn_of_idle_options(const plan_options&, const subject&);
+
 /// Builds the plan of a random search, by default with the faults that the subject declares, or
 /// else with the usual kinds. A bound for a kind also allows that kind, and the largest bound on
 /// crashes, kills or stops is the default for --tolerance. Removes kinds that cannot affect the
@@ -33,6 +38,8 @@ void declare(declaration&, plan_options&);
 [[nodiscard]] fault_plan exhaustive_plan_of(const plan_options&, const subject&);
 /// The kinds that the options or the subject's file name, other than through `usual` or `all`.
 [[nodiscard]] std::vector<fault_kind> named_kinds(const plan_options&, const subject&);
+/// The kinds that can mean something for the subject.
+[[nodiscard]] std::vector<fault_kind> possible_kinds(const subject&);
 /// Lines for `not tried`: the faults that the subject can have and the plan does not allow.
 [[nodiscard]] std::vector<std::string> faults_left_off(const fault_plan&, const subject&);
 /// Whether the plan of an exhaustive search has one of each fault that can harm a program over TCP,

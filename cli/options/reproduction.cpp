@@ -119,6 +119,13 @@ std::string replay_line(const session& invocation, const std::string& id_or_file
     return "replay: " + legible_command(words) + "\n";
 }
 
+std::string explain_line(const session& invocation, const std::string& id,
+                         const std::string& corpus_file) {
+    std::vector<std::string> words{invocation.program, "why", id};
+    if (corpus_file != corpus_usual) words.insert(words.end(), {"--corpus", corpus_file});
+    return "explain: " + legible_command(words) + "\n";
+}
+
 std::string run_line(const session& invocation, const subject& target, const schedule& trial,
                      const std::string& flag) {
     const name_map& hosts = target.app.host_names;

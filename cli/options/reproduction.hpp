@@ -44,6 +44,9 @@ namespace partita::cli {
 /// `replay: partita replay 3f9c --trace`: the line every failure ends with.
 [[nodiscard]] std::string replay_line(const session&, const std::string& id_or_file,
                                       const std::string& corpus_file);
+/// `explain: partita why 3f9c`.
+[[nodiscard]] std::string explain_line(const session&, const std::string& id,
+                                       const std::string& corpus_file);
 /// Like replay_line, for the subject's schedule, possibly with other deviations.
 [[nodiscard]] std::string run_line(const session&, const subject&, const schedule&,
                                    const std::string& flag = "--trace");

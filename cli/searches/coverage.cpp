@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <utility>
 
 #include <partita/faults/fault_row.hpp>
@@ -118,15 +119,10 @@ std::string overlap_gap(const application& application, const explore_outcome& r
                : "commands that overlap";
 }
 
-/// Lists what the bounds allow but the search did not try.
-std::vector<std::string> gaps_of(const application& application, const fault_plan& plan,
-                                 const explore_outcome& result) {
-    constexpr std::chrono::hours long_enough(24);
-    const trial_tally& most = result.most;
-    std::vector<std::string> gaps = result.left_out;
-    if (most.time < long_enough) {
-        gaps.push_back("more than " + rounded_time(most.time) + " of virtual time in one trial");
-    }
+/// The bounds that trials have reached, and the parts of the workload that have not run.
+std::vector<std::string> shortfalls_of(const application& application,
+                                       const explore_outcome& result) {
+    std::vector<std::string> gaps;
     if (result.without_success != 0)
         gaps.push_back("the history of " + counted(result.without_success, "trial") +
                        " whose faults let no operation succeed");
@@ -136,13 +132,28 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
                        grouped(long_wait_events_max) +
                        " events in that wait, or at one of the limits; to try a whole wait, write "
                        "a line such as 'wait 1h' into a schedule and use run");
-    // The clients of programs need no commands, and have no events of actors.
+    // The clients of programs need no commands.
     if (!result.draws_commands) return gaps;
     if (const std::string gap = overlap_gap(application, result); !gap.empty()) gaps.push_back(gap);
     for (std::size_t index = 0; index < result.commands.size(); ++index) {
         if (result.commands[index] == std::array<std::uint64_t, 3>{})
             gaps.push_back("the command " + application.commands[index].name);
     }
+    return gaps;
+}
+
+/// Lists what the bounds allow but the search did not try.
+std::vector<std::string> gaps_of(const application& application, const fault_plan& plan,
+                                 const explore_outcome& result) {
+    constexpr std::chrono::hours long_enough(24);
+    const trial_tally& most = result.most;
+    std::vector<std::string> gaps = result.left_out;
+    if (most.time < long_enough) {
+        gaps.push_back("more than " + rounded_time(most.time) + " of virtual time in one trial");
+    }
+    std::ranges::move(shortfalls_of(application, result), std::back_inserter(gaps));
+    // Programs have no events of actors.
+    if (!result.draws_commands) return gaps;
     const std::string uncrashed =
         plan.allows(fault_kind::crash) ? kinds_in(most.kinds & ~most.crashed_after) : "";
     if (!uncrashed.empty()) gaps.push_back("a crash right after " + uncrashed);
@@ -260,7 +271,13 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     report.clients_max = result.most.clients;
     report.not_tried = gaps_of(app, plan, result);
     report.saturated = result.is_saturated;
-    if (misses_workload(result)) report.not_tried.emplace_back("faults while a client was running");
+    report.shortfalls = shortfalls_of(app, result);
+    if (misses_workload(result))
+        report.shortfalls.push_back(
+            report.not_tried.emplace_back("faults while a client was running"));
+    std::vector<fault_kind> untried = possible_kinds(target);
+    std::erase_if(untried, [&](fault_kind it) { return has_acted(it, result); });
+    report.untried_kinds = names_of(untried);
     std::ranges::move(idle_kinds(plan, result), std::back_inserter(report.not_tried));
     std::ranges::move(faults_left_off(plan, target), std::back_inserter(report.not_tried));
     report.disturbed_trials = result.disturbed;
@@ -268,8 +285,15 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     return report;
 }
 
-std::string format_coverage(const coverage_report& report) {
-    using namespace std::chrono;
+namespace {
+
+/// The commands that start the operations of programs always succeed, and take no time.
+bool shows_commands(const coverage_report& report) {
+    return !report.commands.empty() && !report.operations;
+}
+
+std::vector<std::string> command_lines(const coverage_report& report) {
+    if (!shows_commands(report)) return {};
     std::vector<std::string> commands;
     std::uint64_t succeeded = 0;
     for (const auto& [name, responses] : report.commands) {
@@ -280,26 +304,68 @@ std::string format_coverage(const coverage_report& report) {
         if (!counts.empty()) commands.push_back(name + " " + joined(counts));
     }
     if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
-    // The commands that start the operations of programs always succeed, and take no time.
-    const bool shows_commands = !report.commands.empty() && !report.operations;
-    if (!shows_commands) commands.clear();
+    return commands;
+}
+
+std::vector<std::string> function_lines(const coverage_report& report) {
+    return report.operations ? operation_lines(*report.operations) : std::vector<std::string>{};
+}
+
+std::string effects_text(const coverage_report& report) {
     std::vector<std::string> totals;  // a partition appears as the messages that it drops
     for (const auto& [key, count] : report.faults) {
         const fault_effect& effect = effect_named(key);
         const std::string noun(count == 1 ? effect.singular : effect.plural);
         if (count != 0) totals.push_back(grouped(count) + " " + noun);
     }
-    if (totals.empty()) totals = {"no message, node or disk faults"};
+    return totals.empty() ? "no message, node or disk faults" : joined(totals);
+}
+
+/// `12 of 14 fault points; 40 of 90 places for stalls`.
+std::string reached_text(const coverage_report& report) {
+    std::uint64_t tried = 0;
+    std::uint64_t points = 0;
+    for (const point_counts& each : report.inventory) {
+        tried += each.tried;
+        points += each.total;
+    }
+    std::uint64_t used = 0;
+    std::uint64_t places = 0;
+    for (std::size_t kind = 0; report.stall_places && kind < place_kinds; ++kind) {
+        used += report.stall_places->at(kind).second.front().second;
+        places += report.stall_places->at(kind).second.back().second;
+    }
+    std::vector<std::string> parts;
+    if (points != 0) parts.push_back(grouped(tried) + " of " + counted(points, "fault point"));
+    if (places != 0)
+        parts.push_back(grouped(used) + " of " + counted(places, "place") + " for stalls");
+    return joined(parts, "; ");
+}
+
+}  // namespace
+
+std::string format_coverage_summary(const coverage_report& report) {
+    std::vector<std::string> untried{joined(report.untried_kinds)};
+    std::ranges::copy(report.shortfalls, std::back_inserter(untried));
+    untried.emplace_back("all that is beyond the bounds, which --verbose prints");
+    return fields("commands", {joined(command_lines(report), "; ")}) +
+           fields("operations", {joined(function_lines(report), "; ")}) +
+           fields("effects", {effects_text(report)}) + fields("tried", {reached_text(report)}) +
+           fields("not tried", untried);
+}
+
+std::string format_coverage(const coverage_report& report) {
+    using namespace std::chrono;
     const std::string trials =
         "up to " + rounded_time(report.virtual_ms_max * 1ms) + " of virtual time" +
-        (shows_commands ? ", " + counted(report.clients_max, "command") + " at a time" : "");
+        (shows_commands(report) ? ", " + counted(report.clients_max, "command") + " at a time"
+                                : "");
     const std::string coverage =
         counted(report.behaviours, "behaviour") + ", the last new one in trial " +
         grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");
-    return fields("commands", commands) +
-           fields("operations", report.operations ? operation_lines(*report.operations)
-                                                  : std::vector<std::string>{}) +
-           fields("effects", {joined(totals)}) +
+    return fields("commands", command_lines(report)) +
+           fields("operations", function_lines(report)) +
+           fields("effects", {effects_text(report)}) +
            fields("inventory", inventory_lines(report.inventory)) +
            fields("stalls", stall_lines(report)) +
            fields("trials",

@@ -32,14 +32,19 @@ struct coverage_report {
     std::uint64_t disturbed_trials = 0;  ///< in which a fault met a running workload
     std::vector<std::string> kinds{};    ///< of which a fault has acted
     std::vector<point_counts> inventory{};
+    // Only the summary has these.
+    std::vector<std::string> untried_kinds{};
+    std::vector<std::string> shortfalls{};  ///< those of `not_tried` that weaken the verdict
 };
-PARTITA_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour, saturated,
-                virtual_ms_max, clients_max, not_tried, operations, stall_places, work, shapes,
-                disturbed_trials, kinds, inventory)
+PARTITA_PARTIAL_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour,
+                        saturated, virtual_ms_max, clients_max, not_tried, operations, stall_places,
+                        work, shapes, disturbed_trials, kinds, inventory)
 
 [[nodiscard]] coverage_report coverage_of(const subject&, const fault_plan&,
                                           const explore_outcome&);
 [[nodiscard]] std::string format_coverage(const coverage_report&);
+/// The same in a few lines.
+[[nodiscard]] std::string format_coverage_summary(const coverage_report&);
 
 /// The plan without the kinds of which no fault has acted.
 [[nodiscard]] fault_plan searched_part_of(fault_plan, const explore_outcome&);

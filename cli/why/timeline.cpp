@@ -96,7 +96,9 @@ std::string clause_of(const application& app, const traced_event& event, const s
         case rewrite: return effect("altered");
         case fire: return "a timer of " + node + " fires" + (content.empty() ? "" : ": " + content);
         case disk: return node + " uses its disk (" + words + ")";
-        case disk_fault: return "the disk of " + node + " has a fault (" + words + ")";
+        case disk_fault: return words == "not done"
+                                    ? node + " crashes before that operation reaches its disk"
+                                    : "the disk of " + node + " has a fault (" + words + ")";
         case bound: return "the trial reaches a bound (" + words + ")";
         default: return {};
     }
