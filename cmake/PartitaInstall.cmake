@@ -34,7 +34,8 @@ if(TARGET partita_program)
     install(DIRECTORY ${PROJECT_BINARY_DIR}/share/ TYPE DATA COMPONENT program OPTIONAL)
     install(FILES README.md deploy/copyright TYPE DOC COMPONENT program)
     install(FILES bench/RESULTS.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/bench COMPONENT program)
-    install(DIRECTORY docs TYPE DOC COMPONENT program FILES_MATCHING PATTERN *.md PATTERN *.svg)
+    install(DIRECTORY docs TYPE DOC COMPONENT program FILES_MATCHING
+            PATTERN *.md PATTERN *.svg PATTERN *.png)
     install(DIRECTORY examples TYPE DOC COMPONENT program USE_SOURCE_PERMISSIONS
             PATTERN build EXCLUDE)
     install(DIRECTORY deploy/campaign deploy/ci DESTINATION ${CMAKE_INSTALL_DOCDIR}/deploy

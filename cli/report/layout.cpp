@@ -43,7 +43,7 @@ std::string wrapped(std::string_view text, std::size_t indent) {
 }
 
 std::string hanging(const std::string& label, const std::string& text, std::size_t indent) {
-    return wrapped(padded(label + " ", indent) + text, indent);
+    return wrapped(padded(label, indent) + text, indent);
 }
 
 std::string fields(const std::string& label, const std::vector<std::string>& lines) {

@@ -43,9 +43,9 @@ const std::vector<counterexample>& failure_keeper::stored_for(const listed_test&
 
 kept_failure failure_keeper::keep(test_failure found, const test_search& search,
                                   std::uint64_t seed) const {
-    kept_failure kept{std::move(found)};
-    const test_failure& own = kept.found;
-    if (own.schedule.application.name.empty()) return kept;
+    kept_failure result{std::move(found)};
+    const test_failure& own = result.found;
+    if (own.schedule.application.name.empty()) return result;
     try {
         if (saves_ && own.status <= test_status::flaky) {
             // Its trial forks, so the corpus is opened after it.
@@ -56,8 +56,8 @@ kept_failure failure_keeper::keep(test_failure found, const test_search& search,
             const std::string id = entry ? entry->id : own.stored_id;
             if (!entry || !value_or_throw(store.add(*entry)))
                 value_or_throw(store.set_status(id, counterexample_status::reproduces));
-            kept.id = short_id(store, id);
-            return kept;
+            result.id = short_id(store, id);
+            return result;
         }
     } catch (const failure& error) {
         complain(std::string("warning: not saved: ") + error.what());
@@ -65,11 +65,11 @@ kept_failure failure_keeper::keep(test_failure found, const test_search& search,
         // A file needs no further trial.
     }
     try {
-        kept.file = write_schedule(own.schedule);
+        result.file = write_schedule(own.schedule);
     } catch (const failure&) {
         // The report then has the whole schedule.
     }
-    return kept;
+    return result;
 }
 
 void failure_keeper::update_statuses(const test_findings& findings) const try {

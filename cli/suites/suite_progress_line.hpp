@@ -7,8 +7,8 @@
 
 namespace partita::cli {
 
-/// Shows the progress of a suite on standard error. On a terminal that is one line, which is finally
-/// erased. Otherwise it is a line in ten seconds at first, and later in a minute.
+/// Shows the progress of a suite on standard error. On a terminal that is one line, which is
+/// finally erased. Otherwise it is a line in ten seconds at first, and later in a minute.
 class suite_progress_line {
    public:
     /// `form` is the value of --progress.

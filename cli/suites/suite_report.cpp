@@ -45,12 +45,12 @@ struct test_row {
 };
 PARTITA_PARTIAL_MESSAGE(test_row, name, runner, status, trials, seconds, exhausted, failures)
 
-std::optional<std::string> replay_command(const suite_report& report, const kept_failure& kept) {
-    const schedule& input = kept.found.schedule;
+std::optional<std::string> replay_command(const suite_report& report, const kept_failure& entry) {
+    const schedule& input = entry.found.schedule;
     if (input.application.name.empty()) return std::nullopt;
     std::vector<std::string> words{report.invocation.program, "replay",
-                                   kept.id.empty() ? kept.file : kept.id, "--trace"};
-    if (!kept.id.empty() && report.args.corpus != corpus_usual)
+                                   entry.id.empty() ? entry.file : entry.id, "--trace"};
+    if (!entry.id.empty() && report.args.corpus != corpus_usual)
         words.insert(words.end(), {"--corpus", report.args.corpus});
     if (!words[2].empty()) return legible_command(words);
     std::string document = run_document(report.invocation, input, std::nullopt);
@@ -58,8 +58,8 @@ std::optional<std::string> replay_command(const suite_report& report, const kept
     return document;
 }
 
-failure_row row_of_failure(const suite_report& report, const kept_failure& kept) {
-    const test_failure& found = kept.found;
+failure_row row_of_failure(const suite_report& report, const kept_failure& entry) {
+    const test_failure& found = entry.found;
     const std::string condition = condition_of(found);
     return {.status = found.status,
             .because = reason_of(found),
@@ -67,10 +67,10 @@ failure_row row_of_failure(const suite_report& report, const kept_failure& kept)
             .delay_min_us = only_if(!condition.empty(), microseconds_in(found.delay_min)),
             .violation = found.report.violation.value(),
             .schedule = only_if(!found.schedule.application.name.empty(), found.schedule),
-            .id = only_if(!kept.id.empty(), kept.id),
+            .id = only_if(!entry.id.empty(), entry.id),
             .was_stored = !found.stored_id.empty(),
-            .replay = replay_command(report, kept),
-            .page = only_if(!kept.page.empty(), kept.page)};
+            .replay = replay_command(report, entry),
+            .page = only_if(!entry.page.empty(), entry.page)};
 }
 
 /// The tests that the program has reported as failed, or else the whole.

@@ -99,12 +99,12 @@ class suite_run {
 
     /// In a task.
     [[nodiscard]] task_result keep(test_findings findings, const test_search& search,
-                                   test_record known) const {
+                                   test_record record) const {
         task_result result;
         keeper_.update_statuses(findings);
         for (test_failure& each : std::exchange(findings.failures, {})) {
-            if (!known.is_news(each)) continue;
-            known.add(result.failures.emplace_back(
+            if (!record.is_news(each)) continue;
+            record.add(result.failures.emplace_back(
                 keeper_.keep(std::move(each), search, progress_.seed)));
         }
         result.findings = std::move(findings);
@@ -361,15 +361,15 @@ class suite_run {
 
     // ---- pages ----
 
-    [[nodiscard]] std::string page_of(const listed_test& test, const kept_failure& kept) const {
+    [[nodiscard]] std::string page_of(const listed_test& test, const kept_failure& entry) const {
         why_subject trial{.app = subject_of(invocation_, test, args_.suite).app,
-                          .schedule = kept.found.schedule,
+                          .schedule = entry.found.schedule,
                           .isolation = isolation_,
                           .program = invocation_.program};
-        if (!kept.id.empty()) trial.words = {"replay", kept.id};
-        if (!kept.id.empty() && args_.corpus != corpus_usual)
+        if (!entry.id.empty()) trial.words = {"replay", entry.id};
+        if (!entry.id.empty() && args_.corpus != corpus_usual)
             trial.words.insert(trial.words.end(), {"--corpus", args_.corpus});
-        if (!kept.file.empty()) trial.words = {"replay", kept.file};
+        if (!entry.file.empty()) trial.words = {"replay", entry.file};
         const std::filesystem::path usual = std::filesystem::path(suite_directory) / "pages";
         return publish_page(test.name, std::move(trial), args_.junit || args_.json ? usual : "");
     }

@@ -53,11 +53,11 @@ bool test_record::is_news(const test_failure& found) const {
     });
 }
 
-void test_record::add(kept_failure kept) {
-    if (!is_news(kept.found)) return;
+void test_record::add(kept_failure entry) {
+    if (!is_news(entry.found)) return;
     std::erase_if(failures,
-                  [&](const kept_failure& it) { return has_same_cause(it.found, kept.found); });
-    failures.push_back(std::move(kept));
+                  [&](const kept_failure& it) { return has_same_cause(it.found, entry.found); });
+    failures.push_back(std::move(entry));
     std::ranges::stable_sort(failures, {},
                              [](const kept_failure& it) { return rank_of(it.found); });
 }

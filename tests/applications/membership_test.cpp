@@ -14,7 +14,7 @@ namespace membership_test {
 
 using namespace partita;
 
-// The example of membership_strategy.hpp and docs/membership-strategies.md.
+// The example of membership_strategy.hpp and docs/overlays.md.
 struct hello {
     peer_address address;
 };

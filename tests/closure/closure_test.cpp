@@ -21,7 +21,8 @@ std::vector<fault_kind> kinds_for(machine_shape shape) {
     // The stub has no threads. tests/processes/check_threads.py does the same for a real program.
     std::erase(kinds, fault_kind::stall);
     // Nor has it children or connections with itself; see check_inner_faults.py.
-    std::erase_if(kinds, [](fault_kind it) { return row_of(it).in_programs.within_machine.has_value(); });
+    std::erase_if(kinds,
+                  [](fault_kind it) { return row_of(it).in_programs.within_machine.has_value(); });
     return kinds;
 }
 

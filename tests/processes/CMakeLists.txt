@@ -72,6 +72,7 @@ partita_add_process_tests(wrapper)
 partita_add_process_tests(doubts)
 partita_add_process_tests(drawn)
 partita_add_process_tests(inner_faults)
+partita_add_process_tests(output)
 partita_add_process_tests(suites)
 
 # The short form of a class that tests/slow.txt lists as long.

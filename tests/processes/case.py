@@ -30,6 +30,12 @@ def with_seed(words: Sequence[str]) -> list[str]:
     return [words[0], "--seed=1", *words[1:]]
 
 
+def with_details(words: Sequence[str]) -> list[str]:
+    """Most tests check what a search has tried; check_output.py has the short results."""
+    has_option = bool(words) and words[0] in ("explore", "doctor") and "--verbose" not in words
+    return [words[0], "--verbose", *words[1:]] if has_option else list(words)
+
+
 class Case(unittest.TestCase):
     maxDiff = None
 
@@ -37,7 +43,8 @@ class Case(unittest.TestCase):
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
 
     def partita(self, *words: str, code: int = 0) -> str:
-        result = subprocess.run([PARTITA, *with_seed(words)], capture_output=True, text=True)
+        command = [PARTITA, *with_details(with_seed(words))]
+        result = subprocess.run(command, capture_output=True, text=True)
         self.assertEqual(result.returncode, code, result.stdout + result.stderr)
         return result.stdout + PROGRESS.sub("", result.stderr)
 

@@ -13,7 +13,7 @@
 #include <small_world.hpp>
 
 /// Programs for which other model checkers publish how many executions they have. See
-/// docs/published-counts.md.
+/// docs/certificates.md.
 namespace partita::test {
 
 // ---- messages on fixed routes -------------------------------------------------------------------

@@ -13,7 +13,7 @@
 #include <published_programs.hpp>
 
 /// Published numbers of executions, reproduced with the same programs. See
-/// docs/published-counts.md.
+/// docs/certificates.md.
 namespace published_counts_test {
 
 using namespace partita;

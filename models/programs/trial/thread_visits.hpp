@@ -16,8 +16,8 @@ namespace partita::detail {
 /// continue after a restart of a program or a machine.
 class thread_visits final : public thread_site_port {
    public:
-    /// `stalls` are the sites of threads in the schedule. `is_open` tells whether the trial has sites at the
-    /// moment. All arguments must outlive this.
+    /// `stalls` are the sites of threads in the schedule. `is_open` tells whether the trial has
+    /// sites at the moment. All arguments must outlive this.
     thread_visits(const std::vector<thread_site>& stalls, survey_depth, nemesis&,
                   const bool& is_open);
 

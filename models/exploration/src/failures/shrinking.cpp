@@ -76,6 +76,32 @@ void name_files(const application& app, shrink_outcome& failure, const traced_tr
     return;
 }
 
+/// A shrink that has used up its budget can leave a row of waits.
+void join_waits(shrink_outcome& failure, const traced_trial& traced) try {
+    schedule joined = failure.smallest;
+    joined.steps.clear();
+    for (const step& each : failure.smallest.steps) {
+        const auto* const next = std::get_if<wait_step>(&each);
+        auto* const last =
+            joined.steps.empty() ? nullptr : std::get_if<wait_step>(&joined.steps.back());
+        if (next != nullptr && last != nullptr) {
+            last->duration += next->duration;
+        } else {
+            joined.steps.push_back(each);
+        }
+    }
+    if (joined == failure.smallest || !failure.report.violation || may_end_process(failure.report))
+        return;
+    const outcome result = traced(joined);
+    if (!result.violation || !same_failure(*result.violation, *failure.report.violation) ||
+        result.met != failure.report.met)
+        return;
+    failure.smallest = std::move(joined);
+    failure.report = static_cast<const trial_report&>(result);
+} catch (const interrupted&) {
+    return;
+}
+
 }  // namespace
 
 shrunk_failure shrink_failure(const application& app, const schedule& failing, runner& trials,
@@ -98,6 +124,7 @@ shrunk_failure shrink_failure(const application& app, const schedule& failing, r
     }
     result.trials = metered.trials();
     result.work = metered.work();
+    if (app.read_requests) join_waits(result, traced);
     name_files(app, result, traced);
     schedule by_packets = result.smallest;
     name_requests(app, result.smallest, result.report, traced);

@@ -130,7 +130,7 @@ class recovery {
         const auto failures = trial_.trace().notes<final_call_failure>();
         if (failures.empty()) return true;
         const final_call_failure& last = failures.front().value;
-        return give_up(host, {"final client is not served",
+        return give_up(host, {unserved_final_client,
                               "the final `" + last.call + "` did not succeed " + bound_text() +
                                   ", in " + counted(last.attempts, "attempt") + "; in the last, " +
                                   last.reason + deaf_servers_text(cluster_, trial_.trace()),
@@ -471,7 +471,7 @@ class recovery {
         // A checker could take the repetition of a failed update for the update itself.
         const bool has_effect = std::ranges::any_of(operations, may_take_effect);
         if (has_effect && std::ranges::any_of(operations, is_open)) {
-            return give_up(client, {"final client is not served",
+            return give_up(client, {unserved_final_client,
                                     "no operation of " + name_of(client) +
                                         " succeeded. It can run again only if it prints a response "
                                         "to each invocation, such as `info`",
@@ -487,7 +487,7 @@ class recovery {
         if (is_partly_served) std::erase_if(operations, std::not_fn(is_needed_read));
         PARTITA_ASSERT(!operations.empty());  // see was_served()
         const client_operation& last = operations.back().operation;
-        (void)give_up(client, {"final client is not served",
+        (void)give_up(client, {unserved_final_client,
                                (is_partly_served ? "no read of " : "no operation of ") +
                                    name_of(client) + " succeeded " + bound_text() + ", in " +
                                    counted(attempts, "run") + "; the last was " + to_text(last),

@@ -12,6 +12,8 @@ namespace partita::detail {
 /// How long the fault of a deviation may last before or after the steps.
 inline constexpr int late_fault_seconds_max = 10;
 
+inline constexpr const char* unserved_final_client = "final client is not served";
+
 /// A note: clients or servers did not finish their work within the bound. The trial ends there.
 struct recovery_failure {
     std::string kind;

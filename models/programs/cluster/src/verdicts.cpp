@@ -121,7 +121,10 @@ std::optional<finding> check_recovery(const evidence& facts) {
     return first_finding<recovery_failure>(
         facts.trace, [](const auto&, const recovery_failure& failure) -> std::optional<finding> {
             if (!failure.is_violation) return std::nullopt;
-            return finding{failure.kind, failure.explanation};
+            const bool has_printed_reason = failure.kind == unserved_final_client;
+            return finding{failure.kind,
+                           failure.explanation +
+                               (has_printed_reason ? "; `partita logs` shows its errors" : "")};
         });
 }
 

@@ -225,7 +225,7 @@ void stall_generator::add_interleaving(const place_table& table, trial_purpose p
     for (const site_label& each : sites) add_stall(draft, each, draw_length(scale));
 }
 
-/// One stall has all the delay of its trial, so it outlasts whatever such a delay can.
+/// One stall has all the delay of its trial, so it outlasts all that such a delay can.
 void stall_generator::add_at_exchange(schedule& draft) {
     add_stall(draft, sweep_.take_turn(random_), ladder_ ? drawn_stall_max : draw_length({}));
 }

@@ -15,9 +15,9 @@
 
 namespace partita::detail {
 
-/// Adds stalls, and the faults of the loopback interface, to the schedules of a random search. It draws them from the places that *surveys*
-/// have reached: a few trials that ask for wanted::survey. The output depends only on the seed and
-/// the sequence of calls.
+/// Adds stalls, and the faults of the loopback interface, to the schedules of a random search. It
+/// draws them from the places that *surveys* have reached: a few trials that ask for
+/// wanted::survey. The output depends only on the seed and the sequence of calls.
 class stall_generator {
    public:
     /// `base` is the undisturbed schedule, and must outlive this. Requires: applies_to() the plan.

@@ -11,7 +11,7 @@
 
 namespace partita {
 
-/// What one packet of a program carries of one request or reply; see docs/requests.md.
+/// What one packet of a program carries of one request or reply; see docs/tcp.md.
 struct request_part {
     /// `POST /charges`, `200 for POST /charges`: printable ASCII without quotes and backslashes.
     std::string name;

@@ -2,7 +2,7 @@
 
 #include <protocol/thread_records.hpp>
 
-// Reports what the node's program writes to sockets of its own machine, if the simulator watches it.
+// Reports what the program writes to sockets of its own machine, if the simulator watches it.
 namespace partita::guest {
 
 /// Call during the boot.

@@ -31,8 +31,8 @@ class program_threads {
     void take_records(std::string& records);
     /// Call for protocol::body_begun, which apply() does not handle.
     void begin_body() { awaits_body_ = false; }
-    /// Handles any other record of subject::threads. Emits the reply, if it has one. `uptime` is the
-    /// machine's monotonic clock.
+    /// Handles any other record of subject::threads. Emits the reply, if it has one. `uptime` is
+    /// the machine's monotonic clock.
     void apply(context&, const protocol::record&, std::int64_t uptime, const record_sink&);
     /// The answers to `list_waits` so far.
     [[nodiscard]] std::vector<thread_wait> take_waits() { return std::exchange(waits_, {}); }

@@ -7,6 +7,8 @@
 
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/child_port.hpp>
+#include <partita/runtime/node.hpp>
+#include <partita/runtime/trial_resources.hpp>
 
 #include "../../protocol/machine_records.hpp"
 
@@ -29,12 +31,14 @@ class machine_children : public child_port {
     explicit machine_children(faulty_children targets) : targets_(targets) {}
     ~machine_children() = default;
 
-    /// Returns whether has_children() is news.
-    bool count_children(const protocol::idle& state) {
+    /// Call when all threads wait. Requires: the node has resources.
+    void count_children(const protocol::idle& state, node& host) {
+        const trial_resources& resources = *host.resources();
         const bool has_some = targets_ == faulty_children::all
                                   ? state.has_children != 0
                                   : targets_ == faulty_children::workers && state.has_workers != 0;
-        return std::exchange(has_children_, has_some) != has_some;
+        if (std::exchange(has_children_, has_some) != has_some && resources.on_children)
+            resources.on_children(host.id(), has_some);
     }
 
    private:

@@ -32,6 +32,7 @@
 #include "machine_notes.hpp"
 #include "machine_timers.hpp"
 #include "machine_warnings.hpp"
+#include "machine_work.hpp"
 #include "network/program_network.hpp"
 #include "output/child_notes.hpp"
 #include "output/job_output.hpp"
@@ -361,33 +362,17 @@ class process_actor::session final : public machine_port,
     }
 
     [[nodiscard]] protocol::record receive_record() {
-        constexpr std::uint64_t record_work = 16;
-        // A program that opens a file of the real machine usually loads code.
-        constexpr std::uint64_t file_work = 256;
         const protocol::record next = watched_ ? watched_->receive() : process_->receive();
-        if (protocol::is_of_coverage(next)) return next;
-        if (trial_resources* const resources = node_->resources()) {
-            resources->work += next.is<protocol::input_used>() ? file_work : record_work;
-            if (next.is<protocol::idle>()) count_idle(next.as<protocol::idle>(), *resources);
-        }
+        trial_resources* const resources = node_->resources();
+        if (protocol::is_of_coverage(next) || resources == nullptr) return next;
+        detail::count_work(next, *resources);
+        if (next.is<protocol::idle>()) count_children(next.as<protocol::idle>(), *node_);
         return next;
     }
 
-    void count_idle(const protocol::idle& state, trial_resources& resources) {
-        resources.work += state.calls;
-        resources.wakeups += state.wakeups;
-        if (count_children(state) && resources.on_children)
-            resources.on_children(node_->id(), has_children());
-    }
-
-    /// Trials share all that precedes this, and only repeat its records.
     void begin_body() {
-        constexpr std::uint64_t work_per_repeated_work = 16;
-        if (trial_resources* const resources = node_->resources()) {
-            resources->start_work = resources->work;
-            resources->work /= work_per_repeated_work;
-            resources->wakeups = 0;
-        }
+        if (trial_resources* const resources = node_->resources())
+            detail::discount_start(*resources);
         std::string records;
         threads_->begin_body();
         threads_->take_records(records);

@@ -28,7 +28,7 @@ struct network_host {
 /// What survives a power loss; see docs/disks.md.
 enum class disk_model : std::uint8_t { ext4, posix };
 
-/// Which processes of a program a fault selects among, unless it names one; see docs/inner-faults.md.
+/// Which processes of a program a fault selects among, unless it names one; see docs/command.md.
 enum class faulty_children : std::uint8_t { none, workers, all };
 
 /// An unchanged Linux program and its environment.

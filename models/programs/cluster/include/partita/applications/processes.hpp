@@ -17,7 +17,7 @@ inline constexpr std::string_view setup_failed = "set-up failed";
 [[nodiscard]] result<application> load_cluster(const std::string& path);
 
 /// The application `program`: one command that exits with 0 when it passes, such as a test. Its
-/// default faults are stalls; see docs/threads.md.
+/// default faults are stalls; see docs/command.md.
 [[nodiscard]] application single_program();
 
 }  // namespace partita

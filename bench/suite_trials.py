@@ -1,4 +1,4 @@
-"""What a trial of `partita test` costs, next to a run of the same test on Linux; see tools/bench."""
+"""What a trial of `partita test` costs, next to a run of the test on Linux; see tools/bench."""
 
 import argparse
 import json

@@ -1,0 +1,265 @@
+#include "explore_report.hpp"
+
+#include <cli/searches/findings.hpp>
+#include <partita/text/legible.hpp>
+#include <partita/trials/programs.hpp>
+#include <partita/trials/system_kind.hpp>
+
+namespace partita::cli::explored {
+
+std::optional<violation> reason_of(const subject& target, const fault_plan& plan,
+                                   const exploration& result, const explore_arguments& args) {
+    if (result.smallest && result.smallest->report.verdict == verdict::holds) {
+        return violation{"bounds", "failure did not repeat",
+                         "a trial failed, but its schedule holds when it runs again"};
+    }
+    const explore_outcome& outcome = result.outcome;
+    if (outcome.found || outcome.interrupted || outcome.inconclusive != 0) return std::nullopt;
+    return lack_of_faults(plan, named_kinds(args.plan, target), outcome, result.is_out_of_time);
+}
+
+verdict verdict_of(const application& app, const exploration& result, const explore_arguments& args,
+                   bool has_reason) {
+    for (const bug_group& each : result.groups) {
+        if (each.shrunk.report.verdict == verdict::violated) return verdict::violated;
+    }
+    if (has_reason) return verdict::inconclusive;
+    if (result.smallest) return result.smallest->report.verdict;
+    if (result.outcome.report) return result.outcome.report->verdict;
+    const auto goals = occurrences_of(app, result.outcome.occurred, result.outcome.assertions);
+    const bool untested =
+        args.all_occur && std::ranges::count(goals, 0U, &occurrence_report::trials) != 0;
+    const bool open = result.outcome.inconclusive != 0 || result.outcome.interrupted || untested;
+    return open ? verdict::inconclusive : verdict::holds;
+}
+
+std::vector<sensitive_report> sensitive_reports(const exploration& result,
+                                                const session& invocation, const subject& target) {
+    std::vector<sensitive_report> reports;
+    reports.reserve(result.sensitive_to_time.size());
+    for (const sensitive_failure& each : result.sensitive_to_time)
+        reports.push_back({each, invocation, target});
+    return reports;
+}
+
+std::vector<first_start_report> first_start_reports(const explore_outcome& outcome,
+                                                    const session& invocation,
+                                                    const subject& target) {
+    std::vector<first_start_report> reports;
+    reports.reserve(outcome.first_start_failures.size());
+    for (const auto& each : outcome.first_start_failures)
+        reports.push_back({each, invocation, target});
+    return reports;
+}
+
+std::uint64_t failures_in(const exploration& result) {
+    std::uint64_t count = result.groups.empty() && result.outcome.found ? 1 : 0;
+    for (const bug_group& each : result.groups) count += each.failures;
+    return count;
+}
+
+namespace {
+
+/// Names the world parameters that the search varies because the user did not set them.
+std::string format_varied_parameters(const application_reference& reference) {
+    const bool seed = !reference.parameters.contains("seed");
+    const bool latency = !reference.parameters.contains("latency");
+    if (!seed && !latency) return "";
+    return std::string("some trials vary the ") + (latency ? "latency" : "") +
+           (latency && seed ? " and " : "") + (seed ? "world seed" : "");
+}
+
+std::string format_delay(const std::optional<duration>& delay_min) {
+    return delay_min > duration{0} ? format_least_delay(*delay_min) + "\n" : "";
+}
+
+/// The commands, faults and notes of the trial, if they fit on the screen below `result`. `why` is
+/// the place for a longer account.
+std::string format_account(const explore_report& report, const schedule& failing,
+                           const std::string& result) {
+    // Of 24 lines, the seed, the summary and the next commands take seven.
+    constexpr std::ptrdiff_t lines_max = 17;
+    const application& app = report.target.app;
+    if (app.told.empty()) return "";
+    const std::string text =
+        format_history(app, run_isolated(app, failing, isolation_of(report.args.workers)));
+    const bool fits = std::ranges::count(result + text, '\n') <= lines_max;
+    return report.args.is_verbose || fits ? text : "";
+}
+
+/// Formats the verdict, then the counterexample or the first inconclusive trial.
+std::string format_result(const explore_report& report) {
+    const auto& finding = report.finding.group;
+    // The first of several bugs may be only a bound.
+    std::string text = format_verdict(finding ? finding->shrunk.report.verdict : report.verdict,
+                                      finding ? finding->violation.value_or_null : std::nullopt);
+    if (report.reason && report.verdict == verdict::inconclusive)
+        text = format_verdict(report.verdict, report.reason);
+    if (report.verdict == verdict::holds) {
+        text = report.known_failures.value_or(0) == 0
+                   ? "verdict: holds in the trials that ran\n"
+                   : "verdict: no new failure in the trials that ran\n";
+        if (!report.first_start_failures.empty())
+            text.insert(text.size() - 1, ", apart from the first start");
+    }
+    if (report.interrupted) text += "interrupted: the results are partial\n";
+    if (finding) {
+        text += "found with " + counted(fault_count(finding->generated), "fault");
+        if (finding->shrink_trials != 0) {
+            text += ", shrunk to " + grouped(fault_count(finding->schedule)) + " in " +
+                    counted(finding->shrink_trials, "trial");
+        }
+        text += ":\n" + indented(report.target.app, finding->schedule) +
+                format_delay(finding->delay_min) + format_power_loss(report.power_loss);
+        if (report.args.no_shrink) return text;  // the rest takes further trials
+        const application& app = report.target.app;
+        const isolation_options isolation = isolation_of(report.args.workers);
+        text += format_account(report, finding->schedule, text);
+        text += format_model_need(app, finding->schedule, finding->shrunk.report, isolation);
+    } else if (const auto& first = report.first_inconclusive.value_or_null) {
+        text += format_first_inconclusive(first->reason.value_or_null);
+        text += "replay: " + first->command;
+    }
+    return text;
+}
+
+/// The first bug is the result. The others follow it.
+std::string format_bugs(const explore_report& report) {
+    if (!report.bugs || report.bugs->empty()) return "";
+    std::string text;
+    for (std::size_t index = 0; index < report.bugs->size(); ++index) {
+        const group_report& bug = report.bugs->at(index);
+        const shrink_outcome& shrunk = bug.group.shrunk;
+        text += "\nbug " + grouped(index + 1) + " of " + grouped(report.bugs->size()) + ", in " +
+                counted(bug.failures, "trial") + (index == 0 ? ": see above\n" : ":\n");
+        if (index == 0) continue;
+        text += format_verdict(shrunk.report.verdict, shrunk.report.violation) +
+                indented(report.target.app, shrunk.smallest) + format_delay(bug.group.delay_min) +
+                format_power_loss(bug.power_loss);
+        if (const auto& id = bug.id.value_or_null)
+            text += replay_line(report.invocation, *id, report.args.corpus);
+    }
+    return text;
+}
+
+/// These failures are no findings, so the corpus does not have them.
+std::string format_sensitive(const explore_report& report) {
+    if (!report.sensitive_to_time) return "";
+    std::string text;
+    for (const sensitive_report& each : *report.sensitive_to_time) {
+        text +=
+            "\n" +
+            wrapped("sensitive to time: " + format_least_delay(delay_of(each.schedule)) +
+                    ", which is above " + delay_text(each.failure.delay_max) + " (--delay-max)") +
+            wrapped("because: " + legible_lines(each.violation.value_or_null.value().explanation)) +
+            "replay: " + each.replay;
+    }
+    return text;
+}
+
+std::string format_first_start(const explore_report& report) {
+    std::string text;
+    for (const first_start_report& each : report.first_start_failures) {
+        text +=
+            "\n" +
+            wrapped("first start: " + std::string(to_text(each.verdict)) +
+                    " after a fault in the very first start of a server; this counts only "
+                    "with --first-start") +
+            wrapped("because: " + legible_lines(each.violation.value_or_null.value().explanation)) +
+            "replay: " + each.replay;
+    }
+    return text;
+}
+
+/// What has ended the search, unless that was --trials.
+std::string format_search_limit(const explore_report& report) {
+    const explore_arguments& args = report.args;
+    if (report.result.outcome.found && !args.keeps_going) {
+        return args.budget ? "until the first failure; --keep-going spends the rest of the budget "
+                             "on other bugs"
+                           : "until the first failure; --keep-going looks for other bugs";
+    }
+    if (report.out_of_time && args.budget)
+        return "until the budget of " + to_text(*args.budget) + " was used up (--budget)";
+    const bool has_work_limit =
+        !args.trials && !detail::system_of(report.target.app).budgets.shares_worker;
+    if (!has_work_limit || report.out_of_time || report.interrupted ||
+        report.trials < args.options.trials_max)
+        return "";
+    if (report.result.outcome.is_saturated)
+        return "until it was saturated; --trials searches for longer";
+    return args.budget ? ""
+                       : "until the default amount of work was done; --budget searches for longer";
+}
+
+std::string counts_of(const explore_report& report) {
+    std::string counts = counted(report.trials, "trial") + ", " +
+                         counted(report.executions, "execution") + ", " + grouped(report.failing) +
+                         " failing";
+    if (report.inconclusive != 0) counts += ", " + grouped(report.inconclusive) + " inconclusive";
+    if (report.known_failures)
+        counts += ", " + grouped(*report.known_failures) + " with a known failure";
+    return counts;
+}
+
+/// What the user has set, apart from the target itself.
+std::vector<std::string> chosen_settings(const explore_report& report) {
+    trial_frame frame = report.bounds;
+    std::erase_if(frame.parameters, [&](const std::string& it) {
+        return it.starts_with("command=") || it.starts_with(report.target.app.file_parameter + "=");
+    });
+    return shared_settings(frame);
+}
+
+/// After a failure, what else the search has tried hardly matters.
+std::string format_summary(const explore_report& report) {
+    const std::string searched =
+        fields("searched", {counts_of(report), format_search_limit(report)});
+    const std::string remarks = format_uncontrolled(report.target.app, report.target.base);
+    if (report.finding.group && !report.args.keeps_going) return searched + remarks;
+    std::vector<occurrence_report> missed = report.sometimes;
+    std::erase_if(missed, [](const occurrence_report& it) { return it.trials != 0; });
+    return searched + fields("settings", chosen_settings(report)) +
+           format_coverage_summary(report.tested) + format_occurrences(missed, report.trials) +
+           remarks;
+}
+
+std::string format_search(const explore_report& report) {
+    if (!report.args.is_verbose) return format_summary(report);
+    const std::string counts = counts_of(report);
+    const std::string limit = format_search_limit(report);
+    const fault_plan searched = searched_part_of(report.bounds.plan, report.result.outcome);
+    std::vector<std::string> fault_lines = random_bound_lines(
+        searched, report.bounds.lengths,
+        only_if(is_judged_by_delay(report.target.app), delay_reached_in(report.trials)));
+    if (const std::size_t count = fault_count(report.target.base); count != 0)
+        fault_lines.push_back("in addition, " + counted(count, "line") +
+                              " of faults in every schedule, which these bounds do not count");
+    const std::string scope = "at random: " + format_scope(report.bounds) +
+                              (report.bounds.membership ? "" : ", except by lasting faults");
+    return fields("searched", {counts, limit, scope,
+                               report.result.outcome.has_other_worlds
+                                   ? format_varied_parameters(report.target.base.application)
+                                   : ""}) +
+           fields("settings", shared_settings(report.bounds)) +
+           fields("limits", {format_limits(report.target.app.bounds)}) +
+           fields("faults", fault_lines) + format_coverage(report.tested) +
+           format_assertions(report.assertions) +
+           format_occurrences(report.sometimes, report.trials) +
+           format_uncontrolled(report.target.app, report.target.base);
+}
+
+}  // namespace
+
+std::string format_report(const explore_report& report) {
+    const extension_report extension = report.extension.group.value_or(extension_report{});
+    std::string text = format_result(report) + format_bugs(report) + format_sensitive(report) +
+                       format_first_start(report);
+    if (report.unshared_setup)
+        text += wrapped("note: trials repeat the set-up: " + *report.unshared_setup);
+    for (const std::string& each : extension.notes) text += wrapped("note: " + each);
+    return text + "\n" + format_search(report) + format_code(report.coverage) +
+           (extension.statistics ? extension.statistics->text : "");
+}
+
+}  // namespace partita::cli::explored

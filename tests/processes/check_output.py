@@ -1,0 +1,80 @@
+"""check_output.py PARTITA [TEST...]: results and help that fit on a screen."""
+import subprocess
+import unittest
+
+from case import PARTITA, PROGRESS
+from cluster_case import ClusterCase, write
+
+SCREEN_LINES = 24
+
+
+class OutputCase(ClusterCase):
+    def brief(self, *words, code=0):
+        result = subprocess.run([PARTITA, *words], capture_output=True, text=True)
+        self.assertEqual(result.returncode, code, result.stdout + result.stderr)
+        self.errors = PROGRESS.sub("", result.stderr)
+        return result.stdout
+
+    def assert_fits(self, text):
+        self.assertLessEqual(text.count("\n"), SCREEN_LINES, text)
+
+    def service(self):
+        return self.cluster("node db: python3 server.py", "ready db: python3 fetch.py db",
+                            "final: python3 fetch.py db")
+
+
+class Results(OutputCase):
+    def test_a_failure_ends_with_the_next_commands(self):
+        self.brief("new", "shop", "--service")
+        text = self.brief("explore", "shop/test.cluster", "--seed=1", code=1)
+        self.assert_fits(text)
+        self.assertNotRegex(text, r"wait \S+\n +wait ")
+        explain, replay = text.splitlines()[-2:]
+        self.assertRegex(replay, r"^replay: partita replay \w+ --trace$")
+        self.assertIn("No purchase is charged twice", self.brief(*explain.split()[2:], code=1))
+
+    def test_a_green_search_names_each_kind_that_has_not_acted(self):
+        for target in "raft", self.service():
+            words = "explore", target, "--seed=1", "--trials=20"
+            text = self.brief(*words)
+            self.assert_fits(text)
+            self.assertNotIn("mailbox_max", text)
+            self.assertIn("mailbox_max", self.brief(*words, "--verbose"))
+            untried = set(text.partition("not tried")[2].replace(",", " ").split())
+            self.assertIn("corruption", untried)
+            self.assertFalse(untried & set(self.report(*words)["tested"]["kinds"]))
+
+    def test_an_option_without_effect_has_a_warning(self):
+        for option in "--membership", "--commands=3":
+            self.brief("explore", self.service(), "--seed=1", "--trials=1", option)
+            self.assertRegex(self.errors, rf"^warning: {option.partition('=')[0]} has no effect")
+        self.brief("explore", "raft", "--seed=1", "--trials=1", "--commands=3")
+        self.assertEqual(self.errors, "")
+
+
+class Doctor(OutputCase):
+    def test_it_prints_what_to_do_and_not_what_works(self):
+        write("trace.py", "import ctypes; ctypes.CDLL(None).ptrace(0, 0, 0, 0)")
+        for words, code, advice in ((["true"], 0, "partita explore -- true"),
+                                    (["false"], 1, "partita run --live -- false"),
+                                    (["sleep", "99"], 0, "partita new my-test --service"),
+                                    (["python3", "trace.py"], 4, "gap: +ptrace")):
+            text = self.brief("doctor", "--", *words, code=code)
+            self.assertRegex(text, advice)
+            self.assertNotIn("complete:", text)
+        self.assertIn("complete:", self.brief("doctor", "--verbose", "--", "true"))
+
+
+class Help(OutputCase):
+    def test_the_short_help_is_a_part_of_the_whole(self):
+        for words, everyday, rare in (([], "crash-test", "campaign"),
+                                      (["explore"], "--budget", "--watchdog")):
+            short, whole = self.brief(*words, "-h"), self.brief(*words, "--help")
+            self.assertIn(everyday, short)
+            self.assertNotIn(rare, short)
+            self.assertIn(rare, whole)
+        self.assertRegex(whole, r"Aliases:\n +--variant")
+
+
+if __name__ == "__main__":
+    unittest.main()
