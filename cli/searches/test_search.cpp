@@ -110,6 +110,11 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
         if (report && (report->has_ended || first.verdict == verdict::holds))
             findings.reported[report->name] = report->is_skipped;
     }
+    // A test that is repeated may pass first.
+    if (first.violation && first.violation->failure) {
+        for (const reported_error& each : first.violation->failure->errors)
+            findings.reported.erase(each.test);
+    }
     const auto own = findings.reported.find(test_.reported_name);
     if (first.verdict == verdict::inconclusive) {
         findings.failures = {failure_with(test_status::unsupported, target->base, first)};

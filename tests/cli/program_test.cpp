@@ -274,7 +274,7 @@ TEST(program, a_printed_command_reproduces_the_failure) {
 
 TEST(program, a_search_prints_its_settings_and_limits) {
     const test_directory here;
-    for (const char* search : {"exhaust", "explore --seed 1"}) {
+    for (const char* search : {"exhaust", "explore --seed 1 --verbose"}) {
         std::vector<std::string> line =
             words(std::string(search) + " bernstein-ctp --latency 2ms --trials 2 --no-save");
         line.insert(line.end(), {"--with", "omit n1 -> n2 commit #1"});

@@ -136,7 +136,7 @@ TEST(closure, no_gap_excludes_a_whole_kind_of_the_plan) {
     label_list labels;
     labels.lines =
         "n1 -> n2 item #1\nn2 at receive n1 -> n2 item #1\nn2 at write file #1\n"
-        "n2 after n2 at timer tick #1\nn2 at munmap #1\n";
+        "n2 after n2 at timer tick #1\nn2 at munmap #1\nn2 at loopback GET #1\n";
     const std::vector nodes{node_id("n1"), node_id("n2")};
     const std::vector<fault_step> custom{{"forget", {"NODE", "key"}}};
     const std::vector<message_rewrite> rewrites;

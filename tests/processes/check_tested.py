@@ -137,10 +137,11 @@ class Claims(SearchCase):
         named = self.search(self.idle(), "--trials=12", "--kinds=usual")
         self.assertEqual((named["bounds"], named["digest"]), (default["bounds"], default["digest"]))
 
-    def test_the_usual_kinds_of_one_program_are_its_stalls(self):
+    def test_the_usual_kinds_of_one_program_are_those_of_a_busy_machine(self):
         text = self.partita("explore", "--trials=2", "--kinds=usual=3", "--json", "--", "true")
         kinds = json.loads(text)["bounds"]["kinds"]
-        self.assertEqual({kind: it["most"] for kind, it in kinds.items()}, {"stall": 3})
+        self.assertEqual({kind: it["most"] for kind, it in kinds.items()},
+                         {"stall": 3, "loopback_delay": None, "loopback_split": None})
 
     def test_given_lines_keep_the_shapes_and_are_in_the_counterexample(self):
         report = self.search(self.store(), "--trials=200", "--with=fault clock db +1s", code=1)

@@ -93,9 +93,11 @@ TEST(cluster_file, has_defaults_for_the_parameters_of_every_cluster) {
 TEST(cluster_keywords, each_give_their_usage_for_a_line_of_another_form) {
     for (const cluster_keyword& each : detail::cluster_keywords()) {
         const std::string word(each.word);
-        for (const std::string& line : {word + ":", word + (each.takes_name ? " a b: x" : " a: x")})
-            EXPECT_EQ(refusal(line),
-                      "f:3: found \"" + line + "\", expected `" + each.usage() + "`");
+        const std::string line = word + (each.takes_name ? " a b: x" : " a: x");
+        EXPECT_EQ(refusal(line), "f:3: found \"" + line + "\", expected `" + each.usage() + "`");
+        // Some lines need no command if their machine has an image, and say so.
+        EXPECT_NE(refusal(word + ":").find("expected `" + each.usage() + "`"), std::string::npos)
+            << word;
         EXPECT_THAT(refusal("unknown: x"), HasSubstr(" " + word));
     }
 }

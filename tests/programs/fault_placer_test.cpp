@@ -46,6 +46,8 @@ TEST_F(fault_placer_test, each_rule_writes_one_fault_of_its_kind_at_each_moment_
         std::set<fault_kind> kinds;
         std::vector<moment> places = trial.moments;
         places.push_back({.node = nodes[0], .kind = moment_kind::idle, .peer = nodes[1]});
+        places.push_back({.node = nodes[0]});
+        places.back().has_children = true;
         for (const moment& place : places) {
             if (!suits(rule, place)) continue;
             timed_faults faults(app, trial);

@@ -30,6 +30,12 @@ std::optional<std::string> take_quoted(std::string_view& text, char quote) {
     return std::nullopt;
 }
 
+/// Without a backslash in its quotes, `$'a'` is `$a`, as in the files of earlier releases.
+bool has_quoted_escape(std::string_view text) {
+    const std::size_t end = text.find_first_of("\\'\n", 1);
+    return text.starts_with('\'') && end != text.npos && text[end] == '\\';
+}
+
 /// The same for `$'...'`, in which a backslash begins an escape.
 std::optional<std::string> take_escaped(std::string_view& text) {
     std::string content;
@@ -100,7 +106,7 @@ result<std::vector<std::vector<spelled_word>>> spelled_words(std::string_view te
             in_word = false;
         } else if (character == '#' && !in_word) {
             text.remove_prefix(std::min(text.find('\n'), text.size()));
-        } else if (character == '$' && !in_word && text.starts_with('\'')) {
+        } else if (character == '$' && !in_word && has_quoted_escape(text)) {
             text.remove_prefix(1);
             const auto content = take_escaped(text);
             if (!content) return expected("a closing ' on this line");

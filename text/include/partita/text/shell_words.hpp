@@ -24,7 +24,7 @@ struct word_line {
 [[nodiscard]] result<std::vector<word_line>> shell_words(std::string_view text,
                                                          std::string_view source);
 
-/// Like shell_line(), but a word with a line break or a control character has the form `$'a\nb'`,
+/// Like shell_line(), but a word with a line break or a control character has a shell's escapes,
 /// which shell_words() accepts at the start of a word. Requires: no word has a null byte.
 [[nodiscard]] std::string one_line_of(const std::vector<std::string>& words);
 
