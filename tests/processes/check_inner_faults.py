@@ -57,12 +57,18 @@ class Connections(InnerCase):
                          r"' 0\.0 .*' 0\.3 .*' 0\.0 ")
         self.assertIn("b'PO' 0.0", self.run_local(
             CARELESS, "split program at loopback PONG #1 after 2", code=1))
+        self.run_local(CARELESS.replace(" and more", ""), "split program at loopback PONG #1")
         self.assertIn("ConnectionResetError", self.run_local(
             CAREFUL, "reset program at loopback PONG #3", code=1))
 
     def test_a_default_search_splits_reads_but_resets_nothing(self):
         self.assertIn("split program at loopback PONG", self.search_local(CARELESS, code=1))
         self.search_local(CAREFUL, code=0)
+
+    def test_a_short_token_is_split_only_on_request(self):
+        program = CARELESS.replace(" and more", "")
+        self.search_local(program, code=0)
+        self.assertIn("after 1", self.search_local(program, "--kinds=loopback_split", code=1))
 
     def test_resets_need_their_kind(self):
         self.assertIn("reset program at loopback", self.search_local(CAREFUL, "--kinds=reset",

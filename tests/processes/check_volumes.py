@@ -38,9 +38,8 @@ class Changes(VolumeCase):
         changes = ["mkdir -p d/e; echo 1 > d/e/f", "echo 2 >> d/e/f; ln d/e/f g; ln -s g h",
                    "mv d x; echo 3 > new; mv new old", "truncate -s 1 g; rm -r x h"]
         for options in "", "--read-only":
-            cluster = self.pair("cd /v; sleep 0.1; " + "; ".join("sleep 1; " + it
-                                                                for it in changes),
-                                WATCH, options=options, entries=[file("v/old", "0")])
+            script = "cd /v; sleep 0.1; " + "; ".join("sleep 1; " + it for it in changes)
+            cluster = self.pair(script, WATCH, options=options, entries=[file("v/old", "0")])
             self.assertEqual(self.lines(cluster), [
                 "b ./old=0", "b ./d/e/f=1 ./old=0", "b ./d/e/f=1 2 ./g=1 2 ./h=1 2 ./old=0",
                 "b ./g=1 2 ./h=1 2 ./old=3 ./x/e/f=1 2", "b ./g=1 ./old=3"])

@@ -14,7 +14,7 @@ constexpr std::array loopback_split_sites{
               .argument = fault_word::bit,
               .required = false,
               .own = nullptr,
-              .about = "the first N bytes of such a write, or half, can be read before the rest",
+              .about = "its first N bytes, or half of more than 8, can be read before the rest",
               .offered = offered_by_size<fault_kind::loopback_split>,
               .fits = fits_loopback,
               .act = act_on_loopback<fault_kind::loopback_split, add_loopback_split>,

@@ -59,8 +59,10 @@ void add_loopback_faults(const place_table& table, const fault_plan& plan, rando
             if (form.argument == fault_word::time)
                 line.arguments = {std::string(form.keyword),
                                   to_text(draw_loopback_delay(plan, random))};
-            // One byte is inside any header that states a length.
-            if (form.argument == fault_word::bit && random.chance(1, 2))
+            // One byte is inside any header that states a length. It also splits the shortest
+            // writes, which a busy machine does not, so the user must have chosen the kinds.
+            if (form.argument == fault_word::bit && !plan.allows(fault_kind::stall) &&
+                random.chance(1, 2))
                 line.arguments = {std::string(form.keyword), "1"};
             draft.deviations.push_back(std::move(line));
             --room;
