@@ -234,7 +234,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
 
 int exhaust(const session& invocation, exhaust_arguments args) {
     const subject target = subject_of(invocation, args.trial);
-    warn_of_idle_options(args.plan, target);
+    warn_of_idle_options(args.trial, args.plan, target);
     const bool expects_faults = !named_kinds(args.plan, target).empty() && args.deviations != 0U;
     if (has_default_program_faults(args.plan, target)) {
         // Programs have thousands of sites, so pairs of faults would take days.

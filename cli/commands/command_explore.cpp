@@ -138,11 +138,9 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
-    warn_of_idle_options(args.plan, target);
+    warn_of_idle_options(args.trial, args.plan, target);
     if (args.options.commands_max != 0 && !can_draw_commands(target.app))
         warn_of_idle_option("--commands", "the search draws no commands for this target");
-    if (args.trial.latency && is_judged_by_delay(target.app))
-        warn_of_idle_option("--latency", "a single program has no links");
     check_delay_max(target.app, args.delay_max);
     check_first_start(target.app, target.base, args.options.judges_first_start);
     start_coverage(target.app, args.code);
@@ -200,6 +198,8 @@ int explore_with(const session& invocation, explore_arguments args) {
                               args.trial.property)));
         }
     }
+    if (args.all_occur && report.sometimes.empty())
+        warn_of_idle_option("--all-occur", "no trial has declared a 'sometimes' condition");
     store.warn_if_unsaved();
     if (leak && report.coverage)
         complain("a program that reads its own code notices --coverage: try without it");

@@ -204,7 +204,7 @@ std::string counts_of(const explore_report& report) {
 
 /// What the user has set, apart from the target itself.
 std::vector<std::string> chosen_settings(const explore_report& report) {
-    trial_frame frame = report.bounds;
+    trial_frame frame = static_cast<const trial_frame&>(report.bounds);
     std::erase_if(frame.parameters, [&](const std::string& it) {
         return it.starts_with("command=") || it.starts_with(report.target.app.file_parameter + "=");
     });

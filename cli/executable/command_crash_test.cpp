@@ -43,6 +43,7 @@ struct crash_arguments {
     worker_options workers;
     std::string corpus;
     std::string progress;
+    bool is_verbose = false;
     bool json = false;
 };
 
@@ -111,6 +112,7 @@ struct crash_failure_report {
     bool has_tried_all_kills = false;
     nullable<std::string> id;  ///< in the corpus
     std::string replay;
+    std::string explain{};  ///< a line, if it has an id
     partita::verdict verdict = failure.report.verdict;
     nullable<partita::violation> violation{failure.report.violation};
     const partita::schedule& schedule = failure.schedule;
@@ -264,7 +266,7 @@ std::string format_failure(const crash_report& report, std::size_t index) {
         text += "    " + to_text(with_host_names(report.target.app.host_names, lines[line])) + "\n";
     if (lines.size() > lines_max)
         text += "    and " + counted(lines.size() - lines_max, "more line") + "\n";
-    return text + each.replay;
+    return text + each.explain + each.replay;
 }
 
 std::string format_states(const crash_report& report) {
@@ -299,6 +301,7 @@ std::string format_report(const crash_report& report) {
         text += format_failure(report, index);
     if (report.unlisted_failures != 0)
         text += "\n" + counted(report.unlisted_failures, "further failure") + " not shown\n";
+    if (report.verdict == verdict::violated && !report.args.is_verbose) return text;
     return text + "\n" + format_states(report);
 }
 
@@ -328,7 +331,8 @@ std::vector<crash_failure_report> store_failures(const session& invocation, cons
                            result.has_tried_all_kills,
                            {id},
                            id ? replay_line(invocation, *id, args.corpus)
-                              : "replay: " + run_document(invocation, named, std::nullopt)});
+                              : "replay: " + run_document(invocation, named, std::nullopt),
+                           id ? explain_line(invocation, *id, args.corpus) : ""});
     }
     return reports;
 }
@@ -410,6 +414,7 @@ void add_crash_test(declaration& parser, session& invocation) {
     declare(command, args.workers, true);
     declare_progress(command, args.progress);
     declare_corpus(command, args.corpus);
+    command.toggle("--verbose", "Print the counts and bounds after a failure too", args.is_verbose);
     command.toggle("--json", "Print JSON", args.json);
 }
 

@@ -293,7 +293,10 @@ void print_advice(const session& invocation, const doctor_arguments& args, bool 
         words.insert(words.end(), args.command.begin(), args.command.end());
         return words;
     };
-    if (report.verdict == "unsupported") {
+    if (!args.input.empty()) {
+        print_row("next",
+                  "other commands give a program no input; run it as sh -c 'COMMAND < FILE'");
+    } else if (report.verdict == "unsupported") {
         advise(
             "switch off the feature that needs the gap, if the program has such an option. "
             "If it works in spite of the gap, search it:",
@@ -302,6 +305,8 @@ void print_advice(const session& invocation, const doctor_arguments& args, bool 
         print_row("next", "check that no other process changes the files that the program reads");
     } else if (report.verdict != "supported") {
         advise("read what it prints:", on_target({"run", "--live"}));
+    } else if (report.ending == still_running && !report.simulated.contains("bind")) {
+        advise("let it run to its end:", on_target({"run", "--live"}));
     } else if (report.ending == still_running) {
         advise("a server needs clients, so start a project for it:",
                {"new", "my-test", "--service"});

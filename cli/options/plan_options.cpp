@@ -189,7 +189,10 @@ void warn_of_idle_option(const std::string& option, const std::string& reason) {
     complain("warning: " + option + " has no effect: " + reason);
 }
 
-void warn_of_idle_options(const plan_options& options, const subject& target) {
+void warn_of_idle_options(const trial_options& trial, const plan_options& options,
+                          const subject& target) {
+    if (trial.latency && is_judged_by_delay(target.app))
+        warn_of_idle_option("--latency", "a single program has no links");
     if (options.membership && target.config().is("overlay", "none"))
         warn_of_idle_option("--membership", "the nodes have no overlay");
     if (options.tolerance > 1U && target.config().number("nodes") == 1 && !target.app.file)

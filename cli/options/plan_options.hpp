@@ -25,7 +25,7 @@ void declare(declaration&, plan_options&);
 /// Says on standard error that the option has no effect, and why.
 void warn_of_idle_option(const std::string& option, const std::string& reason);
 /// Does so for each of these options that cannot apply to the subject.
-void warn_of_idle_options(const plan_options&, const subject&);
+void warn_of_idle_options(const trial_options&, const plan_options&, const subject&);
 
 /// Builds the plan of a random search, by default with the faults that the subject declares, or
 /// else with the usual kinds. A bound for a kind also allows that kind, and the largest bound on

@@ -271,13 +271,17 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     report.clients_max = result.most.clients;
     report.not_tried = gaps_of(app, plan, result);
     report.saturated = result.is_saturated;
-    report.shortfalls = shortfalls_of(app, result);
+    report.shortfalls = result.shortfalls;
+    std::ranges::move(shortfalls_of(app, result), std::back_inserter(report.shortfalls));
+    if (plan.allows(fault_kind::disk) && plan.has_only_slow_disks)
+        report.shortfalls.emplace_back("full and failing disks (--kinds usual,disk)");
     if (misses_workload(result))
         report.shortfalls.push_back(
             report.not_tried.emplace_back("faults while a client was running"));
     std::vector<fault_kind> untried = possible_kinds(target);
     std::erase_if(untried, [&](fault_kind it) { return has_acted(it, result); });
-    report.untried_kinds = names_of(untried);
+    for (const fault_kind kind : untried)
+        (plan.allows(kind) ? report.idle_kinds : report.kinds_off).emplace_back(to_text(kind));
     std::ranges::move(idle_kinds(plan, result), std::back_inserter(report.not_tried));
     std::ranges::move(faults_left_off(plan, target), std::back_inserter(report.not_tried));
     report.disturbed_trials = result.disturbed;
@@ -345,7 +349,10 @@ std::string reached_text(const coverage_report& report) {
 }  // namespace
 
 std::string format_coverage_summary(const coverage_report& report) {
-    std::vector<std::string> untried{joined(report.untried_kinds)};
+    std::vector<std::string> kinds;
+    if (!report.idle_kinds.empty()) kinds.push_back("on, but idle: " + joined(report.idle_kinds));
+    if (!report.kinds_off.empty()) kinds.push_back("off (--kinds): " + joined(report.kinds_off));
+    std::vector<std::string> untried{joined(kinds, "; ")};
     std::ranges::copy(report.shortfalls, std::back_inserter(untried));
     untried.emplace_back("all that is beyond the bounds, which --verbose prints");
     return fields("commands", {joined(command_lines(report), "; ")}) +

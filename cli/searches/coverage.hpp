@@ -33,7 +33,8 @@ struct coverage_report {
     std::vector<std::string> kinds{};    ///< of which a fault has acted
     std::vector<point_counts> inventory{};
     // Only the summary has these.
-    std::vector<std::string> untried_kinds{};
+    std::vector<std::string> idle_kinds{};  ///< that the plan allows, but that have not acted
+    std::vector<std::string> kinds_off{};
     std::vector<std::string> shortfalls{};  ///< those of `not_tried` that weaken the verdict
 };
 PARTITA_PARTIAL_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour,

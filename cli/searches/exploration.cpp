@@ -158,7 +158,7 @@ class isolated_search {
     bool is_sample_slow() {
         constexpr std::uint64_t trials_min = 8;
         if (!result_.is_out_of_time || result_.outcome.trials >= trials_min) return false;
-        result_.outcome.left_out.emplace_back(
+        result_.outcome.add_shortfall(
             "a check of determinism in a new process, for which the budget had no time");
         return true;
     }

@@ -193,6 +193,7 @@ std::string stable_text(const suite_report& report) {
     std::string text = "stable: " + counted(count, "test") + " in " + counted(trials, "trial");
     if (!kinds.empty()) text += ", with " + joined_names(kinds, kind_text);
     if (exhausted != 0) text += "; " + grouped(exhausted) + " exhausted";
+    if (exhausted != count) text += "; a longer --budget would try more";
     return text;
 }
 

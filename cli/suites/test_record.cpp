@@ -29,7 +29,7 @@ bool test_record::is_fixed() const {
             return same_failure(stored, it.found.report.violation.value());
         });
     };
-    return !fixed_failures.empty() && status() > test_status::flaky &&
+    return !fixed_failures.empty() && status() > test_status::unsupported &&
            std::ranges::none_of(fixed_failures, has_returned);
 }
 

@@ -32,7 +32,7 @@ def with_seed(words: Sequence[str]) -> list[str]:
 
 def with_details(words: Sequence[str]) -> list[str]:
     """Most tests check what a search has tried; check_output.py has the short results."""
-    has_option = bool(words) and words[0] in ("explore", "doctor") and "--verbose" not in words
+    has_option = bool(words) and words[0] in ("explore", "doctor", "crash-test")
     return [words[0], "--verbose", *words[1:]] if has_option else list(words)
 
 

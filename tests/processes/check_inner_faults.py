@@ -67,7 +67,7 @@ class Connections(InnerCase):
 
     def test_a_short_token_is_split_only_on_request(self):
         program = CARELESS.replace(" and more", "")
-        self.search_local(program, code=0)
+        self.assertNotRegex(self.search_local(program, code=0), r"\d splits? on loopback")
         self.assertIn("after 1", self.search_local(program, "--kinds=loopback_split", code=1))
 
     def test_resets_need_their_kind(self):

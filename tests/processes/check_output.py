@@ -40,9 +40,19 @@ class Results(OutputCase):
             self.assert_fits(text)
             self.assertNotIn("mailbox_max", text)
             self.assertIn("mailbox_max", self.brief(*words, "--verbose"))
-            untried = set(text.partition("not tried")[2].replace(",", " ").split())
+            untried = set(text.partition("not tried")[2].replace(",", " ").replace(";", " ").split())
             self.assertIn("corruption", untried)
             self.assertFalse(untried & set(self.report(*words)["tested"]["kinds"]))
+
+    def test_a_value_that_no_trial_had_is_named(self):
+        file = self.cluster("param MODE=a or b or c", "node db: python3 server.py ${MODE}",
+                            "final: python3 fetch.py db", "ready db: python3 fetch.py db")
+        self.assertIn("MODE=c", self.brief("explore", file, "--seed=1", "--trials=3"))
+
+    def test_a_failed_crash_test_ends_with_the_next_commands(self):
+        text = self.brief("crash-test", "--setup=echo a > f", "--check=test -s f", "--", "sh", "-c",
+                          "echo b > f", code=1)
+        self.assertRegex(text, r"\nexplain: partita why \w+\nreplay: [^\n]*\n\Z")
 
     def test_an_option_without_effect_has_a_warning(self):
         for option in "--membership", "--commands=3":
@@ -57,7 +67,8 @@ class Doctor(OutputCase):
         write("trace.py", "import ctypes; ctypes.CDLL(None).ptrace(0, 0, 0, 0)")
         for words, code, advice in ((["true"], 0, "partita explore -- true"),
                                     (["false"], 1, "partita run --live -- false"),
-                                    (["sleep", "99"], 0, "partita new my-test --service"),
+                                    (["sleep", "99"], 0, "partita run --live -- sleep 99"),
+                                    (["python3", "server.py"], 0, "new my-test --service"),
                                     (["python3", "trace.py"], 4, "gap: +ptrace")):
             text = self.brief("doctor", "--", *words, code=code)
             self.assertRegex(text, advice)

@@ -7,6 +7,14 @@ void add_loopback_split(const fault_arguments& arguments, loopback_effect& effec
     effect.split = arguments.bit.value_or(0);
 }
 
+disposition split_on_loopback(const fault_arguments& arguments, const passing& context,
+                              nemesis& injector) {
+    if (context.loopback != nullptr && context.loopback->is_token && arguments.bit.value_or(0) == 0)
+        return disposition::pass();
+    return act_on_loopback<fault_kind::loopback_split, add_loopback_split>(arguments, context,
+                                                                           injector);
+}
+
 constexpr std::array loopback_split_sites{
     site_form{.verb = "split",
               .place = site_place::loopback,
@@ -17,7 +25,7 @@ constexpr std::array loopback_split_sites{
               .about = "its first N bytes, or half of more than 8, can be read before the rest",
               .offered = offered_by_size<fault_kind::loopback_split>,
               .fits = fits_loopback,
-              .act = act_on_loopback<fault_kind::loopback_split, add_loopback_split>,
+              .act = split_on_loopback,
               .weaker = nothing_weaker}};
 
 std::vector<search_gap> loopback_split_gaps(const fault_plan& plan) {

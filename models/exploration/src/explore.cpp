@@ -172,7 +172,7 @@ class random_search {
     void name_dropped_survey(const trial_report& survey) {
         if (std::exchange(has_dropped_survey_, true)) return;
         const std::string reason = survey.violation ? ": " + survey.violation->explanation : "";
-        outcome_.left_out.push_back(
+        outcome_.add_shortfall(
             "stalls at the places of a survey that was dropped, because it fails although its "
             "schedule does not" +
             reason);
@@ -265,7 +265,7 @@ class random_search {
                                             is_inconclusive_by(workload_property, report));
         if (is_futile()) {
             is_over_ = true;
-            outcome_.left_out.emplace_back("further trials, because none had a verdict");
+            outcome_.add_shortfall("further trials, because none had a verdict");
         }
         if (report.verdict == verdict::violated) take_failure(trial, report);
     }

@@ -316,7 +316,7 @@ void program_generator::report(explore_outcome& outcome) const {
     if (!first_world_) return;
     name_unused_kinds(outcome);
     const std::vector<std::string> values = untried_values();
-    if (!values.empty()) outcome.left_out.push_back("faults with the values " + joined(values));
+    if (!values.empty()) outcome.add_shortfall("faults with the values " + joined(values));
     const auto is_varied = [this](const auto& it) {
         return !lines_.background().application.parameters.contains(it.first);
     };

@@ -446,7 +446,9 @@ class cluster_actor final : public process_actor {
         const std::optional<duration> pause = has_finished || has_crashed(end)
                                                   ? std::nullopt
                                                   : timing_.on_exit(self.now(), end.status);
-        if (is_excused && is_server) {
+        // As after a kill of all its processes, such a server must start again and recover.
+        const bool follows_child = has_lost_child && !has_finished && !pause && !has_crashed(end);
+        if ((is_excused || follows_child) && is_server) {
             self.note(program_killed{end.description});
             self.send_after(restart_pause, restart_timeout{});
         } else if (has_finished) {
@@ -455,10 +457,6 @@ class cluster_actor final : public process_actor {
         } else if (pause) {
             self.note(policy_exit{end.status != 0, end.description});
             self.send_after(*pause, policy_timeout{});
-        } else if (has_lost_child && is_server && !has_crashed(end)) {
-            // As after a kill of all its processes, it must start again and recover.
-            self.note(program_killed{end.description});
-            self.send_after(restart_pause, restart_timeout{});
         } else if (may_be_job) {
             program_end hinted = end;
             for (std::string* const each : {&hinted.description, &hinted.failure.description})

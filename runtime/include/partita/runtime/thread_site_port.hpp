@@ -28,6 +28,9 @@ struct loopback_effect {
     /// The bytes that arrive before the others; 0 selects the middle.
     std::optional<std::uint64_t> split{};
     bool resets = false;
+    /// Set by the machine. Tests rely on a token such as `PING` to arrive whole, and on localhost
+    /// it does, so only a split that names its bytes acts on it.
+    bool is_token = false;
 };
 
 /// One visit of a place, such as `munmap`, `return from futex`, `start` or `sell+0x1c`.

@@ -240,7 +240,8 @@ void program_threads::visit(const protocol::point_visit& report, const record_si
 
 void program_threads::visit_loopback(const protocol::record& next, const record_sink& sink) {
     const auto write = next.as<protocol::loopback_write>();
-    loopback_effect effect;
+    constexpr std::uint64_t token_bytes_max = 8;
+    loopback_effect effect{.is_token = write.bytes <= token_bytes_max};
     for (const std::string& place : loopback_.places_in(write, next.data)) {
         const duration earlier = effect.stall;
         watcher_->visit_loopback(node_,
@@ -253,10 +254,7 @@ void program_threads::visit_loopback(const protocol::record& next, const record_
         if (effect.stall != earlier) stall_ = {.place = place, .time = effect.stall};
     }
     std::uint64_t first_bytes = effect.split.value_or(0);
-    // Tests rely on a token such as `PING` to arrive whole, and on localhost it does.
-    constexpr std::uint64_t token_bytes_max = 8;
-    if (effect.split && first_bytes == 0 && write.bytes > token_bytes_max)
-        first_bytes = write.bytes / 2;
+    if (effect.split && first_bytes == 0) first_bytes = write.bytes / 2;
     first_bytes = std::min<std::uint64_t>(first_bytes, write.bytes - 1);
     std::string reply;
     if (effect.resets || effect.delay != duration{0} || first_bytes != 0) {

@@ -114,6 +114,13 @@ struct explore_outcome {
     /// One for each symptom; see explore_options::judges_first_start.
     std::vector<std::pair<schedule, trial_report>> first_start_failures{};
     std::string unshared{};  ///< the first trial_tally::unshared that is not empty
+    /// Those of `left_out` that make a search without a failure less than the user expects.
+    std::vector<std::string> shortfalls{};
+
+    void add_shortfall(const std::string& text) {
+        left_out.push_back(text);
+        shortfalls.push_back(text);
+    }
 };
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that
