@@ -164,8 +164,8 @@ int export_entries(const session& invocation, const corpus_arguments& args) {
         if (args.json) continue;
         print(written.back() + "\n");
         if (each.id != entry.id)
-            complain("  is " + short_id(store, entry.id) +
-                     " with a new id, because its path to the cluster file differs");
+            complain("counterexample " + short_id(store, entry.id) +
+                     " has a new id in that file, because its path to the cluster file differs");
     }
     return finish(args, keyed<std::vector<std::string>>{{"files", written}}, "");
 }

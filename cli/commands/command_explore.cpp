@@ -144,8 +144,10 @@ int explore_with(const session& invocation, explore_arguments args) {
     check_delay_max(target.app, args.delay_max);
     check_first_start(target.app, target.base, args.options.judges_first_start);
     start_coverage(target.app, args.code);
-    if (!args.budget && !args.trials)
+    if (!args.budget && !args.trials) {
         args.budget = detail::system_of(target.app).budgets.search_time;
+        args.options.ends_if_idle = args.budget.has_value();
+    }
     if (args.options.commands_max != 0 && (args.trial.file || !args.trial.lines.empty()))
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     const isolation_options isolation = isolation_of(args.workers);

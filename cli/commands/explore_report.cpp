@@ -7,6 +7,18 @@
 
 namespace partita::cli::explored {
 
+namespace {
+
+std::optional<violation> missed_condition(const application& app, const explore_outcome& outcome) {
+    const auto goals = occurrences_of(app, outcome.occurred, outcome.assertions);
+    const auto missed = std::ranges::find(goals, 0U, &occurrence_report::trials);
+    if (missed == goals.end()) return std::nullopt;
+    return violation{"bounds", "condition not met",
+                     "no trial has met the condition '" + missed->name + "' (--all-occur)"};
+}
+
+}  // namespace
+
 std::optional<violation> reason_of(const subject& target, const fault_plan& plan,
                                    const exploration& result, const explore_arguments& args) {
     if (result.smallest && result.smallest->report.verdict == verdict::holds) {
@@ -15,21 +27,20 @@ std::optional<violation> reason_of(const subject& target, const fault_plan& plan
     }
     const explore_outcome& outcome = result.outcome;
     if (outcome.found || outcome.interrupted || outcome.inconclusive != 0) return std::nullopt;
-    return lack_of_faults(plan, named_kinds(args.plan, target), outcome, result.is_out_of_time);
+    if (auto lack =
+            lack_of_faults(plan, named_kinds(args.plan, target), outcome, result.is_out_of_time))
+        return lack;
+    return args.all_occur ? missed_condition(target.app, outcome) : std::nullopt;
 }
 
-verdict verdict_of(const application& app, const exploration& result, const explore_arguments& args,
-                   bool has_reason) {
+verdict verdict_of(const exploration& result, bool has_reason) {
     for (const bug_group& each : result.groups) {
         if (each.shrunk.report.verdict == verdict::violated) return verdict::violated;
     }
     if (has_reason) return verdict::inconclusive;
     if (result.smallest) return result.smallest->report.verdict;
     if (result.outcome.report) return result.outcome.report->verdict;
-    const auto goals = occurrences_of(app, result.outcome.occurred, result.outcome.assertions);
-    const bool untested =
-        args.all_occur && std::ranges::count(goals, 0U, &occurrence_report::trials) != 0;
-    const bool open = result.outcome.inconclusive != 0 || result.outcome.interrupted || untested;
+    const bool open = result.outcome.inconclusive != 0 || result.outcome.interrupted;
     return open ? verdict::inconclusive : verdict::holds;
 }
 
@@ -204,7 +215,8 @@ std::string counts_of(const explore_report& report) {
 
 /// What the user has set, apart from the target itself.
 std::vector<std::string> chosen_settings(const explore_report& report) {
-    trial_frame frame = static_cast<const trial_frame&>(report.bounds);
+    const trial_frame& whole = report.bounds;
+    trial_frame frame = whole;
     std::erase_if(frame.parameters, [&](const std::string& it) {
         return it.starts_with("command=") || it.starts_with(report.target.app.file_parameter + "=");
     });
@@ -219,9 +231,11 @@ std::string format_summary(const explore_report& report) {
     if (report.finding.group && !report.args.keeps_going) return searched + remarks;
     std::vector<occurrence_report> missed = report.sometimes;
     std::erase_if(missed, [](const occurrence_report& it) { return it.trials != 0; });
+    coverage_report tested = report.tested;
+    // The commands of programs only let time pass.
+    if (!report.result.outcome.draws_commands) tested.commands.clear();
     return searched + fields("settings", chosen_settings(report)) +
-           format_coverage_summary(report.tested) + format_occurrences(missed, report.trials) +
-           remarks;
+           format_coverage_summary(tested) + format_occurrences(missed, report.trials) + remarks;
 }
 
 std::string format_search(const explore_report& report) {

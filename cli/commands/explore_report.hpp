@@ -52,8 +52,7 @@ struct explore_arguments {
 [[nodiscard]] std::optional<violation> reason_of(const subject&, const fault_plan&,
                                                  const exploration&, const explore_arguments&);
 /// The verdict of the whole search.
-[[nodiscard]] verdict verdict_of(const application&, const exploration&, const explore_arguments&,
-                                 bool has_reason);
+[[nodiscard]] verdict verdict_of(const exploration&, bool has_reason);
 
 struct inconclusive_report {
     const std::pair<partita::schedule, trial_report>& trial;
@@ -150,7 +149,7 @@ struct explore_report {
     bool out_of_time = result.is_out_of_time;
     double shrink_seconds = result.shrink_seconds;
     std::optional<violation> reason = reason_of(target, bounds.plan, result, args);
-    partita::verdict verdict = verdict_of(target.app, result, args, reason.has_value());
+    partita::verdict verdict = verdict_of(result, reason.has_value());
     flattened<finding_report> finding{
         result.smallest ? std::optional(finding_report{*result.smallest, *result.outcome.found,
                                                        result.delay_min})

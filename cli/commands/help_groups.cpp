@@ -58,7 +58,7 @@ constexpr std::array option_groups{
 constexpr const char* everyday_commands = "new doctor explore test crash-test why replay regress";
 constexpr const char* everyday_commands_of_actors = "list run exhaust";
 constexpr const char* everyday_options =
-    "--help --trials --omissions --exhaust --stop-at-first --at "
+    "--help --trials --omissions --exhaust --stop-at-first --at --neighbours "
     "--budget --seed --kinds --keep-going --once --list --run --setup --check --with --set "
     "--nodes --deviations --live --trace --model --bin --workload --node-count --time-limit --app "
     "--name --listen --join --service --compose --node --files --from --verbose --html --junit "

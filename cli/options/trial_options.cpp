@@ -148,8 +148,8 @@ void declare(declaration& parser, trial_options& options) {
     parser.path(
         {options.files ? "TARGET" : "APP", "",
          options.files
-             ? "An application (see list), a cluster file, a schedule file, or -- PROGRAM ARGS"
-             : "An application (see list), a cluster file, or -- PROGRAM ARGS",
+             ? "An application (see list), a cluster, Compose or schedule file, or -- PROGRAM ARGS"
+             : "An application (see list), a cluster or Compose file, or -- PROGRAM ARGS",
          true},
         options.target);
     parser.word({"--nodes", "N", "Number of nodes, n1 to nN"}, options.nodes);

@@ -215,6 +215,11 @@ std::optional<violation> lack_of_faults(const fault_plan& plan,
     };
     if (result.trials == 0 && is_out_of_time)
         return reason("the budget ended during the first trial");
+    if (result.is_idle && !kinds_of(plan).empty())
+        return reason("all " + counted(result.trials, "trial") +
+                      " were the same, and had no place for a fault, such as a second thread. "
+                      "crash-test tries the files that a command writes; --budget tries more "
+                      "random numbers");
     if (is_out_of_time && result.acting_kinds.empty() && !kinds_of(plan).empty())
         return reason("the budget ended after " + counted(result.trials, "trial") +
                       ", before any fault had acted");

@@ -1,4 +1,6 @@
 """check_output.py PARTITA [TEST...]: results and help that fit on a screen."""
+import json
+import re
 import subprocess
 import unittest
 
@@ -40,7 +42,7 @@ class Results(OutputCase):
             self.assert_fits(text)
             self.assertNotIn("mailbox_max", text)
             self.assertIn("mailbox_max", self.brief(*words, "--verbose"))
-            untried = set(text.partition("not tried")[2].replace(",", " ").replace(";", " ").split())
+            untried = set(re.findall(r"\w+", text.partition("not tried")[2]))
             self.assertIn("corruption", untried)
             self.assertFalse(untried & set(self.report(*words)["tested"]["kinds"]))
 
@@ -53,6 +55,23 @@ class Results(OutputCase):
         text = self.brief("crash-test", "--setup=echo a > f", "--check=test -s f", "--", "sh", "-c",
                           "echo b > f", code=1)
         self.assertRegex(text, r"\nexplain: partita why \w+\nreplay: [^\n]*\n\Z")
+
+    def test_a_search_without_a_place_for_faults_ends_early(self):
+        report = json.loads(self.brief("explore", "--seed=1", "--json", "--", "true", code=4))
+        self.assertEqual(report["reason"]["kind"], "no fault acted")
+        self.assertLess(report["trials"], 3000)
+        self.assertIn("were the same", report["reason"]["explanation"])
+
+    def test_a_condition_that_no_trial_has_met_is_the_reason(self):
+        words = "explore", "raft", "--seed=1", "--trials=1"
+        self.brief(*words)
+        self.assertRegex(self.brief(*words, "--all-occur", code=4), "because: no trial has met")
+
+    def test_a_crash_before_the_command_keeps_the_set_up(self):
+        write("early.schedule", "partita schedule 1",
+              'app crash-test check="test -s f" command=true nodes=1 setup="echo a > f"',
+              "crash n1 at timer command_begins #1")
+        self.brief("replay", "early.schedule")
 
     def test_an_option_without_effect_has_a_warning(self):
         for option in "--membership", "--commands=3":

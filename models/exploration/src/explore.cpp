@@ -267,7 +267,15 @@ class random_search {
             is_over_ = true;
             outcome_.add_shortfall("further trials, because none had a verdict");
         }
+        if (is_idle()) is_over_ = outcome_.is_idle = true;
         if (report.verdict == verdict::violated) take_failure(trial, report);
+    }
+
+    /// Such trials differ only in their random numbers, which have not mattered so far.
+    [[nodiscard]] bool is_idle() const {
+        constexpr std::uint64_t trials_min = 2'000;
+        return options_.ends_if_idle && outcome_.trials >= trials_min && outcome_.executions == 1 &&
+               acting_kinds_ == 0;
     }
 
     /// If an application always loops, each trial runs to the bound of events. Without a limit of

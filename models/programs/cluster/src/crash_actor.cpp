@@ -76,6 +76,7 @@ class crash_actor final : public process_actor {
     handling handle(context& self, const envelope& message) {
         const message_type& type = *message.type;
         if (type == message_type_of<begin_command>) {
+            sync_disk(self);  // a schedule can crash the machine at the timer
             self.send_after(duration{0}, command_begins{});
         } else if (type == message_type_of<command_begins>) {
             sync_disk(self);

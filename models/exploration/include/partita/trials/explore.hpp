@@ -42,6 +42,8 @@ struct explore_options {
     /// Whether a failure that needs a fault in the very first start of a server counts as any
     /// other. Otherwise it is only listed in explore_outcome::first_start_failures.
     bool judges_first_start = false;
+    /// Whether the search ends once many trials have all been the same, without a fault.
+    bool ends_if_idle = false;
 };
 
 /// What the trials of one shape of schedule have cost and shown.
@@ -116,6 +118,7 @@ struct explore_outcome {
     std::string unshared{};  ///< the first trial_tally::unshared that is not empty
     /// Those of `left_out` that make a search without a failure less than the user expects.
     std::vector<std::string> shortfalls{};
+    bool is_idle = false;  ///< see explore_options::ends_if_idle
 
     void add_shortfall(const std::string& text) {
         left_out.push_back(text);
