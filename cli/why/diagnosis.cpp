@@ -12,6 +12,7 @@
 #include <cli/why/runtime_views.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/stalls.hpp>
 #include <partita/trials/system_kind.hpp>
 
 namespace partita::cli {
@@ -57,7 +58,7 @@ std::string verdict_sentence(const diagnosis& why, const neighbour_run& neighbou
         const std::size_t event = neighbour.difference.result;
         return text +
                (event == 0 ? "" : in_prose(neighbour.run[event], quote_bytes_max) + " and ") +
-               "the property holds.";
+               (why.result.violation ? "the property holds." : "the property still holds.");
     }
     const std::string kind =
         " (" + clipped(legible(result.violation->kind), quote_bytes_max) + ").";
@@ -96,7 +97,9 @@ void add_neighbour(diagnosis& why, neighbour_run each, const outcome& result) {
     mark_causal_past(each.run, result);
     if (!subject.recorded) each.difference = difference_of(why.run, each.run, why.because);
     each.text = verdict_sentence(why, each, result);
-    if (!subject.recorded && !fails_equally(why.result, result))
+    // Without a stall, the first difference is always that stall.
+    const bool lacks_stall = stall_count(each.schedule) < stall_count(subject.schedule);
+    if (!subject.recorded && !fails_equally(why.result, result) && !lacks_stall)
         each.text += difference_sentence(why.run, each);
     const std::vector<std::string> unmet = unmet_deviations(result, each.schedule);
     const auto is_unmet = [&](const deviation& it) {
@@ -378,10 +381,11 @@ std::vector<std::string> paragraphs_of(const diagnosis& why) {
     const bool fails = why.result.verdict == verdict::violated;
     if (fails && fault_count(why.subject.schedule) == 0)
         paragraphs.emplace_back("The schedule contains no fault.");
+    // These name the user's code, where the lines of stalls name only the runtime's.
+    std::ranges::copy(why.runtime_views, std::back_inserter(paragraphs));
     for (const neighbour_run& each : why.neighbours) {
         if (each.fault) paragraphs.push_back(each.text);
     }
-    std::ranges::copy(why.runtime_views, std::back_inserter(paragraphs));
     std::ranges::copy(why.changed_orders, std::back_inserter(paragraphs));
     if (std::string steps = needed_steps_summary(why); fails && !steps.empty())
         paragraphs.push_back(std::move(steps));

@@ -71,7 +71,7 @@ class Results(OutputCase):
         write("early.schedule", "partita schedule 1",
               'app crash-test check="test -s f" command=true nodes=1 setup="echo a > f"',
               "crash n1 at timer command_begins #1")
-        self.brief("replay", "early.schedule")
+        self.assertRegex(self.brief("why", "early.schedule"), r"the property\s+still\s+holds")
 
     def test_an_option_without_effect_has_a_warning(self):
         for option in "--membership", "--commands=3":
