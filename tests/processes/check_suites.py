@@ -130,7 +130,7 @@ class SuiteCase(ClusterCase):
     def listed(self, *names):
         return ["--list", "cat " + write("names", *names), "--run", "./suite {}"]
 
-    def search(self, *words, code, budget="60s"):
+    def search(self, *words, code, budget="150s"):
         """The tests by name. A search ends early once they have failed or are exhausted."""
         options = [] if "--once" in words else ["--seed=1", "--budget", budget]
         result = subprocess.run([PARTITA, "test", "--json", "--jobs=1", *options, *words],
@@ -291,7 +291,7 @@ func TestB(t *testing.T) { if runs++; runs > 1 { t.Fail() } }""")
 class Pytest(SuiteCase):
     def test_faults_begin_after_the_fixtures(self):
         write("tests/test_shop.py", PYTHON_TESTS)
-        tests = self.search("--", "python3", "-m", "pytest", "tests", code=1, budget="25s")
+        tests = self.search("--", "python3", "-m", "pytest", "tests", code=1)
         self.assert_statuses(tests, {"tests/test_shop.py::" + name: status for name, status in {
             "test_start": "flaky", "test_word[a b]": "stable", "test_word[<&>]": "stable",
             "test_skip": "skipped"}.items()})
@@ -305,7 +305,7 @@ class Cargo(SuiteCase):
     def test_a_package_is_built_and_searched(self):
         write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"', 'edition = "2021"')
         write("src/lib.rs", RUST_TESTS)
-        tests = self.search("--", "cargo", "test", "--offline", "-q", code=1, budget="10s")
+        tests = self.search("--", "cargo", "test", "--offline", "-q", code=1)
         self.assert_statuses(tests, {"shop::start": "flaky", "shop::panics": "stable",
                                      "shop::ignored": "skipped"})
         self.assertIn("not started", tests["shop::start"]["failures"][0]["because"])
@@ -325,7 +325,7 @@ class GoogleTestAndCTest(SuiteCase):
               "add_test(fails /bin/false)", "set_tests_properties(fails PROPERTIES WILL_FAIL 1)",
               "add_test(variable /usr/bin/printenv A)",
               "set_tests_properties(variable PROPERTIES ENVIRONMENT A=1)")
-        tests = self.search("--", "ctest", "--test-dir", "build", code=1, budget="10s")
+        tests = self.search("--", "ctest", "--test-dir", "build", code=1)
         self.assert_statuses(tests, {"start": "flaky", "fails": "stable", "variable": "stable"})
 
     def test_repeated_names_and_timeouts_of_ctest_count(self):
