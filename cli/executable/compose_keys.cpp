@@ -18,10 +18,10 @@ compose_report report_keys(const compose::translation& file) {
     return report;
 }
 
-std::string format_keys(const compose_report& report, std::size_t label_columns) {
+std::string format_keys(const compose_report& report, std::size_t indent) {
     std::string text;
     const auto add = [&](const std::string& label, const std::string& content) {
-        if (!content.empty()) text += hanging(label + ":", content, label_columns);
+        if (!content.empty()) text += hanging(label + ":", content, indent);
     };
     const auto add_keys = [&](const std::string& label, const std::vector<key_report>& keys) {
         for (const key_report& each : keys) {

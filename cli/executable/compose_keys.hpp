@@ -29,6 +29,6 @@ PARTITA_MESSAGE(compose_report, services, left_out, honoured, refused, ignored, 
 
 [[nodiscard]] compose_report report_keys(const compose::translation&);
 /// The labels take this many columns.
-[[nodiscard]] std::string format_keys(const compose_report&, std::size_t label_columns);
+[[nodiscard]] std::string format_keys(const compose_report&, std::size_t indent);
 
 }  // namespace partita::cli

@@ -325,7 +325,7 @@ class GoogleTestAndCTest(SuiteCase):
               "add_test(fails /bin/false)", "set_tests_properties(fails PROPERTIES WILL_FAIL 1)",
               "add_test(variable /usr/bin/printenv A)",
               "set_tests_properties(variable PROPERTIES ENVIRONMENT A=1)")
-        tests = self.search("--", "ctest", "--test-dir", "build", code=1)
+        tests = self.search("--", "ctest", "--test-dir", "build", code=1, budget="20s")
         self.assert_statuses(tests, {"start": "flaky", "fails": "stable", "variable": "stable"})
 
     def test_repeated_names_and_timeouts_of_ctest_count(self):
