@@ -232,7 +232,7 @@ std::string format_summary(const explore_report& report) {
     std::vector<occurrence_report> missed = report.sometimes;
     std::erase_if(missed, [](const occurrence_report& it) { return it.trials != 0; });
     coverage_report tested = report.tested;
-    // The commands of programs only let time pass.
+    // The commands of programs only start their clients or wait for them, and so say nothing.
     if (!report.result.outcome.draws_commands) tested.commands.clear();
     return searched + fields("settings", chosen_settings(report)) +
            format_coverage_summary(tested) + format_occurrences(missed, report.trials) + remarks;

@@ -217,9 +217,9 @@ std::optional<violation> lack_of_faults(const fault_plan& plan,
         return reason("the budget ended during the first trial");
     if (result.is_idle && !kinds_of(plan).empty())
         return reason("all " + counted(result.trials, "trial") +
-                      " were the same, and had no place for a fault, such as a second thread. "
-                      "crash-test tries the files that a command writes; --budget tries more "
-                      "random numbers");
+                      " were the same, and none had a place for the kinds of fault that are on. "
+                      "--kinds chooses others, --budget tries more random numbers, and "
+                      "crash-test tries the files that a command writes");
     if (is_out_of_time && result.acting_kinds.empty() && !kinds_of(plan).empty())
         return reason("the budget ended after " + counted(result.trials, "trial") +
                       ", before any fault had acted");

@@ -114,7 +114,8 @@ class BadImages(UnpackingCase):
     def assert_refused(self, reference, reason):
         self.assertIn(reason, self.refusal("images", reference))
         self.assertEqual(self.cached(), [])
-        self.assertEqual([it for it in pathlib.Path("cache").glob("*/work/*") if it.is_dir()], [])
+        partial = pathlib.Path("cache").glob("*/partial/*")
+        self.assertEqual([it for it in partial if it.is_dir()], [])
 
     def test_each_blob_must_have_its_digest(self):
         write_image("image", [file("a", "right")], pack=bytes)
@@ -170,7 +171,7 @@ class Cache(UnpackingCase):
     def test_an_interrupted_unpacking_leaves_no_image(self):
         reference = write_image("image", [file(f"{it // 100}/{it}", "x") for it in range(20000)])
         process = self.start("images", reference)
-        while not any(pathlib.Path("cache").glob("*/work/*/image/content/*")):
+        while not any(pathlib.Path("cache").glob("*/partial/*/image/content/*")):
             self.assertIsNone(process.poll())
             time.sleep(0.001)
         process.send_signal(signal.SIGKILL)

@@ -132,7 +132,7 @@ bool remove_image(const std::string& digest) {
 }
 
 void remove_leftovers() {
-    for (const std::filesystem::path& each : entries_of(part_of_cache("work"))) {
+    for (const std::filesystem::path& each : entries_of(part_of_cache("partial"))) {
         if (each.has_extension()) continue;
         if (const descriptor lock = locked(each.string() + ".lock", O_RDONLY, LOCK_EX | LOCK_NB);
             lock.is_open())
@@ -168,7 +168,7 @@ void report_progress(const std::string& phrase) {
 }
 
 work_directory::work_directory(const std::string& key)
-    : path_(created_part("work") / digits_of(digest_of(key))),
+    : path_(created_part("partial") / digits_of(digest_of(key))),
       lock_(locked(path_.string() + ".lock", O_RDWR | O_CREAT, LOCK_EX)) {
     if (!lock_.is_open()) refuse_file(path_.string() + ".lock");
     remove_all(path_);  // what an interrupted process has left

@@ -15,7 +15,7 @@
 ///                     summary, so that it is not pruned.
 ///     names/DIGITS    the digest to which a reference, or the state of a file or of a build's
 ///                     context, has last led
-///     work/DIGITS     what a process is working on while it holds the lock work/DIGITS.lock
+///     partial/DIGITS  what a process is working on while it holds the lock partial/DIGITS.lock
 namespace partita::images {
 
 using shared_image = std::shared_ptr<const image>;
