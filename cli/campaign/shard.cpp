@@ -14,6 +14,7 @@
 #include <partita/trials/delays.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/interruptions.hpp>
+#include <partita/workers/own_program.hpp>
 
 #include <cli/options/input_files.hpp>
 #include <cli/searches/coverage.hpp>
@@ -302,7 +303,7 @@ campaign_results run_shard(const session& invocation, const campaign& campaign,
 }
 
 std::string program_identity() {
-    std::ifstream file("/proc/self/exe", std::ios::binary);
+    std::ifstream file(find_own_program().file, std::ios::binary);
     const std::string bytes{std::istreambuf_iterator<char>(file), {}};
     return build_in_words() + ", " + content_digest(bytes).substr(0, 16);
 }

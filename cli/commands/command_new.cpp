@@ -10,6 +10,7 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/workers/own_program.hpp>
 
 #include "commands.hpp"
 #include "starter_files.hpp"
@@ -35,13 +36,13 @@ void check_project_name(const std::string& name) {
         throw failure(name + ": the build uses this name; choose another");
 }
 
-/// The option that makes CMake find the installation of this program, if it needs one.
-std::string prefix_option() {
+/// The option with which CMake finds Partita's libraries, if it needs one.
+std::string libraries_option() {
     std::error_code ignored;
-    const auto prefix =
-        std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path();
-    if (prefix == "/usr" || !std::filesystem::exists(prefix / "include/partita", ignored))
-        return {};
+    const auto prefix = find_own_program().name.parent_path().parent_path();
+    if (!std::filesystem::exists(prefix / "include/partita", ignored))
+        return " -DPARTITA_GIT_URL=URL   # Partita's repository; its libraries are not installed";
+    if (prefix == "/usr") return {};
     return " " + legible_command({"-DCMAKE_PREFIX_PATH=" + prefix.string()});
 }
 
@@ -145,7 +146,7 @@ int create_project(const new_arguments& args) {
     }
     write_project(directory, starter_files);
     print("Created " + name + ". Build it, search it and run its tests:\n\n    " +
-          legible_command({"cd", path}) + "\n    cmake -B build" + prefix_option() +
+          legible_command({"cd", path}) + "\n    cmake -B build" + libraries_option() +
           "\n    cmake --build build\n    build/" + name + " explore " + name +
           "\n    ctest --test-dir build\n");
     return exit_code::holds;

@@ -19,6 +19,7 @@
 #include <partita/text/shell_words.hpp>
 #include <partita/trials/test_parameters.hpp>
 #include <partita/workers/interruptions.hpp>
+#include <partita/workers/own_program.hpp>
 
 namespace partita::cli {
 namespace {
@@ -41,7 +42,7 @@ PARTITA_MESSAGE(task_result, findings, failures, stamps, first_time)
 std::string identity_of(const suite_arguments& args, const test_suite& suite) {
     const suite_options& options = args.suite;
     std::string text =
-        stamp_of("/proc/self/exe") + as_json(options.set) + as_json(options.variables) +
+        stamp_of(find_own_program().file) + as_json(options.set) + as_json(options.variables) +
         options.plan.kinds.value_or("") + args.corpus +
         as_json(std::vector<std::uint64_t>{
             args.seed.has_value(), args.seed.value_or(0), args.runs_once, args.no_save,

@@ -14,6 +14,7 @@
 
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/workers/own_program.hpp>
 
 namespace partita::cli {
 namespace {
@@ -48,8 +49,7 @@ std::uintptr_t offset_in_program(void* address) {
 }
 
 std::string first_known_line(const std::vector<std::uintptr_t>& offsets) {
-    std::error_code ignored;
-    const auto program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+    const std::filesystem::path program = find_own_program().name;
     std::string command =
         shell_line({"addr2line", "--inlines", "--exe", program.string()}) + " 2>/dev/null";
     for (const std::uintptr_t each : offsets) command += " " + to_hex(each);

@@ -15,6 +15,7 @@
 #include <partita/text/number.hpp>
 #include <partita/trials/one_property.hpp>
 #include <partita/workers/messages.hpp>
+#include <partita/workers/own_program.hpp>
 #include <partita/workers/worker.hpp>
 
 extern char** environ;
@@ -76,6 +77,15 @@ twin_answer answer_to(const application& application, const twin_question& quest
     return answer;
 }
 
+/// The list that execve takes, which ends with null.
+std::vector<char*> pointers_to(std::vector<std::string>& words) {
+    std::vector<char*> pointers;
+    pointers.reserve(words.size() + 1);
+    for (std::string& each : words) pointers.push_back(each.data());
+    pointers.push_back(nullptr);
+    return pointers;
+}
+
 [[noreturn]] void become_twin(const pipe_end& parent) {
     std::error_code ignored;
     const std::string directory = std::filesystem::current_path(ignored);
@@ -93,14 +103,9 @@ twin_answer answer_to(const application& application, const twin_question& quest
         if (entry.starts_with("PATH="))
             variables.push_back("PARTITA_ORIGINAL_" + std::string(entry));
     }
-    std::vector<char*> environment;
-    environment.reserve(variables.size() + 1);
-    for (std::string& each : variables) environment.push_back(each.data());
-    environment.push_back(nullptr);
-    std::string program = "partita";
-    std::string word = twin_word;
-    std::array<char*, 3> arguments{program.data(), word.data(), nullptr};
-    ::execve("/proc/self/exe", arguments.data(), environment.data());
+    std::vector<std::string> arguments = find_own_program().first_arguments;
+    arguments.emplace_back(twin_word);
+    ::execve("/proc/self/exe", pointers_to(arguments).data(), pointers_to(variables).data());
     ::_exit(1);
 }
 
