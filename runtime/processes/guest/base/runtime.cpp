@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <new>
+#include <string>
 
 #include "abi.hpp"
 
@@ -12,6 +13,10 @@ namespace {
 }
 
 }  // namespace
+
+// The headers of g++ 13 and later leave some members to libstdc++.a, whose copies need the unwinder
+// and the C library.
+template class std::basic_string<char>;
 
 // NOLINTBEGIN(bugprone-reserved-identifier, readability-identifier-naming)
 namespace std {
