@@ -50,9 +50,9 @@ install(DIRECTORY ${partita_header_folders} DESTINATION ${CMAKE_INSTALL_INCLUDED
 configure_package_config_file(
     ${PROJECT_SOURCE_DIR}/cmake/partitaConfig.cmake.in ${PROJECT_BINARY_DIR}/partitaConfig.cmake
     INSTALL_DESTINATION ${partita_package_dir})
-# Before 1.0 a minor version may break its users.
+# Each release serves the users of earlier ones; see docs/compatibility.md.
 write_basic_package_version_file(
-    ${PROJECT_BINARY_DIR}/partitaConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+    ${PROJECT_BINARY_DIR}/partitaConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/partitaConfig.cmake
               ${PROJECT_BINARY_DIR}/partitaConfigVersion.cmake
               ${PROJECT_SOURCE_DIR}/cmake/PartitaPackages.cmake

@@ -35,7 +35,6 @@ function(partita_add_library name)
         foreach(header_only IN LISTS arg_PRIVATE_HEADERS)
             target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:${header_only}>)
         endforeach()
-        target_compile_definitions(${target} PRIVATE PARTITA_VERSION="${PROJECT_VERSION}")
         partita_set_build_options(${target} STRICT)
         if(arg_COLD AND PROJECT_IS_TOP_LEVEL AND NOT PARTITA_PRECOMPILE)
             target_compile_options(

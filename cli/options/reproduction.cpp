@@ -10,6 +10,7 @@
 #include <cli/options/replaying.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/stored_inputs.hpp>
+#include <cli/options/version.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
@@ -39,7 +40,7 @@ std::string build_in_words() {
 #else
     const std::string compiler = "g++ " __VERSION__;
 #endif
-    std::string text = "partita " PARTITA_VERSION ", " + compiler;
+    std::string text = "partita " + std::string(version_and_commit) + ", " + compiler;
     text.resize(text.find_last_not_of(' ') + 1);
     return text;
 }

@@ -16,7 +16,7 @@
 
 namespace partita::cli {
 
-/// `partita 0.1.0, g++ 12.2.0`.
+/// `partita 0.5.0 (1a2b3c4d), g++ 12.2.0`.
 [[nodiscard]] std::string build_in_words();
 
 /// Returns the counterexample for a trial that does not hold, found now by this build.

@@ -43,7 +43,7 @@ find_package)
     # shellcheck disable=SC2016 # CMake expands it
     printf '%s\n' 'cmake_minimum_required(VERSION 3.25)' 'project(refused LANGUAGES CXX)' \
         'find_package(partita ${WANTED} CONFIG REQUIRED)' >"$user/refused/CMakeLists.txt"
-    must_not_configure "a newer minor version" "0\.1" -DWANTED=0.2 "${arguments[@]}"
+    must_not_configure "a newer minor version" "version: 0\." -DWANTED=0.99 "${arguments[@]}"
     must_not_configure "a component that does not exist" "no component nonesuch.*checkers" \
         "-DWANTED=0.1;COMPONENTS;checkers;nonesuch" "${arguments[@]}"
     must_not_configure "a missing library" "install libcurl4-openssl-dev" -DWANTED=0.1 \
