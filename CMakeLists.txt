@@ -15,7 +15,8 @@ project(partita VERSION 0.5.0 LANGUAGES CXX
 option(PARTITA_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(PARTITA_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(PARTITA_INSTALL "Make the install rules and the CMake package" ${PROJECT_IS_TOP_LEVEL})
-option(PARTITA_WERROR "Turn warnings on, and into errors" ${PROJECT_IS_TOP_LEVEL})
+# Off for users: each new compiler has new warnings.
+option(PARTITA_WERROR "Turn warnings on, and into errors" OFF)
 option(PARTITA_HEADER_CHECKS "Compile each public header alone" ${PARTITA_TESTS})
 option(PARTITA_BENCHMARKS "Build the benchmarks" OFF)
 option(PARTITA_BENCHMARK_PEERS "Build the peers that the benchmarks compare with" OFF)
@@ -27,15 +28,20 @@ include(PartitaLibrary)
 include(PartitaRegression)
 if(PROJECT_IS_TOP_LEVEL)
     include(PartitaCache)
-    # -Og would compile faster, but searches run slower with it.
-    set(PARTITA_COLD_OPTIMIZATION -O1 CACHE STRING "For COLD libraries in a release build")
+    set(PARTITA_WARM_OPTIMIZATION -O1 CACHE STRING "For WARM libraries in a release build")
+    set(PARTITA_COLD_OPTIMIZATION -Og CACHE STRING "For COLD libraries in a release build")
 elseif(NOT DEFINED CMAKE_UNITY_BUILD)
-    # Inside another project, Partita is compiled once and not edited.
-    set(CMAKE_UNITY_BUILD ON)
-    set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
     set(PARTITA_OPTIMIZATION -O1 CACHE STRING "For Partita's own code; empty: as in your project")
     add_compile_options(${PARTITA_OPTIMIZATION})
 endif()
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+    # A user compiles Partita once and does not edit it.
+    set(CMAKE_UNITY_BUILD ON)
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+endif()
+# No source is a module. CMake 3.28 and later would scan each for imports, and clang needs a further
+# package for that.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 if(PARTITA_TESTS)
     enable_testing()
 endif()

@@ -1,9 +1,10 @@
 # ccache, when the machine has it. The base directory makes a second checkout hit what the first one
-# compiled: paths below it count as relative.
+# compiled: paths below it count as relative. In depend mode, a miss does not run the preprocessor.
 find_program(PARTITA_CCACHE ccache DOC "Compiler cache; set it to an empty string to do without")
 if(PARTITA_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     set(CMAKE_CXX_COMPILER_LAUNCHER
         ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+        CCACHE_DEPEND=1
         CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
         ${PARTITA_CCACHE})
 endif()

@@ -1,17 +1,22 @@
-# partita_add_library(NAME [INTERNAL] [COLD] [PRECOMPILED trials] [PART folder]
+# g++ spends a tenth of its time collecting garbage, unless its heap may grow to this many KiB.
+set(PARTITA_GCC_HEAP --param=ggc-min-heapsize=1572864)
+
+# partita_add_library(NAME [INTERNAL] [WARM|COLD] [PRECOMPILED trials] [PART folder]
 #                     [PUBLIC target...] [PRIVATE target...] [PRIVATE_HEADERS target...])
 #
 # Builds the current folder as the static library partita::NAME, from include/**/*.hpp and
 # src/**/*.cpp. The folder can include only the headers of the targets that it links.
 #
 #     INTERNAL            the headers are not installed
-#     COLD                not in the inner loop of a search: compiled with PARTITA_COLD_OPTIMIZATION
+#     WARM                a small part of each trial: compiled with PARTITA_WARM_OPTIMIZATION
+#     COLD                next to no part of a trial: compiled with PARTITA_COLD_OPTIMIZATION
 #     PRECOMPILED trials  precompile the application API as well as the standard headers
 #     PART folder         further sources and private headers
 #     PRIVATE_HEADERS     header-only libraries that users of the installed package do not need
 function(partita_add_library name)
     cmake_parse_arguments(
-        PARSE_ARGV 1 arg "INTERNAL;COLD" "PRECOMPILED;PART" "PUBLIC;PRIVATE;PRIVATE_HEADERS")
+        PARSE_ARGV 1 arg "INTERNAL;WARM;COLD" "PRECOMPILED;PART"
+        "PUBLIC;PRIVATE;PRIVATE_HEADERS")
     set(include_root ${CMAKE_CURRENT_SOURCE_DIR}/include)
     if(arg_INTERNAL AND NOT EXISTS ${include_root})
         # Headers are next to the sources, and are included by their path: <cli/options/files.hpp>.
@@ -36,19 +41,16 @@ function(partita_add_library name)
             target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:${header_only}>)
         endforeach()
         partita_set_build_options(${target} STRICT)
-        if(arg_COLD AND PROJECT_IS_TOP_LEVEL AND NOT PARTITA_PRECOMPILE)
-            target_compile_options(
-                ${target} PRIVATE $<$<CONFIG:Release>:${PARTITA_COLD_OPTIMIZATION}>)
+        if(NOT arg_PRECOMPILED)
+            set(arg_PRECOMPILED standard)
         endif()
-        if(arg_PRECOMPILED STREQUAL trials)
-            partita_precompile(
-                ${target} trials
-                HEADERS ${PARTITA_STANDARD_HEADERS} <partita/partita.hpp>
-                        <partita/schedules/codec.hpp>
-                LINK partita::trials)
-        else()
-            partita_precompile(${target} standard HEADERS ${PARTITA_STANDARD_HEADERS})
+        set(use HOT)
+        if(arg_WARM)
+            set(use WARM)
+        elseif(arg_COLD)
+            set(use COLD)
         endif()
+        partita_precompile_library(${target} ${arg_PRECOMPILED} ${use})
         set(scope PUBLIC)
     else()
         add_library(${target} INTERFACE)  # headers only, so far
@@ -105,9 +107,12 @@ function(partita_set_build_options target)
     # Without this, g++ inlines no exported function into position-independent code.
     target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>)
     if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+        # These passes take time to compile, and give none back on a processor that reorders.
+        target_compile_options(${target} PRIVATE -fno-schedule-insns2 -fno-ipa-icf)
         # By default g++ clears and copies small structures with `rep`, which is slow to start.
         target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-mstringop-strategy=libcall>)
     endif()
+    target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:${PARTITA_GCC_HEAP}>)
     # __FILE__ from the root of the checkout, wherever that is: messages are equal on every machine.
     # A compiler cache may hand the compiler relative paths, hence the second one.
     file(RELATIVE_PATH to_source ${CMAKE_BINARY_DIR} ${PROJECT_SOURCE_DIR})

@@ -1,15 +1,15 @@
-# Precompiled headers, for fast incremental builds. Full builds use CMAKE_UNITY_BUILD instead.
-option(PARTITA_PRECOMPILE "Precompile the headers that most units include" OFF)
+# Precompiled headers. Parsing the same headers would otherwise take a fifth of a unity build.
+option(PARTITA_PRECOMPILE "Precompile the headers that most units include" ON)
 
-# partita_precompile(TARGET GROUP HEADERS header... [LINK target...])
+# partita_precompile(TARGET GROUP HEADERS header... [LINK target...] [OPTIONS option...])
 #
 # Gives TARGET the precompiled headers of GROUP. A separate target builds them, so that members of
-# the group do not wait for each other.
+# the group do not wait for each other. All members must be compiled with the same OPTIONS.
 function(partita_precompile target group)
     if(NOT PARTITA_PRECOMPILE)
         return()
     endif()
-    cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "HEADERS;LINK")
+    cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "HEADERS;LINK;OPTIONS")
     set(owner partita_precompiled_${group})
     if(NOT TARGET ${owner})
         set(source ${CMAKE_CURRENT_BINARY_DIR}/${owner}.cpp)
@@ -23,14 +23,39 @@ function(partita_precompile target group)
         target_link_libraries(${owner} PRIVATE ${arg_LINK})
         target_precompile_headers(${owner} PRIVATE ${arg_HEADERS})
         partita_set_build_options(${owner})
+        target_compile_options(${owner} PRIVATE ${arg_OPTIONS})
         # With timestamps, the file differs in each build and its users miss the compiler cache.
         target_compile_options(
             ${owner} PRIVATE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
-        set_target_properties(${owner} PROPERTIES CXX_CLANG_TIDY "")
+        # The headers of the libraries are enough, so no member waits for their objects.
+        set_target_properties(${owner} PROPERTIES CXX_CLANG_TIDY "" OPTIMIZE_DEPENDENCIES ON)
     endif()
     target_precompile_headers(${target} REUSE_FROM ${owner})
 endfunction()
 
 set(PARTITA_STANDARD_HEADERS
-    <algorithm> <any> <array> <chrono> <cstdint> <functional> <map> <memory> <optional> <set> <span>
-    <string> <string_view> <utility> <variant> <vector>)
+    <algorithm> <any> <array> <chrono> <cstdint> <deque> <filesystem> <functional> <map> <memory>
+    <optional> <set> <span> <sstream> <string> <string_view> <utility> <variant> <vector>)
+
+# partita_precompile_library(TARGET standard|trials HOT|WARM|COLD)
+#
+# Gives TARGET the standard headers, or those of a trial too, and the optimisation for its use.
+function(partita_precompile_library target group use)
+    set(headers ${PARTITA_STANDARD_HEADERS} <tl/expected.hpp>)
+    set(libraries tl::expected)
+    if(group STREQUAL trials)
+        list(APPEND headers <partita/partita.hpp> <partita/schedules/codec.hpp>
+                            <partita/trials/run.hpp>)
+        set(libraries partita::runner)
+    endif()
+    set(options "")
+    if(PARTITA_${use}_OPTIMIZATION AND CMAKE_BUILD_TYPE STREQUAL Release)
+        set(options ${PARTITA_${use}_OPTIMIZATION})
+        target_compile_options(${target} PRIVATE ${options})
+        if(use STREQUAL WARM)
+            return()  # these are too few to repay precompiled headers of their own
+        endif()
+        string(APPEND group _cold)
+    endif()
+    partita_precompile(${target} ${group} HEADERS ${headers} LINK ${libraries} OPTIONS ${options})
+endfunction()

@@ -5,7 +5,6 @@ include(GoogleTest)
 
 # Each test file has a namespace of its own, so that unity builds can combine them.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
-set(PARTITA_PRECOMPILE ON)
 
 # Tests need little optimisation. g++ compiles them fastest with -Og, which clang treats as -O1.
 set(PARTITA_TEST_OPTIMIZATION -Og CACHE STRING "For the tests in a release build")
@@ -13,9 +12,6 @@ string(REGEX REPLACE "-O[12]" "${PARTITA_TEST_OPTIMIZATION}" CMAKE_CXX_FLAGS_REL
                      "${CMAKE_CXX_FLAGS_RELEASE}")
 # Lines for stack traces are enough here: the names of all locals take a quarter of the time.
 string(REPLACE "-g " "-g1 " CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
-
-# Collecting garbage less often saves g++ a tenth of its time.
-add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 
 set(CMAKE_CXX_CLANG_TIDY "")  # GoogleTest's macros drown the findings
 
@@ -57,7 +53,7 @@ function(partita_add_tests name)
     elseif(name STREQUAL cli OR NOT TARGET partita::${name})
         target_link_libraries(
             ${target} PRIVATE partita::cli partita::cluster partita::nodes partita::options
-                              partita::workers)
+                              partita::workers partita::recordings)
     else()
         target_link_libraries(${target} PRIVATE partita::${name})
     endif()

@@ -9,7 +9,7 @@
 #include <cli/options/site_check.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/real_cluster/cluster_venue.hpp>
-#include <cli/real_cluster/recording.hpp>
+#include <cli/recordings/recording.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>

@@ -2,7 +2,7 @@
 
 #include <cli/nodes/asking.hpp>
 #include <cli/nodes/member_graph.hpp>
-#include <cli/options/security_arguments.hpp>
+#include <cli/nodes/security_arguments.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/client.hpp>

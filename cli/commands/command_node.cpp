@@ -17,8 +17,8 @@
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/runtime/socket_node.hpp>
 
+#include <cli/nodes/security_arguments.hpp>
 #include <cli/options/files.hpp>
-#include <cli/options/security_arguments.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>

@@ -1,6 +1,8 @@
 #include <partita/text/duration.hpp>
 #include <partita/trials/scenario.hpp>
 
+#include <cli/command_line/debugging.hpp>
+#include <cli/command_line/run_wrapper.hpp>
 #include <cli/options/default_need.hpp>
 #include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
@@ -14,8 +16,6 @@
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
 #include "commands.hpp"
-#include "debugging.hpp"
-#include "run_wrapper.hpp"
 
 namespace partita::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <thread>
 
 #include <cli/nodes/asking.hpp>
-#include <cli/options/security_arguments.hpp>
+#include <cli/nodes/security_arguments.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cli/command_line/command_line.hpp>
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
 #include <partita/runtime/code_coverage.hpp>
@@ -8,20 +9,15 @@
 /// its action in the session.
 namespace partita::cli {
 
-struct stored_schedule;
-
-/// For --log-stderr: sets the parameter that adds the output of programs to the trace.
-void log_programs(const session&, stored_schedule&);
+/// Declares the sub-commands of every application: those below, and those of stored_commands.hpp.
+void add_usual_commands(declaration&, session&, const optional_parts&);
 
 void add_list(declaration&, session&);
 void add_faults(declaration&, session&);
 void add_explore(declaration&, session&, detail::code_mapper);
 void add_exhaust(declaration&, session&);
-void add_replay(declaration&, session&);
-void add_why(declaration&, session&);
 void add_logs(declaration&, session&);
 void add_shrink(declaration&, session&);
-void add_corpus(declaration&, session&);
 void add_campaign(declaration&, session&);
 void add_regress(declaration&, session&);
 void add_bisect(declaration&, session&);

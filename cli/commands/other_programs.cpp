@@ -5,7 +5,7 @@
 
 #include <cli/options/files.hpp>
 #include <cli/real_cluster/cluster_directory.hpp>
-#include <cli/real_cluster/recording.hpp>
+#include <cli/recordings/recording.hpp>
 #include <cli/report/failure.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>

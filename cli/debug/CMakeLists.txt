@@ -1,1 +1,2 @@
-partita_add_library(debug INTERNAL COLD PUBLIC partita::report partita::disks partita::processes)
+partita_add_library(
+    debug INTERNAL COLD PRECOMPILED trials PUBLIC partita::report partita::disks partita::processes)

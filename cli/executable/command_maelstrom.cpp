@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <map>
 
-#include <cli/commands/command_line.hpp>
+#include <cli/commands/commands.hpp>
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <partita/applications/maelstrom.hpp>
@@ -308,7 +308,7 @@ int run_search(const session& invocation, const maelstrom_arguments& args,
     maelstrom_extension extension(options);
     session search{invocation.program, {app}, {}};
     search.extension = &extension;
-    return run_words(std::move(search), words);
+    return run_words(std::move(search), words, {.usual_commands = add_usual_commands});
 }
 
 int run_maelstrom(const session& invocation, maelstrom_arguments args) {

@@ -1,3 +1,4 @@
+#include <cli/crash_test/command_crash_test.hpp>
 #include <cli/full/full_parts.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/suites/listing.hpp>

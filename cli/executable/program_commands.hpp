@@ -2,14 +2,13 @@
 
 #include <memory>
 
-#include <cli/commands/run_wrapper.hpp>
+#include <cli/command_line/run_wrapper.hpp>
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
 
 /// The sub-commands that only the `partita` program has, one per file.
 namespace partita::cli {
 
-void add_crash_test(declaration&, session&);
 void add_debug(declaration&, session&);
 void add_doctor(declaration&, session&);
 void add_images(declaration&, session&);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <cli/commands/command_line.hpp>
+#include <cli/command_line/command_line.hpp>
 
 namespace partita::cli {
 

@@ -1,4 +1,4 @@
 partita_add_library(
     nodes INTERNAL COLD PRECOMPILED trials
-    PUBLIC partita::options
+    PUBLIC partita::options partita::trials
     PRIVATE prometheus-cpp::pull)

@@ -1,6 +1,6 @@
 partita_add_library(
     options INTERNAL COLD PRECOMPILED trials
-    PUBLIC partita::report partita::workers
+    PUBLIC partita::report partita::isolation
     PRIVATE_HEADERS CLI11::CLI11)
 
 # Every build looks up the commit. A new one compiles only this file again.

@@ -1,1 +1,2 @@
-partita_add_library(cluster INTERNAL COLD PRECOMPILED trials PUBLIC partita::why)
+partita_add_library(
+    cluster INTERNAL COLD PRECOMPILED trials PUBLIC partita::recordings partita::trials)

@@ -1,1 +1,1 @@
-partita_add_library(searches INTERNAL PRECOMPILED trials PUBLIC partita::options)
+partita_add_library(searches INTERNAL COLD PRECOMPILED trials PUBLIC partita::options)

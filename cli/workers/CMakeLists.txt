@@ -1,1 +1,2 @@
-partita_add_library(workers PRECOMPILED trials PUBLIC partita::trials)
+partita_add_library(isolation PRECOMPILED trials PUBLIC partita::simulation)
+partita_add_bundle(workers isolation trials)

@@ -1,1 +1,1 @@
-partita_add_library(asking PUBLIC partita::simulation partita::sockets)
+partita_add_library(asking PRECOMPILED trials PUBLIC partita::simulation partita::sockets)

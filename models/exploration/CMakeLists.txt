@@ -1,2 +1,3 @@
 # Random search, shrinking, and the search for a failure near a stored schedule.
-partita_add_library(exploration PART ../programs/search PUBLIC partita::histories)
+partita_add_library(
+    exploration WARM PRECOMPILED trials PART ../programs/search PUBLIC partita::histories)

@@ -1,5 +1,5 @@
 partita_add_library(
-    processes COLD PUBLIC partita::actors partita::images
+    processes WARM PUBLIC partita::actors partita::images
     PRIVATE Zydis::Zydis PkgConfig::libdw PkgConfig::libnghttp2 Library::http_parser
             OpenSSL::Crypto)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
@@ -14,20 +14,24 @@ set(guest_flags -std=c++20 -O1 -fPIE -fno-exceptions -fno-rtti -fno-stack-protec
                 -fno-strict-aliasing -fwrapv -fcf-protection=none -fno-threadsafe-statics
                 -fno-asynchronous-unwind-tables -U_FORTIFY_SOURCE
                 -fmacro-prefix-map=${CMAKE_CURRENT_SOURCE_DIR}/=)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    list(APPEND guest_flags ${PARTITA_GCC_HEAP})
+endif()
 if(PARTITA_WERROR)
     list(APPEND guest_flags -Wall -Wextra -Wshadow -Wconversion -Werror)
 endif()
 
-# Each folder is one unit.
 set(guest_sources "")
 set(guest_objects "")
-foreach(folder protocol guest/base guest/host guest/tasks guest/files guest/tree guest/net
-               guest/memory guest/sites guest/proc guest/calls)
-    file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
-    list(APPEND guest_sources ${sources})
-    list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")
-    list(JOIN sources "" includes)
-    string(REPLACE / _ unit ${folder})
+# partita_add_guest_unit(NAME folder...) compiles the sources of these folders together.
+function(partita_add_guest_unit unit)
+    set(includes "")
+    foreach(folder IN LISTS ARGN)
+        file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
+        list(APPEND guest_sources ${sources})
+        list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")
+        string(APPEND includes ${sources})
+    endforeach()
     file(CONFIGURE OUTPUT ${unit}.cpp CONTENT "${includes}")
     add_custom_command(
         OUTPUT ${unit}.o DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/${unit}.cpp DEPFILE ${unit}.d VERBATIM
@@ -36,7 +40,20 @@ foreach(folder protocol guest/base guest/host guest/tasks guest/files guest/tree
                 -I${PROJECT_SOURCE_DIR}/runtime/images/include
                 -MD -MF ${unit}.d -c ${unit}.cpp -o ${unit}.o)
     list(APPEND guest_objects ${unit}.o)
-endforeach()
+    return(PROPAGATE guest_sources guest_objects)
+endfunction()
+
+set(guest_folders protocol guest/base guest/host guest/tasks guest/files guest/tree guest/net
+                  guest/memory guest/sites guest/proc guest/calls)
+if(CMAKE_UNITY_BUILD AND CMAKE_UNITY_BUILD_BATCH_SIZE EQUAL 0)
+    partita_add_guest_unit(guest_kernel ${guest_folders})
+else()
+    foreach(folder IN LISTS guest_folders)
+        string(REPLACE / _ unit ${folder})
+        partita_add_guest_unit(${unit} ${folder})
+    endforeach()
+endif()
+
 # The library that programs load to report assertions. The guest kernel contains it.
 add_custom_command(
     OUTPUT voidstar.so DEPENDS sdk/voidstar.cpp protocol/machine_records.hpp VERBATIM

@@ -12,7 +12,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/schedule_source.hpp>
-#include <cli/real_cluster/recording.hpp>
+#include <cli/recordings/recording.hpp>
 
 namespace partita::test::recording_test {
 

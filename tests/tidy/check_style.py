@@ -53,19 +53,24 @@ USES = {
     "cli/disks": TRIALS | {"workers", "report"},
     "cli/why": TRIALS | {"corpus", "workers", "report", "options", "disks"},
     "cli/debug": TRIALS | {"processes", "workers", "report", "options", "disks"},
-    "cli/real_cluster": TRIALS | {"corpus", "workers", "report", "options", "why"},
+    "cli/recordings": TRIALS | {"corpus", "workers", "report", "options", "why"},
+    "cli/real_cluster": TRIALS | {"corpus", "workers", "report", "options", "why", "recordings"},
     "cli/nodes": TRIALS | {"workers", "report", "options"},
     "cli/testing": TRIALS | {"corpus", "workers", "report", "options", "why"},
+    "cli/command_line": TRIALS
+    | {"corpus", "workers", "report", "options", "searches", "recordings", "disks", "why"},
+    "cli/crash_test": TRIALS | {"workers", "report", "options", "searches", "applications"},
+    "cli/first": {"command_line", "crash_test", "applications"},
     "cli/commands": TRIALS
     | {"corpus", "workers", "report", "options", "searches", "campaign", "real_cluster", "nodes",
-       "disks", "why"},
+       "disks", "why", "recordings", "command_line"},
     "cli/main": TRIALS | {"commands", "cli", "applications"},
     "cli/full": TRIALS
     | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",
-       "applications", "studies"},
+       "applications", "studies", "command_line"},
     "cli/executable": TRIALS
     | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"}
-    | {"searches", "debug", "disks", "why", "images"},
+    | {"searches", "debug", "disks", "why", "images", "command_line", "crash_test"},
 }
 LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 

@@ -1,5 +1,6 @@
 #include <partita/cli/program.hpp>
 
+#include <cli/commands/commands.hpp>
 #include <cli/full/full_parts.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
@@ -30,7 +31,9 @@ cli::discovery_starter prepare_discovery(const std::string& source) {
 }  // namespace
 
 cli::optional_parts cli::full_parts() {
-    return {{add_zoo, add_tables, add_overlay}, prepare_discovery};
+    return {.usual_commands = add_usual_commands,
+            .commands = {add_zoo, add_tables, add_overlay},
+            .discovery = prepare_discovery};
 }
 
 int run_program(int argc, char** argv, std::vector<application> applications) {

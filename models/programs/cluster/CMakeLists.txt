@@ -1,4 +1,5 @@
 # Separate, so that only programs that test other programs link the guest kernel.
 partita_add_library(
-    process_cluster COLD PRECOMPILED trials
-    PUBLIC partita::trials partita::processes PRIVATE partita::workloads partita::compose)
+    cluster_files COLD PRECOMPILED trials
+    PUBLIC partita::simulation partita::processes PRIVATE partita::workloads partita::compose)
+partita_add_bundle(process_cluster cluster_files trials)

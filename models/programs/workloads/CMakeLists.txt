@@ -1,3 +1,3 @@
 # What cluster files and Maelstrom know about a workload, apart from how its requests travel.
 partita_add_library(
-    workloads INTERNAL COLD PRECOMPILED trials PUBLIC partita::trials PRIVATE rapidcheck)
+    workloads INTERNAL COLD PRECOMPILED trials PUBLIC partita::simulation PRIVATE rapidcheck)

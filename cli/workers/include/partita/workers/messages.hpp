@@ -9,7 +9,7 @@
 
 #include <partita/runtime/wire.hpp>
 #include <partita/schedules/trial.hpp>
-#include <partita/trials/asking.hpp>
+#include <partita/trials/command_wire.hpp>
 #include <partita/trials/run.hpp>
 
 /// Wire encodings of the values exchanged between the parent and its workers.

@@ -6,6 +6,7 @@
 #include <partita/runtime/client.hpp>
 #include <partita/runtime/describe.hpp>
 #include <partita/schedules/schedule.hpp>
+#include <partita/trials/command_wire.hpp>
 #include <partita/trials/history.hpp>
 
 /// Sends an application command to a running `partita node`, as `partita ask` does:
@@ -14,9 +15,6 @@
 ///     const auto answer = partita::ask(**node, "write x 1", 5s);
 ///     if (answer && answer->kind == partita::response_kind::ok) ...
 namespace partita {
-
-PARTITA_MESSAGE(command, node, name, arguments, background)
-PARTITA_MESSAGE(response, kind, value)
 
 /// A node's reply to a command.
 struct asked_response {

@@ -2,16 +2,17 @@
 
 #include <vector>
 
-#include <cli/commands/run_wrapper.hpp>
+#include <cli/command_line/run_wrapper.hpp>
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
 #include <partita/runtime/code_coverage.hpp>
 
 namespace partita::cli {
 
-/// The parts that partita::cli links and partita::main does not.
+/// What a program links. partita::main has only the usual commands.
 struct optional_parts {
-    std::vector<void (*)(declaration&, session&)> commands;
+    void (*usual_commands)(declaration&, session&, const optional_parts&) = nullptr;
+    std::vector<void (*)(declaration&, session&)> commands{};
     discovery_parser discovery = nullptr;
     run_wrapper_maker run_wrapper = nullptr;
     detail::code_mapper code_mapper = nullptr;  ///< for `explore --coverage`
@@ -19,7 +20,7 @@ struct optional_parts {
 };
 
 /// Runs the words after the name of the program, such as `explore raft`. Throws failure.
-[[nodiscard]] int run_words(session, std::vector<std::string> words, const optional_parts& = {});
+[[nodiscard]] int run_words(session, std::vector<std::string> words, const optional_parts&);
 
 /// See run_program.
 [[nodiscard]] int run_command_line(int argc, char** argv, std::vector<application>,

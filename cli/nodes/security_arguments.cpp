@@ -1,4 +1,4 @@
-#include <cli/options/security_arguments.hpp>
+#include <cli/nodes/security_arguments.hpp>
 
 #include <sys/stat.h>
 

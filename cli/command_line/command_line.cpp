@@ -1,4 +1,4 @@
-#include <cli/commands/command_line.hpp>
+#include <cli/command_line/command_line.hpp>
 #include <partita/workers/twin.hpp>
 
 #include <algorithm>
@@ -16,7 +16,6 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
-#include "commands.hpp"
 #include "help_groups.hpp"
 #include "program_words.hpp"
 
@@ -80,14 +79,7 @@ void declare_all(CLI::App& root, session& invocation, const optional_parts& part
     root.require_subcommand(1);
     invocation.declared = &root;
     declaration parser(root);
-    for (const auto add : {add_new, add_list, add_faults}) add(parser, invocation);
-    add_run(parser, invocation, parts.run_wrapper);
-    add_explore(parser, invocation, parts.code_mapper);
-    for (const auto add : {add_exhaust, add_replay, add_why, add_logs, add_shrink, add_corpus,
-                           add_regress, add_campaign, add_bisect, add_trace, add_check, add_node,
-                           add_ask, add_members, add_switch, add_cluster, add_completion}) {
-        add(parser, invocation);
-    }
+    if (parts.usual_commands != nullptr) parts.usual_commands(parser, invocation, parts);
     declare_variables(invocation, root);
     for (const auto add : parts.commands) add(parser, invocation);
     const bool is_stock =

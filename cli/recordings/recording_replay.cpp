@@ -1,4 +1,4 @@
-#include <cli/real_cluster/recording_replay.hpp>
+#include <cli/recordings/recording_replay.hpp>
 
 #include <algorithm>
 #include <map>

@@ -5,14 +5,14 @@
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
-#include <cli/real_cluster/recording_replay.hpp>
+#include <cli/recordings/recording_replay.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/power_loss.hpp>
 #include <cli/why/page.hpp>
-#include "commands.hpp"
 #include "debugging.hpp"
+#include "stored_commands.hpp"
 
 namespace partita::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include <cli/real_cluster/recording.hpp>
+#include <cli/recordings/recording.hpp>
 #include <cli/report/session.hpp>
 #include <cli/why/diagnosis.hpp>
 

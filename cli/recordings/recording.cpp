@@ -1,4 +1,4 @@
-#include <cli/real_cluster/recording.hpp>
+#include <cli/recordings/recording.hpp>
 
 #include <algorithm>
 #include <array>

@@ -17,8 +17,8 @@
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
 
+#include "command_crash_test.hpp"
 #include "crash_search.hpp"
-#include "program_commands.hpp"
 
 namespace partita::cli {
 namespace {

@@ -2,12 +2,12 @@
 
 #include <cli/options/replaying.hpp>
 #include <cli/options/trial_options.hpp>
-#include <cli/real_cluster/recording_replay.hpp>
+#include <cli/recordings/recording_replay.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/exports.hpp>
 #include <cli/why/page.hpp>
-#include "commands.hpp"
+#include "stored_commands.hpp"
 
 namespace partita::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include <cli/searches/resumable_runner.hpp>
+#include <cli/commands/resumable_runner.hpp>
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -16,7 +16,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/number.hpp>
-#include "commands.hpp"
+#include "stored_commands.hpp"
 
 namespace partita::cli {
 namespace {

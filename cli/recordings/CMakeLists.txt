@@ -1,0 +1,1 @@
+partita_add_library(recordings INTERNAL COLD PRECOMPILED trials PUBLIC partita::why)
