@@ -5,11 +5,12 @@
 # defines the text before and after the page's data as NAME_page_head and NAME_page_tail, and
 # NAME_page_shapes. Each is an array of pieces that are short enough for every compiler.
 function(partita_inline_page target name)
-    find_file(PARTITA_D3 d3.min.js PATHS /usr/share/nodejs/d3/dist
+    find_file(PARTITA_D3 d3.min.js PATH_SUFFIXES d3/dist
+              PATHS /usr/share/nodejs /usr/lib/node_modules /usr/local/lib/node_modules
               DOC "d3, which the HTML pages draw with")
     if(NOT PARTITA_D3)
-        message(FATAL_ERROR "d3.min.js was not found: install the package node-d3, or set "
-                            "PARTITA_D3 to the file")
+        message(FATAL_ERROR "d3.min.js was not found: install the package node-d3, run "
+                            "`npm install --global d3@5`, or set PARTITA_D3 to the file")
     endif()
     set(folder ${CMAKE_CURRENT_SOURCE_DIR}/page)
     set(shapes "")

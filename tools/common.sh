@@ -6,12 +6,25 @@ say() {
     printf '== %s\n' "$*" >&2
 }
 
-# packages_of GROUP...: the names in tools/packages.txt.
+# packages_of GROUP...: the names in tools/packages.txt. A name with {python} needs the group build
+# to be installed first.
 packages_of() {
-    local group
+    local group python
+    python=$(basename "$(readlink -f /usr/bin/python3)")
     for group in "$@"; do
-        sed -n "s/^$group //p" "$root/tools/packages.txt"
+        sed -n "s/{python}/$python/; s/^$group //p" "$root/tools/packages.txt"
     done
+}
+
+has_apt() {
+    command -v apt-get >/dev/null && command -v dpkg-query >/dev/null
+}
+
+# say_needed REASON NAME...: the caller goes on, because they may be installed in another way.
+say_needed() {
+    say "$1. Trying to go on; this needs what Debian has in these packages:"
+    shift
+    printf '%s\n' "$@" | sort -u | paste -sd ' ' | fold -sw 96 | sed 's/^/   /' >&2
 }
 
 # missing_packages NAME...: those that are not installed.
@@ -43,12 +56,16 @@ install_packages() {
 # shows apt's output only if the second fails too.
 install_named_packages() {
     local missing log
-    if ! command -v dpkg-query >/dev/null; then
-        say "not a Debian system: install what tools/packages.txt names yourself"
+    if ! has_apt; then
+        say_needed "apt was not found" "$@"
         return
     fi
     mapfile -t missing < <(missing_packages "$@")
     [ ${#missing[@]} -gt 0 ] || return 0
+    if [ "$(id -u)" -ne 0 ] && ! command -v sudo >/dev/null; then
+        say_needed "cannot install without root or sudo" "${missing[@]}"
+        return
+    fi
     say "installing ${missing[*]}"
     log=$(mktemp)
     if ! apt install --no-install-recommends "${missing[@]}" >"$log" 2>&1; then
@@ -95,3 +112,13 @@ quietly() {
     [ "$status" -eq 0 ] || printf '%s\n' "$said" >&2
     return "$status"
 }
+
+# build_races FILE: builds the program whose traces tools/digests compares.
+build_races() {
+    g++ -std=c++20 -static "$root/examples/threads/races.cpp" -o "$1"
+}
+
+# The groups of tools/packages.txt that CI installs.
+# shellcheck disable=SC2034 # for the scripts that source this
+ci_groups=(build test clang lint containers docs package roots soak servers server-gunicorn
+    server-nginx server-postgresql)

@@ -69,8 +69,9 @@ class Test:
 
 
 def read_tests(pattern: str, is_quick: bool) -> list[Test]:
-    with open(FOLDER / "suites.toml", "rb") as file:
-        suites = [Suite(name, **keys) for name, keys in tomllib.load(file).items()]
+    text = (FOLDER / "suites.toml").read_text(encoding="utf-8")
+    tables = tomllib.loads(text.replace("{python}", Path("/usr/bin/python3").resolve().name))
+    suites = [Suite(name, **keys) for name, keys in tables.items()]
     tests = [Test(it, case) for it in suites for case in (it.quick if is_quick else it.tests)]
     return [test for test in tests if re.search(pattern, test.name)]
 

@@ -4,7 +4,7 @@
 set -euo pipefail
 source=$1 build=$2 folder=$3
 if ! type mmdebstrap dpkg-shlibdeps >/dev/null 2>&1 || [ "$(id -u)" -ne 0 ]; then
-    echo "needs root and the packages of the group 'package' in tools/packages.txt"
+    echo "needs root and the packages of the groups 'package' and 'roots' in tools/packages.txt"
     exit 77
 fi
 rm -rf "$folder"

@@ -181,7 +181,7 @@ class Servers(Case):
 
 
 @unittest.skipUnless(all(map(os.path.exists, ["/usr/bin/gunicorn", "/usr/sbin/nginx",
-                                              "/usr/lib/postgresql/15"])), "no servers")
+                                              "/usr/lib/postgresql"])), "no servers")
 class Examples(Case):
     def test_three_servers_survive_their_faults_with_equal_traces(self) -> None:
         command = [EXAMPLES.parents[1] / "tools" / "servers", "gunicorn", "nginx", "postgresql"]

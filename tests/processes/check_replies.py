@@ -3,12 +3,13 @@
 Each client leaves its connections idle. A request that a decoder still held open would give its
 name to the next reply.
 """
+import glob
 import re
 import unittest
 
 from cluster_case import ClusterCase, write
 
-POSTGRES = "/usr/lib/postgresql/15/bin"
+POSTGRES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="/usr/bin")
 REDIS = ("node db: redis-server --protected-mode no --enable-debug-command yes",
          "ready db: redis-cli ping")
 
