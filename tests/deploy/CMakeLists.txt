@@ -29,6 +29,26 @@ if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL Release AND CMAKE_CXX_COMPILER_
         deploy.the_package_installs_into_a_clean_root PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600)
 endif()
 
+find_program(PARTITA_DPKG_QUERY dpkg-query)
+if(TARGET partita_download AND PARTITA_DPKG_QUERY AND CMAKE_BUILD_TYPE STREQUAL Release)
+    set_target_properties(partita_download PROPERTIES EXCLUDE_FROM_ALL OFF)
+    add_test(NAME deploy.download.is_assembled
+             COMMAND ${PROJECT_SOURCE_DIR}/deploy/download/assemble ${PROJECT_BINARY_DIR}
+                     ${CMAKE_CURRENT_BINARY_DIR})
+    set_tests_properties(deploy.download.is_assembled PROPERTIES FIXTURES_SETUP download)
+    foreach(class Contents Anywhere BusyboxRoot Workflows)
+        add_test(NAME deploy.download.${class}
+                 COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/check_download.py
+                         partita-${PROJECT_VERSION}-linux-x86_64.tar.gz ${class})
+        set_tests_properties(
+            deploy.download.${class}
+            PROPERTIES FIXTURES_REQUIRED download LABELS deploy TIMEOUT 300
+                       SKIP_REGULAR_EXPRESSION "OK \\(skipped")
+    endforeach()
+else()
+    partita_add_skipped_test(deploy.download "needs a release build on Debian")
+endif()
+
 # deploy/campaign/on_kubernetes against a stand-in for kubectl. Skipped where Python has no YAML.
 if(TARGET partita_program)
     add_test(NAME deploy.a_kubernetes_campaign_returns_its_results

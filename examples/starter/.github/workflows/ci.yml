@@ -1,11 +1,12 @@
 # Set the repository variable PARTITA_GIT_URL to the address of Partita's repository.
+# Actors link Partita's libraries, so this workflow compiles them.
 name: ci
 on: [push, pull_request]
 
 jobs:
   test:
     runs-on: ubuntu-latest
-    container: debian:12
+    container: debian:13
     env:
       PARTITA_GIT_URL: ${{ vars.PARTITA_GIT_URL }}
     steps:

@@ -1,21 +1,26 @@
-# Set the repository variable PARTITA_GIT_URL to the address of Partita's repository.
+# Set the repository variable PARTITA_URL to the address of Partita's download. Without it, each run
+# compiles Partita from the repository at PARTITA_GIT_URL.
 name: ci
 on: [push, pull_request]
 
 jobs:
   test:
     runs-on: ubuntu-latest
-    container: debian:12
+    container: debian:13
     env:
+      PARTITA_URL: ${{ vars.PARTITA_URL }}
       PARTITA_GIT_URL: ${{ vars.PARTITA_GIT_URL }}
     steps:
       - name: Install Partita
         run: |
-          apt-get update && apt-get install -y git python3
-          git clone "${PARTITA_GIT_URL:?set this repository variable}" /opt/partita
-          cd /opt/partita
-          sed -n 's/^build //p' tools/packages.txt | xargs apt-get install -y
-          cmake -B build -G Ninja -DCMAKE_BUILD_TYPE=Release -DPARTITA_TESTS=OFF
-          cmake --build build && cmake --install build
+          apt-get update && apt-get install -y ca-certificates curl git python3
+          mkdir "$RUNNER_TEMP/partita" && cd "$RUNNER_TEMP/partita"
+          if [ -z "$PARTITA_URL" ] && [ -n "$PARTITA_GIT_URL" ]; then
+            git clone "$PARTITA_GIT_URL" source
+            PARTITA_URL=file://$(source/deploy/package --download)
+          fi
+          curl -fsSL --retry 3 -o download.tar.gz "${PARTITA_URL:?set this repository variable}"
+          tar -xzf download.tar.gz --strip-components=1
+          echo "$PWD/bin" >> "$GITHUB_PATH"
       - uses: actions/checkout@v4
       - run: partita explore test.cluster
