@@ -1,5 +1,7 @@
 # .github/workflows/campaign.yml: a campaign every night, on eight machines. Fails when it finds
 # what the counterexamples in `regressions` do not know.
+#
+# This is for C++ actors, whose own program runs the campaign. For other programs, copy github.yml.
 name: campaign
 on:
   schedule:
