@@ -25,9 +25,7 @@ from pathlib import Path
 # without the static analyzer, which would spend its time on their other functions.
 OLDER_FILES = "086d31c"
 
-# Up to this many files are compiled one by one, which also finds missing includes. A larger change
-# is compiled in batches, which takes less than half the time.
-SINGLE_FILES_MAX = 40
+# Several files are compiled in one batch, which takes less than half the time.
 BATCH_FILES_MAX = 16
 
 PATTERNS = ("*.cpp", "*.hpp")
@@ -129,8 +127,6 @@ def stamp_of(file: File, build: Path) -> Path:
 
 def in_batches(files: list[File]) -> list[list[File]]:
     """The largest batches come first, so that the processors finish together."""
-    if len(files) <= SINGLE_FILES_MAX:
-        return [[file] for file in files]
     groups: dict[object, list[File]] = {}
     for file in files:
         # An older file needs no analyzer, so it costs little and any number fit into a batch.

@@ -8,5 +8,8 @@ set_tests_properties(style.holds_in_the_whole_tree style.rules_find_what_they_ba
                      PROPERTIES LABELS style)
 add_test(NAME style.lint_finds_planted_mistakes
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_tidy.py)
+add_test(NAME style.lint_finds_sources_that_need_their_neighbours
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_compile_alone.py)
 set_tests_properties(style.lint_finds_planted_mistakes
+                     style.lint_finds_sources_that_need_their_neighbours
                      PROPERTIES LABELS style SKIP_REGULAR_EXPRESSION "OK \\(skipped")

@@ -53,9 +53,6 @@ class Tidy(unittest.TestCase):
         self.commit({"first.cpp": FINDING})
         self.commit({"second.cpp": CLEAN})
         self.assertEqual(self.findings(), {"first.cpp"})
-        with mock.patch.object(tidy, "SINGLE_FILES_MAX", 0):
-            self.commit({"second.cpp": "\n" + CLEAN})
-            self.assertEqual(self.findings(), {"first.cpp"})
 
     def test_an_older_file_is_checked_in_its_new_lines_only(self):
         old = Path("old.cpp").read_text()
