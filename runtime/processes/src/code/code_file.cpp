@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
+#include <set>
 #include <tuple>
 
 #include <partita/runtime/progress.hpp>
@@ -75,14 +77,24 @@ void add_symbols(const elf_section& table, function_list& functions) {
 
 /// Stripped files keep the tables for exceptions, which have an entry for each function. Compilers
 /// for x86-64 write its start as a 32-bit distance, followed by its length.
+///
+/// The entry of a signal frame is left out. Unwinders look up the byte before a return address, so
+/// C libraries begin the entry of the code to which handlers return one byte early. Decoding from
+/// there would find instructions inside the real ones.
 void add_unwind_entries(const elf_section& frames, function_list& functions) {
     const auto* const identity =
         reinterpret_cast<unsigned char*>(elf_getident(frames.elf, nullptr));
     Dwarf_CFI_Entry entry{};
-    for (Dwarf_Off offset = 0;
-         dwarf_next_cfi(identity, frames.data, true, offset, &offset, &entry) == 0;) {
+    std::set<Dwarf_Off> signal_frames;  // the offsets of common entries, which precede their users
+    for (Dwarf_Off offset = 0, next = 0;
+         dwarf_next_cfi(identity, frames.data, true, offset, &next, &entry) == 0; offset = next) {
+        if (dwarf_cfi_cie_p(&entry)) {
+            if (std::strchr(entry.cie.augmentation, 'S') != nullptr) signal_frames.insert(offset);
+            continue;
+        }
         std::array<std::int32_t, 2> range{};
-        if (dwarf_cfi_cie_p(&entry) || entry.fde.end - entry.fde.start < std::ssize(range) * 4)
+        if (signal_frames.contains(entry.fde.CIE_pointer) ||
+            entry.fde.end - entry.fde.start < std::ssize(range) * 4)
             continue;
         std::memcpy(range.data(), entry.fde.start, sizeof range);
         const auto position =
