@@ -1,12 +1,15 @@
 #include "breakpoints.hpp"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
 #include "../memory/address_space.hpp"
 #include "../tasks/scheduler.hpp"
+#include "copied_code.hpp"
 #include "coverage.hpp"
 #include "loops.hpp"
 #include "visits.hpp"
@@ -17,6 +20,7 @@ struct watched_point : protocol::code_point {
     std::uint16_t visits_left = 0;  ///< of the survey
     bool is_resting = false;        ///< see spin_outcome::rests
     bool is_muted = false;          ///< see mute_if_futile()
+    bool was_planted = false;       ///< in a file, by any process
 };
 
 /// The points of one file, or those of all generated code.
@@ -42,6 +46,8 @@ struct breakpoint_state {
     std::vector<watched_point*> resting;  ///< or muted
     long futile_visits = 0;               ///< since the last trap
     bool has_generated_loops = false;
+    /// The results of first_byte_of_original(). A runtime fills whole pages with one template.
+    std::map<code_window, std::uint8_t> copied_bytes;
 };
 constinit shared_state<breakpoint_state> breakpoints;
 
@@ -118,8 +124,9 @@ void plant_in_file(long start, const mapping& range) {
     for (auto it = code.first_from(range.offset); it != code.points.end(); ++it) {
         const long address = start + it->offset - range.offset;
         if (address >= range.end) break;
-        if (is_wanted(*it) && byte_at(address) == it->first_byte)
-            write_code(address, breakpoint_byte);
+        if (!is_wanted(*it) || byte_at(address) != it->first_byte) continue;
+        write_code(address, breakpoint_byte);
+        it->was_planted = true;
     }
 }
 
@@ -205,13 +212,37 @@ located_point point_at(long address) {
     return {match != code->points.end() && match->offset == offset ? &*match : nullptr, code};
 }
 
-/// A compiler may have copied or moved generated code that had a breakpoint.
+/// The byte that a breakpoint at this address hides, if its code is a copy from a mapped file.
+std::optional<std::uint8_t> first_byte_of_original(long address) {
+    const code_window copy = window_around(address);
+    if (const auto it = breakpoints->copied_bytes.find(copy); it != breakpoints->copied_bytes.end())
+        return it->second;
+    origin_search search(copy);
+    for (const auto& [start, range] : this_process().memory->ranges()) {
+        if (!has(range.protection, PROT_EXEC) || !range.source || range.source->code == nullptr)
+            continue;
+        watched_code& code = *range.source->code;
+        for (auto it = code.first_from(range.offset); it != code.points.end(); ++it) {
+            const long original = start + it->offset - range.offset;
+            if (original >= range.end) break;
+            if (it->was_planted) search.consider(original, it->first_byte);
+        }
+    }
+    const std::optional<std::uint8_t> byte = search.first_byte();
+    if (byte) breakpoints->copied_bytes.emplace(copy, *byte);
+    return byte;
+}
+
+/// A runtime may have copied code that had a breakpoint: generated code, or a template in its own
+/// file. Returns false if the breakpoint remains, as one of the program's own does.
 bool repair_copied_breakpoint(long address) {
-    if (breakpoints->generated.points.empty() || byte_at(address) != breakpoint_byte ||
-        !is_atomic_update(with_first_byte(word_at(address), lock_prefix)))
-        return false;
-    write_code(address, lock_prefix);
-    return true;
+    if (byte_at(address) != breakpoint_byte) return false;
+    const bool is_generated = !breakpoints->generated.points.empty() &&
+                              is_atomic_update(with_first_byte(word_at(address), lock_prefix));
+    const std::optional<std::uint8_t> byte =
+        is_generated ? std::optional(lock_prefix) : first_byte_of_original(address);
+    if (byte) write_code(address, *byte);
+    return byte_at(address) != breakpoint_byte;
 }
 
 bool is_pinned(const thread& each) { return (each.affinity & (each.affinity - 1)) == 0; }
