@@ -215,6 +215,11 @@ std::optional<violation> lack_of_faults(const fault_plan& plan,
     };
     if (result.trials == 0 && is_out_of_time)
         return reason("the budget ended during the first trial");
+    if (result.lacks_survey && result.acting_kinds.empty())
+        return reason(
+            "the survey was dropped, so stalls had no place, and no other fault has "
+            "acted in " +
+            counted(result.trials, "trial"));
     if (result.is_idle && !kinds_of(plan).empty())
         return reason("all " + counted(result.trials, "trial") +
                       " were the same, and none had a place for the kinds of fault that are on. "

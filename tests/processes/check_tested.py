@@ -102,12 +102,12 @@ class Counts(SearchCase):
         self.assertEqual(report["reason"]["kind"], "no fault acted")
         self.assertLess(time.monotonic() - start, 60)
 
-    def test_a_survey_that_fails_is_dropped_and_named(self):
+    def test_a_survey_that_fails_is_replaced_and_named(self):
         pathlib.Path("self.c").write_text(SELF_CHECKING)
         subprocess.run(["gcc", "-O1", "-pthread", "self.c", "-o", "self"], check=True)
         report = self.search(self.cluster("node db: ./self", "client: sleep 3"), "--trials=200")
         self.assertEqual((report["trials"], report["failing"]), (200, 0))
-        self.assertRegex(self.not_tried(report), "survey that was dropped.*SIGABRT")
+        self.assertRegex(self.not_tried(report), "stalls between instructions.*SIGABRT")
         self.assertFalse(os.path.exists("partita.db"))
 
 

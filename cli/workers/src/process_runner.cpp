@@ -330,7 +330,7 @@ struct process_runner::pool {
         // Searches end some trials early; those are inconclusive.
         if (!is_selected || !comparable || report_.verdict == verdict::inconclusive) return;
         // The twin runs ordinary trials, from which a survey may differ.
-        if (requests_[delivered_].what == wanted::survey) return;
+        if (is_survey(requests_[delivered_].what)) return;
         if (sample_.empty()) first_sample_time_ = std::time(nullptr);
         // A full sample has the first trials and the latest.
         if (sample_.size() == detail::system_of(application_).budgets.twin_samples_max)

@@ -70,8 +70,7 @@ class trial_server {
         // Check only the bulk trials of a search. Where a hang is noticed depends on real time.
         // A survey is slow to repeat, and may differ from an ordinary trial of its schedule.
         if (sentinel_every != 0 && number % sentinel_every == 0 && request_.what != wanted::sites &&
-            request_.what != wanted::survey &&
-            !(report.violation && report.violation->kind == "hang")) {
+            !is_survey(request_.what) && !(report.violation && report.violation->kind == "hang")) {
             // Smaller than in check_determinism, because this runs often.
             const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
             if (run_guarded(number, true).trace_hash != report.trace_hash) {

@@ -41,6 +41,10 @@ bool ends_alike(const trial_report& one, const trial_report& other) {
            same_failure(*one.violation, *other.violation);
 }
 
+std::string explanation_suffix(const trial_report& report) {
+    return report.violation ? ": " + report.violation->explanation : "";
+}
+
 bool has_no_success(const trial_report& report) {
     return is_inconclusive_by("bounds", report) && report.violation->kind == no_success_kind;
 }
@@ -92,6 +96,7 @@ class random_search {
         }
         if (failed_survey_ && !outcome_.found) name_unchecked_survey();
         source_.report(outcome_);
+        if (outcome_.lacks_survey) outcome_.stalls.reset();  // their places are unknown, not absent
         for (const fault_kind kind : all_fault_kinds()) {
             if (plan_.allows(kind) && (acting_kinds_ & kind_bit(kind)) != 0)
                 outcome_.acting_kinds.push_back(kind);
@@ -140,6 +145,8 @@ class random_search {
     /// A survey takes as long as many trials, which the other workers run in the meantime.
     void run_survey(detail::drawn_trial survey) {
         constexpr std::uint64_t trials_next_to_survey = 16;
+        ++begun_surveys_;
+        survey.contents = survey_contents_;
         const std::uint64_t count = source_.has_drawn() ? 1 + trials_next_to_survey : 1;
         run_round(std::min(count, trials_left()), trials_next_to_survey, std::move(survey));
     }
@@ -153,11 +160,41 @@ class random_search {
         std::optional<trial_report> report = run_alone(survey.schedule, wanted::tally);
         if (report && ends_alike(*report, surveyed)) {
             report->tally.places = surveyed.tally.places;
-        } else if (report) {
-            name_dropped_survey(surveyed);
+        } else if (report && !replace_survey(survey, surveyed, *report)) {
+            report.reset();
         }
         if (report) take_report(survey, *report);
         is_over_ = is_over_ || !report || (options_.is_over && options_.is_over());
+    }
+
+    /// Gives the `ordinary` report of the same schedule the places of a survey without breakpoints,
+    /// if that ends as the ordinary trial does. Returns false if the runner has stopped.
+    [[nodiscard]] bool replace_survey(const detail::drawn_trial& survey, const trial_report& failed,
+                                      trial_report& ordinary) {
+        std::optional<trial_report> calls = failed;
+        if (survey.contents != wanted::call_survey)
+            calls = run_alone(survey.schedule, wanted::call_survey);
+        if (!calls) return false;
+        const bool is_first = begun_surveys_ == 1;
+        const bool both_hold =
+            calls->verdict == verdict::holds && ordinary.verdict == verdict::holds;
+        if (!both_hold && !ends_alike(*calls, ordinary)) {
+            outcome_.lacks_survey = outcome_.lacks_survey || is_first;
+            name_dropped_survey(*calls);
+            return true;
+        }
+        ordinary.tally.places = std::move(calls->tally.places);
+        // Later surveys have stalls and other seeds, so one that fails says little about the next.
+        if (is_first) survey_contents_ = wanted::call_survey;
+        if (!std::exchange(has_replaced_survey_, true)) {
+            const std::string places = is_first
+                                           ? "stalls between instructions"
+                                           : "stalls between the instructions of a later survey";
+            outcome_.add_shortfall(places +
+                                   ", because a program fails with breakpoints in its code" +
+                                   explanation_suffix(failed));
+        }
+        return true;
     }
 
     /// The search has ended before check_failed_survey(), so the failure may be a real one.
@@ -171,11 +208,10 @@ class random_search {
     /// Names only the first.
     void name_dropped_survey(const trial_report& survey) {
         if (std::exchange(has_dropped_survey_, true)) return;
-        const std::string reason = survey.violation ? ": " + survey.violation->explanation : "";
         outcome_.add_shortfall(
             "stalls at the places of a survey that was dropped, because it fails although its "
             "schedule does not" +
-            reason);
+            explanation_suffix(survey));
         outcome_.left_out_kinds.push_back(fault_kind::stall);
     }
 
@@ -204,7 +240,7 @@ class random_search {
         const std::uint64_t old_trials = outcome_.trials;
         const runner::sink on_report = [&](std::size_t index, const trial_report& report) {
             if (outcome_.found) return;
-            if (drawn[index].contents == wanted::survey && report.verdict != verdict::holds) {
+            if (is_survey(drawn[index].contents) && report.verdict != verdict::holds) {
                 failed_survey_.emplace(drawn[index], report);
             } else {
                 take_report(drawn[index], report);
@@ -362,6 +398,9 @@ class random_search {
     bool has_time_limit_;
     bool is_over_ = false;
     bool has_dropped_survey_ = false;
+    bool has_replaced_survey_ = false;
+    wanted survey_contents_ = wanted::survey;
+    std::uint64_t begun_surveys_ = 0;
     std::optional<std::pair<detail::drawn_trial, trial_report>> failed_survey_;  // not counted yet
     const application_reference& reference_;
     const fault_plan& plan_;

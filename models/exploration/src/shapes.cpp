@@ -34,7 +34,7 @@ trial_source::trial_source(const application& app, const application_reference& 
 
 std::string_view trial_source::shape_name(const drawn_trial& trial) const {
     if (trial.shape) return counts_.at(*trial.shape).name;
-    return trial.contents == wanted::survey ? std::string_view(surveys_.name) : "undisturbed";
+    return is_survey(trial.contents) ? std::string_view(surveys_.name) : "undisturbed";
 }
 
 std::optional<drawn_trial> trial_source::next_survey() {
@@ -76,7 +76,7 @@ drawn_trial trial_source::draw() {
 
 trial_worth trial_source::learn(const drawn_trial& trial, const trial_report& report) {
     const trial_worth worth = shapes_->learn(trial, report);
-    if (trial.contents == wanted::survey) add(surveys_, report, worth.is_fresh);
+    if (is_survey(trial.contents)) add(surveys_, report, worth.is_fresh);
     if (!trial.shape) return worth;
     add(counts_.at(*trial.shape), report, worth.is_fresh);
     add(drawn_, report, worth.is_fresh);

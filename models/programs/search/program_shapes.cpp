@@ -210,7 +210,7 @@ class program_shapes final : public shape_table {
     }
 
     trial_worth learn(const drawn_trial& trial, const trial_report& report) override {
-        has_surveyed_ = has_surveyed_ || trial.contents == wanted::survey;
+        has_surveyed_ = has_surveyed_ || is_survey(trial.contents);
         if (generators_.stalls) generators_.stalls->learn(trial.schedule, report);
         if (!generators_.faults) return commands_.learn(trial, report);
         const program_draft draft = take_draft_of(trial);

@@ -31,6 +31,7 @@ survey_depth survey_for(const prepared_schedule& schedule, std::span<const decis
         (query.contents == wanted::offers && query.plan->allows(fault_kind::stall)))
         return survey_depth::offers;
     if (query.contents == wanted::survey) return survey_depth::all;
+    if (query.contents == wanted::call_survey) return survey_depth::calls;
     return query.contents == wanted::sites ? survey_depth::neighbours : survey_depth::none;
 }
 
@@ -155,7 +156,7 @@ class program_attachment final : public trial_attachment {
                     static_cast<std::uint32_t>(name_hash(each.name) + (each.was_true ? 1 : 0)));
         }
         if (code_) tally.code = code_->take();
-        if (threads_ && contents_ == wanted::survey) tally.places = threads_->survey();
+        if (threads_ && is_survey(contents_)) tally.places = threads_->survey();
         if (tally.has_met_workload && faults_ && app_.workload_time) {
             const auto workload = app_.workload_time(parts_.world.trace());
             tally.has_met_workload =

@@ -3,13 +3,21 @@
 #include <algorithm>
 
 namespace partita::detail {
+namespace {
+
+/// The other depths concern only the nodes that have a stall.
+bool surveys_every_node(survey_depth depth) {
+    return depth == survey_depth::calls || depth >= survey_depth::all;
+}
+
+}  // namespace
 
 thread_visits::thread_visits(const std::vector<thread_site>& stalls, survey_depth depth,
                              nemesis& injector, const bool& is_open)
     : stalls_(stalls), depth_(depth), injector_(injector), is_open_(is_open) {}
 
 bool thread_visits::watches(node_id id) const {
-    return depth_ >= survey_depth::all || offers_loopback_ ||
+    return surveys_every_node(depth_) || offers_loopback_ ||
            std::ranges::count(stalls_, id.name(), &thread_site::node) != 0;
 }
 
@@ -17,7 +25,7 @@ std::optional<thread_watch> thread_visits::watch(node_id id) {
     if (!is_open_) return std::nullopt;
     thread_watch request{.choices = {},
                          .depth = depth_,
-                         .reads_loopback = depth_ >= survey_depth::all || offers_loopback_};
+                         .reads_loopback = surveys_every_node(depth_) || offers_loopback_};
     for (const thread_site& each : stalls_) {
         if (each.node != id.name()) continue;
         if (each.place.starts_with(loopback_prefix)) {

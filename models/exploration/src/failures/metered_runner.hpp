@@ -34,7 +34,7 @@ class metered_runner final : public runner {
         next_.run(requests, [&](std::size_t index, const trial_report& report) {
             PARTITA_ASSERT(requests[index].decisions.empty());
             // A program may notice a survey, so the verdict of one is not that of its schedule.
-            if (requests[index].what == wanted::survey) {
+            if (is_survey(requests[index].what)) {
                 add_cost(report);
             } else {
                 count(*requests[index].base, report);

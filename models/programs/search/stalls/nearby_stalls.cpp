@@ -26,13 +26,24 @@ struct stored_stall {
     const place_table* table = nullptr;         ///< null if its node has no places
 };
 
+/// A survey that fails in another way than `expected`, and only with its breakpoints, has ended
+/// too early. The survey without them is used in its place.
+trial_report usable_survey_of(const schedule& input, const violation& expected, runner& trials) {
+    trial_report report = trials.run_one({&input, {}, wanted::survey});
+    if (!report.violation || same_failure(*report.violation, expected)) return report;
+    trial_report calls = trials.run_one({&input, {}, wanted::call_survey});
+    if (calls.violation && same_failure(*calls.violation, *report.violation)) return report;
+    return calls;
+}
+
 class nearby_stall_search {
    public:
-    nearby_stall_search(const schedule& input, runner& trials, std::uint64_t seed)
+    nearby_stall_search(const schedule& input, const violation& expected, runner& trials,
+                        std::uint64_t seed)
         : base_(input), random_(name_hash("nearby stalls") + seed) {
         std::erase_if(base_.deviations, is_stall_line);
         // With its stalls, because a place may be reached only after another stall.
-        const trial_report report = trials.run_one({&input, {}, wanted::survey});
+        const trial_report report = usable_survey_of(input, expected, trials);
         base_ = with_named_events(std::move(base_), report);
         for (const place_visits& each : report.tally.places) tables_[each.node].add(each);
         for (const deviation& each : input.deviations) {
@@ -121,7 +132,7 @@ nearby_stalls search_stalls_within(work_budget& budget, const schedule& input,
                                    const violation& expected, runner& trials,
                                    const nearby_stall_options& options, duration delay_max) {
     constexpr std::size_t trials_at_once = 4;
-    nearby_stall_search search(input, trials, options.seed);
+    nearby_stall_search search(input, expected, trials, options.seed);
     nearby_stalls found{.failing = {}, .has_places = search.has_places()};
     while (search.can_draw() && !found.failing && !budget.is_spent()) {
         std::vector<schedule> batch(std::min(trials_at_once, budget.trials_left()));

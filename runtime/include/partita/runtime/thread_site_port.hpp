@@ -43,6 +43,7 @@ struct chosen_visit {
 /// Which visits a machine reports in addition to those of the chosen places.
 enum class survey_depth : std::uint8_t {
     none,
+    calls,       ///< the first visits of every place that needs no breakpoint
     neighbours,  ///< of calls, and of instructions in the functions of the chosen places
     all,         ///< the first visits of every place
     offers,      ///< the same, and each may stall

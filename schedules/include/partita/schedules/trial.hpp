@@ -50,12 +50,15 @@ struct violation {
 
 /// What a trial reports in addition to its verdict.
 enum class wanted : std::uint8_t {
-    verdict,  ///< nothing: the quickest
-    offers,   ///< what a search can branch on
-    sites,    ///< the labels of all sites; and the true hash of a trial that ends its process
-    tally,    ///< the same, and a trial_tally
-    survey,   ///< the same, with trial_tally::places, which slows programs down
+    verdict,      ///< nothing: the quickest
+    offers,       ///< what a search can branch on
+    sites,        ///< the labels of all sites; and the true hash of a trial that ends its process
+    tally,        ///< the same, and a trial_tally
+    survey,       ///< the same, with trial_tally::places, which slows programs down
+    call_survey,  ///< a survey without breakpoints, which therefore lists no instructions
 };
+
+[[nodiscard]] constexpr bool is_survey(wanted contents) { return contents >= wanted::survey; }
 
 /// One trial to be run: a schedule, and decisions on top of it.
 struct trial_request {

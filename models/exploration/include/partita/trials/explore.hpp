@@ -119,6 +119,8 @@ struct explore_outcome {
     /// Those of `left_out` that make a search without a failure less than the user expects.
     std::vector<std::string> shortfalls{};
     bool is_idle = false;  ///< see explore_options::ends_if_idle
+    /// Whether the first survey was dropped even without breakpoints, so that no stall was drawn.
+    bool lacks_survey = false;
 
     void add_shortfall(const std::string& text) {
         left_out.push_back(text);

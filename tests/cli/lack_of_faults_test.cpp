@@ -1,0 +1,23 @@
+#include <gtest/gtest.h>
+
+#include <cli/searches/coverage.hpp>
+
+namespace partita::cli::lack_of_faults_test {
+
+TEST(lack_of_faults, a_search_without_a_survey_is_inconclusive_unless_another_fault_has_acted) {
+    fault_plan plan;
+    (void)plan.allow(fault_kind::stall, 1);
+    (void)plan.allow(fault_kind::kill, 1);
+    explore_outcome outcome;
+    outcome.trials = 60;
+    EXPECT_FALSE(lack_of_faults(plan, {}, outcome, false));
+
+    outcome.lacks_survey = true;
+    EXPECT_EQ(lack_of_faults(plan, {}, outcome, false).value_or(violation{}).kind,
+              "no fault acted");
+
+    outcome.acting_kinds = {fault_kind::kill};
+    EXPECT_FALSE(lack_of_faults(plan, {}, outcome, false));
+}
+
+}  // namespace partita::cli::lack_of_faults_test
