@@ -1,10 +1,6 @@
 #include "guest_process.hpp"
 
-#include <fcntl.h>
 #include <signal.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,39 +15,10 @@
 
 #include "../../protocol/machine_records.hpp"
 #include "../../protocol/thread_records.hpp"
+#include "guest_start.hpp"
 
 namespace partita::detail {
 namespace {
-
-[[noreturn]] void become_guest(int socket, int parent) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) _exit(1);
-    setpgid(0, 0);
-    dup2(socket, protocol::control_descriptor);
-    fcntl(protocol::control_descriptor, F_SETFD, 0);
-    closefrom(protocol::control_descriptor + 1);
-    for (int number = 0; number < protocol::control_descriptor; ++number) close(number);
-    // Each of the node's files takes a descriptor.
-    rlimit files{};
-    getrlimit(RLIMIT_NOFILE, &files);
-    files.rlim_cur = files.rlim_max;
-    setrlimit(RLIMIT_NOFILE, &files);
-    const int file = memfd_create("partita-node", MFD_CLOEXEC);
-    const std::string_view image = guest_image();
-    std::array name{const_cast<char*>("partita-node"), static_cast<char*>(nullptr)};
-    if (write(file, image.data(), image.size()) > 0) fexecve(file, name.data(), &name.back());
-    _exit(1);
-}
-
-/// The cost of fork() grows with the memory of the caller, which holds earlier trials. The child
-/// only makes system calls. Returns its id, or -1.
-[[gnu::noinline]] int spawn_guest(int socket, int parent) {
-    // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
-    const int child = ::vfork();
-    if (child == 0) become_guest(socket, parent);
-    // NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
-    return child;
-}
 
 [[noreturn]] void lose_process() {
     cannot_simulate("process lost: the system ended the node's process or did not start it");
@@ -112,8 +79,10 @@ guest_process::guest_process() : parent_(getpid()) {}
 std::unique_ptr<guest_process> guest_process::start() {
     std::unique_ptr<guest_process> process(new guest_process);
     const int other_end = process->open_socket();
-    process->group_ = spawn_guest(other_end, process->parent_);
+    const result<int> child = spawn_guest(other_end);
     close(other_end);
+    if (!child) cannot_simulate("process lost: " + child.error().message);
+    process->group_ = *child;
     return process;
 }
 

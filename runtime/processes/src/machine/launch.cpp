@@ -1,7 +1,5 @@
 #include "launch.hpp"
 
-#include <linux/seccomp.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +14,7 @@
 #include "../../protocol/machine_records.hpp"
 #include "container_launch.hpp"
 #include "guest_process.hpp"
+#include "guest_start.hpp"
 
 namespace partita {
 namespace detail {
@@ -292,12 +291,7 @@ std::string real_file_of(const program& target, const std::string& path) {
 }
 
 result<void> check_program(const program& target) {
-    if (detail::guest_image().empty())
-        return fail(error_code::unsupported, "unchanged programs run only on x86-64 Linux");
-    // A system that allows filters rejects only the null pointer.
-    if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) == 0 || errno != EFAULT)
-        return fail(error_code::unsupported,
-                    "this system forbids seccomp filters, which unchanged programs need");
+    if (auto status = detail::check_computer(); !status) return status;
     return detail::check_program_files(target, detail::files_of(target));
 }
 

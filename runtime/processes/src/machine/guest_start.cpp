@@ -1,0 +1,176 @@
+#include "guest_start.hpp"
+
+#include <fcntl.h>
+#include <linux/seccomp.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <system_error>
+
+#include "../../protocol/machine_records.hpp"
+#include "../output/job_output.hpp"
+#include "guest_process.hpp"
+
+namespace partita::detail {
+namespace {
+
+enum class start_step : std::uint8_t { none, fork, create_file, write_file, execute };
+
+/// The child of vfork() shares the memory of its parent, and reports its failure here.
+struct start_failure {
+    volatile start_step step = start_step::none;
+    volatile int error = 0;
+};
+
+/// With vm.memfd_noexec=1, only a file that asks for it is executable. Before Linux 6.3 all are,
+/// and the flag is unknown.
+int create_executable_file() {
+    constexpr unsigned is_executable = 0x10;  // MFD_EXEC
+    const int file = memfd_create("partita-node", MFD_CLOEXEC | is_executable);
+    return file >= 0 || errno != EINVAL ? file : memfd_create("partita-node", MFD_CLOEXEC);
+}
+
+/// Returns only after a failure, with the step whose error is in errno.
+start_step execute_guest_image() {
+    const int file = create_executable_file();
+    if (file < 0) return start_step::create_file;
+    for (std::string_view rest = guest_image(); !rest.empty();) {
+        const ssize_t count = write(file, rest.data(), rest.size());
+        if (count <= 0) return start_step::write_file;
+        rest.remove_prefix(static_cast<std::size_t>(count));
+    }
+    std::array name{const_cast<char*>("partita-node"), static_cast<char*>(nullptr)};
+    fexecve(file, name.data(), &name.back());
+    return start_step::execute;
+}
+
+[[noreturn]] void become_guest(int socket, int parent, start_failure& failure) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) _exit(1);
+    setpgid(0, 0);
+    dup2(socket, protocol::control_descriptor);
+    fcntl(protocol::control_descriptor, F_SETFD, 0);
+    closefrom(protocol::control_descriptor + 1);
+    for (int number = 0; number < protocol::control_descriptor; ++number) close(number);
+    // Each of the node's files takes a descriptor.
+    rlimit files{};
+    getrlimit(RLIMIT_NOFILE, &files);
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+    failure.step = execute_guest_image();
+    failure.error = errno;
+    _exit(1);
+}
+
+/// The cost of fork() grows with the memory of the caller, which holds earlier trials. The child
+/// only makes system calls. Returns its id, or -1.
+[[gnu::noinline]] int fork_guest(int socket, int parent, start_failure& failure) {
+    // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
+    const int child = ::vfork();
+    if (child == 0) become_guest(socket, parent, failure);
+    // NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
+    return child;
+}
+
+/// Returns its status, or 0 if this process ignores SIGCHLD and so cannot learn that.
+int reap_guest(int child) {
+    int status = 0;
+    while (waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
+    return status;
+}
+
+std::string start_failure_text(start_step step, int error) {
+    const std::string cause = " (" + std::generic_category().message(error) + "); ";
+    if (step == start_step::fork)
+        return "this system refuses another process" + cause +
+               "raise `ulimit -u` or the container's limit on processes";
+    if (step == start_step::write_file)
+        return "this system refuses a file in memory" + cause +
+               "raise `ulimit -f` or the container's limit on memory";
+    // That is how Linux reports this setting.
+    if (step == start_step::create_file && error == EACCES)
+        return "this system forbids executable files in memory (vm.memfd_noexec=2), which "
+               "unchanged programs need; run `sysctl vm.memfd_noexec=1` as root, outside any "
+               "container";
+    if (step == start_step::create_file)
+        return "this system refuses memfd_create" + cause +
+               "allow that call in the sandbox or the container's seccomp profile";
+    return "this system refuses to execute a file in memory" + cause +
+           "allow execveat of a memfd in the sandbox, or in the policy of SELinux or AppArmor";
+}
+
+/// Linux cannot return an error from an execve() that has replaced the memory, so it sends SIGSEGV.
+std::string early_death_text(int signal) {
+    if (signal == SIGXFSZ) return start_failure_text(start_step::write_file, EFBIG);
+    if (signal == SIGSEGV)
+        return "this system cannot load the guest kernel at its address, 0x7ff000000000; use "
+               "x86-64 Linux itself or a whole virtual machine, not an emulator of single programs";
+    return "this system ends the guest kernel with " + signal_name(signal) +
+           " at its start; allow memfd_create and execveat in the sandbox or the security policy";
+}
+
+/// A guest kernel reserves its heap and then reads its configuration. It exits at the end of its
+/// input, and has written a record before that only if the heap was refused.
+result<void> try_guest_start() {
+    std::array<int, 2> ends{};
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+        return fail(error_code::unsupported,
+                    "this system refuses a pair of sockets (" +
+                        std::generic_category().message(errno) +
+                        "); raise `ulimit -n`, or allow socketpair in the sandbox");
+    shutdown(ends[0], SHUT_WR);
+    const result<int> child = spawn_guest(ends[1]);
+    const int status = child ? reap_guest(*child) : 0;
+    char byte = 0;
+    const bool lacks_heap = recv(ends[0], &byte, 1, MSG_DONTWAIT) > 0;
+    for (const int each : ends) close(each);
+    if (!child) return tl::unexpected(child.error());
+    if (WIFSIGNALED(status))
+        return fail(error_code::unsupported, early_death_text(WTERMSIG(status)));
+    if (lacks_heap)
+        return fail(error_code::unsupported,
+                    "this system refuses the 1 GiB of address space that each node reserves; "
+                    "raise `ulimit -v` and `ulimit -d`, or run `sysctl vm.overcommit_memory=0`");
+    return {};
+}
+
+}  // namespace
+
+result<int> spawn_guest(int socket) {
+    start_failure failure;
+    const int child = fork_guest(socket, getpid(), failure);
+    if (child < 0)
+        return fail(error_code::unsupported, start_failure_text(start_step::fork, errno));
+    if (failure.step == start_step::none) return child;
+    reap_guest(child);
+    return fail(error_code::unsupported, start_failure_text(failure.step, failure.error));
+}
+
+result<void> check_computer() {
+    static std::atomic<bool> has_started_guest = false;
+    if (has_started_guest) return {};
+    if (guest_image().empty())
+        return fail(error_code::unsupported, "unchanged programs run only on x86-64 Linux");
+    // A system that allows filters rejects only the null pointer.
+    if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) == 0 || errno != EFAULT)
+        return fail(error_code::unsupported,
+                    "this system forbids seccomp filters, which unchanged programs need; allow "
+                    "prctl(PR_SET_SECCOMP) in the sandbox, or use a whole virtual machine in place "
+                    "of Rosetta or qemu-user");
+    result<void> status = try_guest_start();
+    has_started_guest = status.has_value();
+    return status;
+}
+
+}  // namespace partita::detail
