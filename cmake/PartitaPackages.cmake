@@ -21,7 +21,8 @@ set(partita_packages
     "Library::http_parser libhttp-parser-dev   = library http_parser"
     "PkgConfig::libzstd   libzstd-dev          = pkg-config libzstd>=1.5"
     "PkgConfig::libxxhash libxxhash-dev        = pkg-config libxxhash>=0.8"
-    "PkgConfig::libraft   libraft-dev          = OPTIONAL pkg-config raft>=0.15")
+    # Debian 13 has a fork under this name, with another interface and other defects.
+    "PkgConfig::libraft   libraft-dev          = OPTIONAL pkg-config raft=0.15.0")
 
 # partita_find_target(TARGET [REQUIRED] [QUIET])
 #

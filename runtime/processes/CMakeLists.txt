@@ -18,7 +18,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     list(APPEND guest_flags ${PARTITA_GCC_HEAP})
 endif()
 if(PARTITA_WERROR)
-    list(APPEND guest_flags -Wall -Wextra -Wshadow -Wconversion -Werror)
+    list(APPEND guest_flags ${PARTITA_WARNINGS} -Wshadow -Wconversion)
 endif()
 
 set(guest_sources "")

@@ -1,4 +1,4 @@
-# Built only if libraft-dev is installed. Separate, so that the other applications do not need it.
+# Built only if libraft 0.15 is installed. Separate, so that the other applications do not need it.
 if(NOT TARGET PkgConfig::libraft)
     return()
 endif()

@@ -170,9 +170,9 @@ std::string maps_text(const described_task& task) {
                                                                                       : "";
         text += (name.empty() ? line + " " : padded(line, name_column) + name) + "\n";
     }
-    const std::string vdso = in_hexadecimal(vdso_address(), address_digits) + "-" +
+    const std::string span = in_hexadecimal(vdso_address(), address_digits) + "-" +
                              in_hexadecimal(vdso_address() + page_bytes, address_digits);
-    return text + padded(vdso + " r-xp 00000000 00:00 0", name_column) + "[vdso]\n";
+    return text + padded(span + " r-xp 00000000 00:00 0", name_column) + "[vdso]\n";
 }
 
 std::string limits_text(const described_task& task) {

@@ -27,16 +27,24 @@ int write_without_signal(BIO* bio, const char* bytes, int count) {
     return status;
 }
 
-/// OpenSSL's socket BIO with write_without_signal.
-BIO_METHOD* make_socket_method() {
-    const BIO_METHOD* base = BIO_s_socket();
-    BIO_METHOD* method = BIO_meth_new(BIO_TYPE_SOCKET, "partita socket");
+int read_from_next(BIO* bio, char* bytes, int count) {
+    BIO_clear_retry_flags(bio);
+    const int status = BIO_read(BIO_next(bio), bytes, count);
+    BIO_copy_next_retry(bio);
+    return status;
+}
+
+long control_next(BIO* bio, int command, long number, void* pointer) {
+    return BIO_next(bio) == nullptr ? 0 : BIO_ctrl(BIO_next(bio), command, number, pointer);
+}
+
+/// A filter in front of OpenSSL's socket BIO, which replaces only its writes.
+BIO_METHOD* make_filter_method() {
+    BIO_METHOD* method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_FILTER, "partita socket");
     if (method == nullptr) throw std::bad_alloc();
     BIO_meth_set_write(method, write_without_signal);
-    BIO_meth_set_read(method, BIO_meth_get_read(base));
-    BIO_meth_set_ctrl(method, BIO_meth_get_ctrl(base));
-    BIO_meth_set_create(method, BIO_meth_get_create(base));
-    BIO_meth_set_destroy(method, BIO_meth_get_destroy(base));
+    BIO_meth_set_read(method, read_from_next);
+    BIO_meth_set_ctrl(method, control_next);
     return method;
 }
 
@@ -111,12 +119,14 @@ result<std::optional<tls_context>> load_tls(const security_options& options) {
 }
 
 std::unique_ptr<tls_stream> tls_context::open(int socket, void (*set_side)(SSL*)) const {
-    static const BIO_METHOD* const method = make_socket_method();
+    static const BIO_METHOD* const method = make_filter_method();
     ssl_handle ssl(SSL_new(context_.get()), SSL_free);
-    BIO* bio = BIO_new(method);
-    if (!ssl || bio == nullptr) throw std::bad_alloc();
-    BIO_set_fd(bio, socket, BIO_NOCLOSE);
-    SSL_set_bio(ssl.get(), bio, bio);
+    BIO* filter = BIO_new(method);  // initialised, because the method has no `create`
+    if (!ssl || filter == nullptr) throw std::bad_alloc();
+    SSL_set_bio(ssl.get(), filter, filter);  // frees the whole chain in the end
+    BIO* next = BIO_new_socket(socket, BIO_NOCLOSE);
+    if (next == nullptr) throw std::bad_alloc();
+    BIO_push(filter, next);
     set_side(ssl.get());
     return std::make_unique<tls_stream>(std::move(ssl));
 }
