@@ -59,7 +59,7 @@ bool is_step(std::string_view verb) {
 }
 
 /// All forms, those at messages first.
-std::vector<std::pair<fault_kind, const site_form*>> all_site_forms() {
+std::vector<std::pair<fault_kind, const site_form*>> list_site_forms() {
     std::vector<std::pair<fault_kind, const site_form*>> all;
     for (const bool at_node : {false, true}) {
         for (const fault_kind kind : all_fault_kinds()) {
@@ -69,6 +69,21 @@ std::vector<std::pair<fault_kind, const site_form*>> all_site_forms() {
         }
     }
     return all;
+}
+
+/// Each trial parses its deviations, so the list is made once.
+const std::vector<std::pair<fault_kind, const site_form*>>& all_site_forms() {
+    static const auto all = list_site_forms();
+    return all;
+}
+
+/// The verbs of all forms, each once.
+std::vector<std::string_view> all_site_verbs() {
+    std::vector<std::string_view> verbs;
+    for (const auto& [kind, form] : all_site_forms()) {
+        if (std::ranges::find(verbs, form->verb) == verbs.end()) verbs.push_back(form->verb);
+    }
+    return verbs;
 }
 
 /// How a kind of site appears in a usage line, and in an error.
@@ -195,11 +210,8 @@ result<site_action> read_event(const deviation& line, site_action action) {
 
 result<site_action> parse_action(const deviation& words) {
     site_action action;
-    std::vector<std::string_view> expected;
     int best_rank = -1;
     for (const auto& [kind, form] : all_site_forms()) {
-        if (std::find(expected.begin(), expected.end(), form->verb) == expected.end())
-            expected.push_back(form->verb);
         if (form->verb != words.action) continue;
         // Of the forms of one verb, prefer one for this site, and then one for these arguments.
         const int rank = (is_site_of(form->place, words.site.parts()) ? 2 : 0) +
@@ -209,8 +221,8 @@ result<site_action> parse_action(const deviation& words) {
         action = {kind, form, {}};
     }
     if (action.form == nullptr) {
-        return reject(words,
-                      "unknown action '" + words.action + "': expected one of " + joined(expected));
+        return reject(words, "unknown action '" + words.action + "': expected one of " +
+                                 joined(all_site_verbs()));
     }
     const site_form& form = *action.form;
     if (!is_site_of(form.place, words.site.parts())) {

@@ -52,9 +52,9 @@ std::string node_id::name() const {
         return "#" + std::string(digits, end);
     }
     const auto length = static_cast<std::size_t>(bits_ >> 56);
-    std::string text(length, ' ');
-    for (std::size_t index = 0; index < length; ++index) {
-        text[length - 1 - index] = static_cast<char>((bits_ >> (7 * index)) & 0x7f);
+    std::string text;  // short enough to need no allocation
+    for (std::size_t index = length; index-- > 0;) {
+        text.push_back(static_cast<char>((bits_ >> (7 * index)) & 0x7f));
     }
     return text;
 }
