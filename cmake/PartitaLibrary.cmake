@@ -1,6 +1,22 @@
 # g++ spends a tenth of its time collecting garbage, unless its heap may grow to this many KiB.
 set(PARTITA_GCC_HEAP --param=ggc-min-heapsize=1572864)
 
+# Trials spend their time on calls and memory, so they need inlining and little else. These passes
+# of g++, which serve loops and arithmetic, take a fifth of the time of -O2.
+set(PARTITA_GCC_SKIPPED_PASSES
+    code-hoisting crossjumping cse-follow-jumps expensive-optimizations gcse ipa-bit-cp ipa-cp
+    ipa-icf ipa-modref ipa-vrp isolate-erroneous-paths-dereference lra-remat rerun-cse-after-loop
+    schedule-insns2 thread-jumps tree-dominator-opts tree-loop-vectorize tree-pre tree-tail-merge
+    tree-vrp)
+list(TRANSFORM PARTITA_GCC_SKIPPED_PASSES PREPEND -fno-)
+
+set(PARTITA_WARNINGS -Wall -Wextra -Werror)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    # These are guesses. The first suspects each function that takes a temporary and returns a
+    # reference, and the second many a move of a std::optional or std::variant.
+    list(APPEND PARTITA_WARNINGS -Wno-dangling-reference -Wno-maybe-uninitialized)
+endif()
+
 # partita_add_library(NAME [INTERNAL] [WARM|COLD] [PRECOMPILED trials] [PART folder]
 #                     [PUBLIC target...] [PRIVATE target...] [PRIVATE_HEADERS target...])
 #
@@ -104,11 +120,12 @@ function(partita_set_build_options target)
     set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON)
     target_compile_features(${target} PRIVATE cxx_std_20)
     target_compile_options(${target} PRIVATE -ffp-contract=off)
+    # A quarter of a trial is short calls of the C library. This saves each of them a jump.
+    target_compile_options(${target} PRIVATE -fno-plt)
     # Without this, g++ inlines no exported function into position-independent code.
     target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>)
     if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-        # These passes take time to compile, and give none back on a processor that reorders.
-        target_compile_options(${target} PRIVATE -fno-schedule-insns2 -fno-ipa-icf)
+        target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:${PARTITA_GCC_SKIPPED_PASSES}>)
         # By default g++ clears and copies small structures with `rep`, which is slow to start.
         target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-mstringop-strategy=libcall>)
     endif()
@@ -120,7 +137,7 @@ function(partita_set_build_options target)
         ${target} PRIVATE -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
                           -fmacro-prefix-map=${to_source}=)
     if(PARTITA_WERROR)
-        target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Werror)
+        target_compile_options(${target} PRIVATE ${PARTITA_WARNINGS} -Wpedantic)
         if(arg_STRICT)
             target_compile_options(${target} PRIVATE -Wshadow -Wconversion)
         endif()
