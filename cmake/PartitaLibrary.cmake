@@ -1,15 +1,6 @@
 # g++ spends a tenth of its time collecting garbage, unless its heap may grow to this many KiB.
 set(PARTITA_GCC_HEAP --param=ggc-min-heapsize=1572864)
 
-# Trials spend their time on calls and memory, so they need inlining and little else. These passes
-# of g++, which serve loops and arithmetic, take a fifth of the time of -O2.
-set(PARTITA_GCC_SKIPPED_PASSES
-    code-hoisting crossjumping cse-follow-jumps expensive-optimizations gcse ipa-bit-cp ipa-cp
-    ipa-icf ipa-modref ipa-vrp isolate-erroneous-paths-dereference lra-remat rerun-cse-after-loop
-    schedule-insns2 thread-jumps tree-dominator-opts tree-loop-vectorize tree-pre tree-tail-merge
-    tree-vrp)
-list(TRANSFORM PARTITA_GCC_SKIPPED_PASSES PREPEND -fno-)
-
 set(PARTITA_WARNINGS -Wall -Wextra -Werror)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # These are guesses. The first suspects each function that takes a temporary and returns a
@@ -125,7 +116,8 @@ function(partita_set_build_options target)
     # Without this, g++ inlines no exported function into position-independent code.
     target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>)
     if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-        target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:${PARTITA_GCC_SKIPPED_PASSES}>)
+        # These passes take time to compile, and trials are no faster with them.
+        target_compile_options(${target} PRIVATE -fno-schedule-insns2 -fno-ipa-icf)
         # By default g++ clears and copies small structures with `rep`, which is slow to start.
         target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-mstringop-strategy=libcall>)
     endif()
