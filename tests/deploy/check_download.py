@@ -85,9 +85,9 @@ class Anywhere(DownloadCase):
 
     def test_a_search_repeats_trials_in_a_new_process(self):
         report = self.output(["strace", "-f", "-z", "-e", "trace=execve", "-s", "999", "./partita",
-                              "explore", "kv", "--seed", "1", "--trials", "20", "--no-save"])
+                              "explore", "kv", "--seed", "1", "--trials", "500", "--no-save"])
         self.assertRegex(report, r'execve\("/proc/self/exe", \["partita", "[^"]*/program", ')
-        self.assertNotIn("exited with 127", report)
+        self.assertNotRegex(report, r"exited with [1-9]|SIGSEGV")
 
     def test_printed_commands_name_the_launcher(self):
         report = self.output(["./partita", "exhaust", "lampson-2pc"], VIOLATED)

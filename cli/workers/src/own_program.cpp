@@ -29,14 +29,12 @@ bool is_started_by_loader() {
 own_program find_own_program() {
     if (is_started_by_loader()) {
         // The loader replaces this entry with its operand, which the launcher makes absolute.
-        const std::string path = auxiliary_pointer<char>(AT_EXECFN);
-        return {.file = path, .name = path, .first_arguments = {"partita", path}};
+        const char* const path = auxiliary_pointer<char>(AT_EXECFN);
+        return {.file = path, .name = path, .is_started_by_loader = true};
     }
     constexpr const char* link = "/proc/self/exe";
     std::error_code ignored;
-    return {.file = link,
-            .name = std::filesystem::read_symlink(link, ignored),
-            .first_arguments = {"partita"}};
+    return {.file = link, .name = std::filesystem::read_symlink(link, ignored)};
 }
 
 }  // namespace partita::cli

@@ -53,9 +53,13 @@ bool can_start_twin = false;
 bool are_process_arguments(int argc, char** argv) {
     std::ifstream file("/proc/self/cmdline", std::ios::binary);
     const std::string all{std::istreambuf_iterator<char>(file), {}};
-    std::string arguments;
-    for (int index = 0; index < argc; ++index) arguments += std::string(argv[index]) + '\0';
-    return !arguments.empty() && arguments == all;
+    if (argc == 0) return false;
+    std::string operands(1, '\0');
+    for (int index = 1; index < argc; ++index) operands += std::string(argv[index]) + '\0';
+    // A loader has its own name and options first, and then the file of the program.
+    const own_program program = find_own_program();
+    return program.is_started_by_loader ? all.ends_with('\0' + program.name.string() + operands)
+                                        : all == argv[0] + operands;
 }
 
 twin_question question_about(const application& app, const schedule& trial, std::uint64_t event) {
@@ -103,7 +107,9 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
         if (entry.starts_with("PATH="))
             variables.push_back("PARTITA_ORIGINAL_" + std::string(entry));
     }
-    std::vector<std::string> arguments = find_own_program().first_arguments;
+    std::vector<std::string> arguments{"partita"};
+    if (const own_program program = find_own_program(); program.is_started_by_loader)
+        arguments.push_back(program.name);
     arguments.emplace_back(twin_word);
     ::execve("/proc/self/exe", pointers_to(arguments).data(), pointers_to(variables).data());
     ::_exit(1);

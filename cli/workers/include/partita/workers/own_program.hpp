@@ -1,8 +1,6 @@
 #pragma once
 
 #include <filesystem>
-#include <string>
-#include <vector>
 
 namespace partita::cli {
 
@@ -15,8 +13,8 @@ struct own_program {
     std::filesystem::path file;
     /// The name of the file for users and other processes. Empty if it is unknown.
     std::filesystem::path name;
-    /// The first arguments with which /proc/self/exe starts this program again.
-    std::vector<std::string> first_arguments;
+    /// If so, /proc/self/exe starts this program again only with `name` as its first operand.
+    bool is_started_by_loader = false;
 };
 
 [[nodiscard]] own_program find_own_program();
