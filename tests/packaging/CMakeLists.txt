@@ -6,7 +6,8 @@ function(partita_add_packaging_test way)
     set(settings "")
     foreach(variable IN ITEMS CMAKE_CXX_COMPILER CMAKE_BUILD_TYPE CMAKE_CXX_FLAGS
                               CMAKE_CXX_FLAGS_DEBUG CMAKE_CXX_FLAGS_RELEASE CMAKE_UNITY_BUILD
-                              CMAKE_UNITY_BUILD_BATCH_SIZE PARTITA_WERROR PARTITA_PRECOMPILE)
+                              CMAKE_UNITY_BUILD_BATCH_SIZE PARTITA_WERROR PARTITA_PRECOMPILE
+                              PARTITA_WARM_OPTIMIZATION PARTITA_COLD_OPTIMIZATION)
         if(DEFINED ${variable})
             list(APPEND settings "-D${variable}=$CACHE{${variable}}")
         endif()

@@ -27,11 +27,6 @@ def as_ours(command, ours, theirs):
     return words
 
 
-def comparable(words):
-    """Removes -O1, which only a top-level build adds to COLD libraries."""
-    return [word for word in words if word != "-O1"]
-
-
 def object_of(words, ours):
     """Returns the object that our build compiled with the same command, or None."""
     commands = Path(ours, "compile_commands.json")
@@ -40,7 +35,7 @@ def object_of(words, ours):
     output = words[words.index("-o") + 1]
     for entry in json.loads(commands.read_text()):
         command = entry["command"]
-        if f" -o {output} " in command and comparable(shlex.split(command)) == comparable(words):
+        if f" -o {output} " in command and shlex.split(command) == words:
             return Path(ours, output)
     return None
 
