@@ -61,7 +61,7 @@ class scenarios : public testing::TestWithParam<std::string> {
    protected:
     void SetUp() override {
         if (GetParam().starts_with("libraft/") && !applications().contains("libraft"))
-            GTEST_SKIP() << "needs libraft-dev";
+            GTEST_SKIP() << "needs libraft 0.15";
     }
 
     [[nodiscard]] scenario read() const {
