@@ -31,7 +31,7 @@ file(WRITE ${page} ".TH PARTITA 1\n.SH NAME\n"
      "partita \\- deterministic simulation and fault injection for servers and actors\n"
      ".SH DESCRIPTION\n")
 partita_manual_section()
-file(APPEND ${page} ".SH SEE ALSO\nshare/doc/partita/docs/README.md, below /usr or in the download\n")
+file(APPEND ${page} ".SH SEE ALSO\nshare/doc/partita/docs/README.md of the installation\n")
 
 foreach(path IN ITEMS bash-completion/completions/partita zsh/vendor-completions/_partita
                       fish/vendor_completions.d/partita.fish)

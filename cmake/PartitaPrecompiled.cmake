@@ -53,10 +53,6 @@ function(partita_precompile_library target group use)
         set(options ${PARTITA_${use}_OPTIMIZATION})
         target_compile_options(${target} PRIVATE ${options})
         if(use STREQUAL WARM)
-            # These passes of -O1 take a tenth of the time, and serve only inner loops.
-            target_compile_options(
-                ${target} PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-fno-ipa-modref;-fno-thread-jumps>"
-                                  $<$<CXX_COMPILER_ID:GNU>:-fno-tree-dominator-opts>)
             return()  # too few to repay precompiled headers of their own
         endif()
         string(APPEND group _cold)
