@@ -144,7 +144,7 @@ void add_ask(declaration& parser, session& invocation) {
         parser.sub("ask", "Send a command to a running node and print the response",
                    "127.0.0.1:9001 write x 1");
     auto& args = command.runs<ask_arguments>(invocation, ask);
-    command.word({"HOST:PORT", "", "Address of the node", true}, args.address);
+    command.word({"ADDRESS", "", "HOST:PORT of the node", true}, args.address);
     command.words({"COMMAND", "", "The command and its arguments"}, args.words);
     command.toggle("--stdin", "Read one command per line and print one response per line",
                    args.from_input);

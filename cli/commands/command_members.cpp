@@ -94,7 +94,8 @@ void add_members(declaration& parser, session& invocation) {
                    "127.0.0.1:9001 --graph");
     auto& args = command.runs<members_arguments>(invocation, show_members);
     command.words(
-        {"HOST:PORT", "", "A node; with --graph, several if one cannot reach all others", true},
+        {"ADDRESS", "", "HOST:PORT of a node; with --graph, several if one cannot reach all others",
+         true},
         args.addresses);
     command.toggle("--graph",
                    "Query all nodes through this one; report isolated, one-sided or silent nodes "

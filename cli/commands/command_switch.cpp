@@ -62,7 +62,8 @@ void add_switch(declaration& parser, session& invocation) {
         parser.sub("switch", "Move the running nodes of a cluster to another overlay",
                    "127.0.0.1:9001 hyparview:active=4 --wait 1m");
     auto& args = command.runs<switch_arguments>(invocation, switch_cluster);
-    command.word({"HOST:PORT", "", "Any node; it notifies the others", true}, args.address);
+    command.word({"ADDRESS", "", "HOST:PORT of any node; it notifies the others", true},
+                 args.address);
     command.word({"OVERLAY", "", "As for `node --overlay`; omit it to print the current overlay"},
                  args.overlay);
     command.words({"--server", "HOST:PORT",
