@@ -41,21 +41,25 @@ set(PARTITA_STANDARD_HEADERS
 #
 # Gives TARGET the standard headers, or those of a trial too, and the optimisation for its use.
 function(partita_precompile_library target group use)
+    set(options "")
+    set(suffix "")
+    if(PARTITA_${use}_OPTIMIZATION AND CMAKE_BUILD_TYPE STREQUAL Release)
+        set(options ${PARTITA_${use}_OPTIMIZATION})
+        string(TOLOWER _${use} suffix)
+        if(use STREQUAL WARM AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+            list(APPEND options -ftree-loop-distribute-patterns)  # or it clears byte by byte
+        endif()
+    endif()
     set(headers ${PARTITA_STANDARD_HEADERS} <tl/expected.hpp>)
     set(libraries tl::expected)
-    if(group STREQUAL trials)
+    if(group STREQUAL trials AND suffix STREQUAL _warm)
+        set(group standard)  # too few libraries to repay a group of their own
+    elseif(group STREQUAL trials)
         list(APPEND headers <partita/partita.hpp> <partita/schedules/codec.hpp>
                             <partita/trials/run.hpp>)
         set(libraries partita::runner)
     endif()
-    set(options "")
-    if(PARTITA_${use}_OPTIMIZATION AND CMAKE_BUILD_TYPE STREQUAL Release)
-        set(options ${PARTITA_${use}_OPTIMIZATION})
-        target_compile_options(${target} PRIVATE ${options})
-        if(use STREQUAL WARM)
-            return()  # too few to repay precompiled headers of their own
-        endif()
-        string(APPEND group _cold)
-    endif()
-    partita_precompile(${target} ${group} HEADERS ${headers} LINK ${libraries} OPTIONS ${options})
+    target_compile_options(${target} PRIVATE ${options})
+    partita_precompile(
+        ${target} ${group}${suffix} HEADERS ${headers} LINK ${libraries} OPTIONS ${options})
 endfunction()

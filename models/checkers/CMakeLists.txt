@@ -1,1 +1,1 @@
-partita_add_library(checkers PUBLIC partita::text partita::schedules)
+partita_add_library(checkers WARM PUBLIC partita::text partita::schedules)

@@ -1,5 +1,5 @@
 partita_add_library(
-    runner PART ../programs/trial PUBLIC partita::world partita::nemesis PRIVATE rapidcheck)
+    runner WARM PART ../programs/trial PUBLIC partita::world partita::nemesis PRIVATE rapidcheck)
 # Uses only the headers of the checkers, which would add a quarter to the first stage of tools/run.
 target_include_directories(
     partita_runner PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/models/checkers/include>)
