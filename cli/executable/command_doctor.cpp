@@ -244,13 +244,43 @@ doctor_report report_of(const application& app, const trace& events) {
     return report;
 }
 
+bool has_orphans(const outcome& result) { return !result.trace.notes<program_orphans>().empty(); }
+
+/// Whether the processes that a program leaves behind are helpers, which end soon after it, as
+/// Erlang's erl_child_setup does. A trial kills them at once, so a shell here waits for a while.
+bool leaves_only_helpers(doctor_arguments args) {
+    constexpr std::chrono::seconds patience{1};
+    const std::string script = "\"$@\" && sleep " + std::to_string(patience.count());
+    args.command.insert(args.command.begin(), {"/bin/sh", "-c", script, "sh"});
+    args.time += patience;
+    if (!check_program({args.command})) return false;
+    const subject target = program_subject(args);
+    const outcome result = run_isolated(target.app, target.base, isolation_of(args.workers));
+    const auto endings = result.trace.notes<program_ending>();
+    return !endings.empty() && endings.front().value.status == 0 && !has_orphans(result);
+}
+
+/// A server of a cluster file that becomes a daemon has exited, which is a violation. Another
+/// command may have left a helper or a daemon, so it only gets a note.
+void note_orphans(const application& app, const trace& events, doctor_report& report) {
+    std::set<std::string> machines;
+    for (const auto& each : events.notes<program_orphans>())
+        machines.insert(host_name(app.host_names, each.node));
+    if (machines.empty()) return;
+    if (!report.notes) report.notes.emplace();
+    report.notes->push_back("a command on " + joined(machines) +
+                            " left other processes behind, which were killed. If one is a "
+                            "server, it needs a line `node`, and must stay in the foreground");
+}
+
 /// Sets the verdict and the ending of the first run, and returns the exit code.
-int judge(const subject& target, const outcome& result, doctor_report& report) {
+int judge(const subject& target, const outcome& result, bool has_daemon, doctor_report& report) {
     if (target.app.file)
         report.ending = "the servers are still running, and all clients have ended";
-    bool has_failed = !report.crashes.empty() || !result.trace.notes<program_orphans>().empty();
+    bool has_failed = !report.crashes.empty() || has_daemon;
     for (const auto& each : result.trace.notes<program_ending>()) {
-        report.ending = each.value.text;
+        const bool is_plain_exit = each.value.status == 0 && !has_daemon;
+        report.ending = is_plain_exit ? "exited with code 0" : each.value.text;
         has_failed = has_failed || each.value.status != 0;
     }
     if (result.violation) report.ending = result.violation->explanation;
@@ -407,7 +437,9 @@ int examine(const session& invocation, const doctor_arguments& args) {
     report.images = only_if(!images.empty(), images);
     report.notes = remarks_in(target.app);
     report.compose = std::move(keys);
-    int code = judge(target, first, report);
+    if (is_cluster) note_orphans(target.app, first.trace, report);
+    const bool has_daemon = !is_cluster && has_orphans(first) && !leaves_only_helpers(args);
+    int code = judge(target, first, has_daemon, report);
     // Real time finds the sites of loops, so the second run begins with those of the first.
     for (const auto& [name, value] : first.amendments)
         target.base.application.parameters[name] = value;

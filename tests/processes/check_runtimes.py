@@ -133,6 +133,15 @@ class Surveys(ClusterCase):
         self.assertEqual(reached, ["calls"])
         self.assertRegex(" ".join(tested["not_tried"]), NO_INSTRUCTIONS)
 
+    def test_a_suite_and_a_campaign_name_the_missing_stalls_too(self):
+        self.build(CHECKSUM)
+        self.assertRegex(self.text("test", "--jobs=1", "--budget=3s", "--", "./shop"),
+                         NO_INSTRUCTIONS)
+        write("a.campaign", "explore program --set command=./shop --seeds 1..1 --trials 30",
+              "test --seeds 1..1 --trials 30 -- ./shop")
+        text = self.text("campaign", "run", "a.campaign", "--jobs=1")
+        self.assertEqual(text.count("not tried: stalls between instructions"), 2, text)
+
     def test_its_race_is_found_and_its_fix_is_accepted(self):
         self.build(CHECKSUM, is_fixed=False)
         text = self.text("explore", "--jobs=1", "--", "./shop", code=1)
@@ -164,18 +173,22 @@ os.read(reader, 1)
 
     def test_a_helper_that_ends_with_the_program_is_supported(self):
         # Python closes the socket before it exits, unless it ends with os._exit.
-        for program in (self.HELPER % "pass", self.HELPER % "pass" + "os._exit(0)",
-                        self.HELPER % "os.fork() or time.sleep(99)"):
+        for program in (self.HELPER % "pass", self.HELPER % "pass" + "os._exit(0)"):
             with self.subTest(program=program):
                 report = self.doctor(program)
                 self.assertEqual((report["verdict"], report["ending"]),
                                  ("supported", "exited with code 0"))
 
     def test_a_daemon_is_advised_to_stay_in_the_foreground(self):
-        for program in (self.DAEMON, "os.fork() or time.sleep(99)",
+        serves_after_the_end = self.HELPER % "other.recv(1); time.sleep(99)"
+        for program in (self.DAEMON, "os.fork() or time.sleep(99)", serves_after_the_end,
                         self.HELPER % "pass" + self.DAEMON):
             with self.subTest(program=program):
                 self.assertIn("must stay in the foreground", self.doctor(program, code=1)["ending"])
+
+    def test_a_client_that_leaves_a_process_gets_a_note(self):
+        write("a.cluster", "app processes", "client app: sh -c 'sleep 99 & true'")
+        self.assertRegex(self.text("doctor", "a.cluster"), "supported.* on app left other")
 
 
 MEMFD_CREATE, EXECVEAT, MFD_EXEC = 319, 322, 0x10

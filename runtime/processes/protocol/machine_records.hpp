@@ -183,7 +183,7 @@ struct job_ended {
     static constexpr record_kind kind = machine_record(13);
     std::uint32_t job = 0;
     std::int32_t status = 0;           ///< of its first process, as from wait()
-    std::uint32_t left_children = 0;   ///< killed processes, except helpers that were about to end
+    std::uint32_t left_children = 0;   ///< how many processes outlived it and were killed
     std::int32_t handled_fault = 0;    ///< SIGSEGV or SIGBUS, if it ended within the handler
     std::uint32_t has_read_input = 0;  ///< or has tried to
 };

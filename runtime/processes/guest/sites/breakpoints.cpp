@@ -229,6 +229,8 @@ std::optional<std::uint8_t> first_byte_of_original(long address) {
         }
     }
     const std::optional<std::uint8_t> byte = search.first_byte();
+    constexpr std::size_t copied_bytes_max = 4'096;
+    if (breakpoints->copied_bytes.size() == copied_bytes_max) breakpoints->copied_bytes.clear();
     if (byte) breakpoints->copied_bytes.emplace(copy, *byte);
     return byte;
 }

@@ -98,26 +98,6 @@ bool is_crash(int status) {
            signal == SIGABRT;
 }
 
-/// Call when the first process of its job has just exited. A helper was blocked, and has been woken
-/// by the end of that process, usually because their pipe or socket has closed. So it is about to
-/// end too, with its descendants. A daemon is still starting, or waits for something else.
-bool is_helper(const process& member) {
-    const auto is_woken = [](const thread* it) {
-        return it->call.is_retry && it->state == thread::phase::runnable;
-    };
-    for (const process* each = &member; each != nullptr && each->job == member.job;
-         each = find_process(each->parent)) {
-        if (std::ranges::any_of(each->threads, is_woken)) return true;
-    }
-    return false;
-}
-
-unsigned count_daemons(unsigned job) {
-    return as<unsigned>(std::ranges::count_if(all_processes(), [&](const auto& it) {
-        return it.second.job == job && !it.second.status && !is_helper(it.second);
-    }));
-}
-
 void leave_job(const process& member, int handled_fault) {
     job_state& job = (*jobs)[member.job];
     const int status = *member.status;
@@ -125,7 +105,7 @@ void leave_job(const process& member, int handled_fault) {
     if (member.id == job.first) {
         job.end = {.job = member.job,
                    .status = status,
-                   .left_children = count_daemons(member.job),
+                   .left_children = job.processes,
                    .handled_fault = handled_fault};
         signal_job(member.job, SIGKILL, true);
     } else if (is_crash(status)) {
