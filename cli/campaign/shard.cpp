@@ -94,6 +94,12 @@ std::string listed_failures(const session& invocation, const subject& target,
     return text;
 }
 
+std::string listed_shortfalls(const std::vector<std::string>& shortfalls) {
+    std::string text;
+    for (const std::string& each : shortfalls) text += "not tried: " + each + "\n";
+    return text;
+}
+
 // ---- the kinds of searches ---------------------------------------------------------------------
 
 unit_outcome run_unit(const session& invocation, const random_search& search,
@@ -124,7 +130,8 @@ unit_outcome run_unit(const session& invocation, const random_search& search,
     result.unit.inconclusive = summary.outcome.inconclusive;
     result.unit.digest = summary.outcome.digest;
     result.unit.failing = summary.outcome.found ? 1 : 0;
-    result.unit.note = listed_failures(invocation, search.target, summary, seed);
+    result.unit.note = listed_failures(invocation, search.target, summary, seed) +
+                       listed_shortfalls(summary.outcome.shortfalls);
     if (const auto& shrunk = summary.smallest; !shrunk) {
         // A campaign has no budget of time.
         if (const auto reason = lack_of_faults(search.plan, search.named, summary.outcome, false))
@@ -248,6 +255,7 @@ unit_outcome run_unit(const session& invocation, const suite_search& suite,
         result.unit.trials += findings.trials;
         result.unit.inconclusive += findings.inconclusive;
         result.unit.digest = mix_bits(result.unit.digest ^ findings.digest);
+        result.unit.note += listed_shortfalls(findings.shortfalls);
         for (const test_failure& each : findings.failures) {
             if (each.status <= test_status::flaky) {
                 ++result.unit.failing;

@@ -213,7 +213,8 @@ test_findings test_search::search(const test_search_limits& limits) const {
     test_findings findings{.trials = outcome.trials,
                            .inconclusive = outcome.inconclusive,
                            .digest = outcome.digest,
-                           .is_exhausted = has_used_all_places(outcome)};
+                           .is_exhausted = has_used_all_places(outcome),
+                           .shortfalls = outcome.shortfalls};
     for (const fault_kind kind : outcome.acting_kinds) findings.kinds.emplace_back(to_text(kind));
     if (std::ranges::count(outcome.acting_kinds, fault_kind::stall) != 0)
         findings.delay_reached = delay_reached_in(outcome.trials);

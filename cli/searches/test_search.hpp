@@ -57,7 +57,8 @@ struct test_findings {
     /// Whether more trials would only repeat the places that have had stalls.
     bool is_exhausted = false;
     duration delay_reached{0};
-    std::vector<std::string> kinds{};  ///< of which a fault has acted
+    std::vector<std::string> kinds{};       ///< of which a fault has acted
+    std::vector<std::string> shortfalls{};  ///< see explore_outcome
     /// The stored failures that no longer occur, and those that could not be replayed.
     std::vector<std::string> fixed_ids{};
     std::vector<violation> fixed_failures{};
@@ -66,8 +67,8 @@ struct test_findings {
     std::map<std::string, bool> reported{};
 };
 PARTITA_MESSAGE(test_findings, failures, trials, inconclusive, digest, is_skipped, wakeups,
-                virtual_time, is_exhausted, delay_reached, kinds, fixed_ids, fixed_failures,
-                stale_ids, reported)
+                virtual_time, is_exhausted, delay_reached, kinds, shortfalls, fixed_ids,
+                fixed_failures, stale_ids, reported)
 
 struct test_search_limits {
     std::uint64_t seed = 0;

@@ -138,10 +138,26 @@ bool has_had_faults(const suite_report& report) {
     });
 }
 
+/// Each once, with the tests whose searches had it.
+std::vector<std::string> shortfalls_in(const suite_report& report) {
+    std::map<std::string, std::vector<std::string>> tests;
+    for (std::size_t index = 0; index < report.results.suite.tests.size(); ++index) {
+        for (const std::string& each : report.results.progress.records[index].shortfalls)
+            tests[each].push_back(report.results.suite.tests[index].name);
+    }
+    std::vector<std::string> lines;
+    lines.reserve(tests.size());
+    for (const auto& [text, names] : tests) {
+        lines.push_back(text + " (in " +
+                        (names.size() == 1 ? names.front() : counted(names.size(), "test")) + ")");
+    }
+    return lines;
+}
+
 std::vector<std::string> untried_in(const suite_report& report) {
     if (report.args.runs_once) return {"any fault (--once)"};
     const std::vector<listed_test>& tests = report.results.suite.tests;
-    std::vector<std::string> lines;
+    std::vector<std::string> lines = shortfalls_in(report);
     if (std::ranges::any_of(
             tests, [](const listed_test& it) { return !it.body.empty() && !it.is_body_guessed; }))
         lines.emplace_back("stalls before a test's body");

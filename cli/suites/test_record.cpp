@@ -40,6 +40,7 @@ void test_record::count(const test_findings& findings) {
     for (const std::string& each : findings.kinds) {
         if (std::ranges::count(kinds, each) == 0) kinds.push_back(each);
     }
+    shortfalls.insert(findings.shortfalls.begin(), findings.shortfalls.end());
     std::ranges::copy(findings.fixed_failures, std::back_inserter(fixed_failures));
     std::ranges::copy(findings.stale_ids, std::back_inserter(stale_ids));
 }

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -42,6 +43,7 @@ struct test_record {
     std::uint64_t inconclusive = 0;
     duration delay_reached{0};
     std::vector<std::string> kinds{};
+    std::set<std::string> shortfalls{};       ///< of its searches
     std::vector<violation> fixed_failures{};  ///< that were stored, and whose replays hold
     std::vector<std::string> stale_ids{};
     std::vector<kept_failure> failures{};  ///< the worst first, and one for each cause
@@ -57,8 +59,8 @@ struct test_record {
     void add(kept_failure);
 };
 PARTITA_MESSAGE(test_record, has_run, is_skipped, needs_search, wakeups, virtual_time, first_time,
-                stamps, efforts, trials, inconclusive, delay_reached, kinds, fixed_failures,
-                stale_ids, failures)
+                stamps, efforts, trials, inconclusive, delay_reached, kinds, shortfalls,
+                fixed_failures, stale_ids, failures)
 
 /// A described value as bytes for a pipe or a file, and the reverse.
 template <typename Value>
