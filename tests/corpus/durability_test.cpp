@@ -385,7 +385,9 @@ TEST(durability, a_file_size_limit_is_reported) {
         ::signal(SIGXFSZ, SIG_IGN);
         return ::setrlimit(RLIMIT_FSIZE, &limit) == 0 ? fill_up(scratch / "a") : "no limit";
     });
-    EXPECT_EQ(answer, (scratch / "a").string() + ": reading or writing failed");
+    // Later versions of SQLite also report the reason.
+    const std::string failure = (scratch / "a").string() + ": reading or writing failed";
+    EXPECT_TRUE(answer == failure || answer == failure + ": File too large") << answer;
 }
 
 }  // namespace partita::durability_test

@@ -175,8 +175,9 @@ TEST(json, a_site_is_a_canonical_label) {
 }
 
 TEST(json, syntax_errors_name_line_and_column) {
-    EXPECT_EQ(error_of(""),
-              "bad.json:1:1: not JSON: syntax error while parsing value - unexpected end of "
+    EXPECT_TRUE(error_of("").starts_with("bad.json:1:1: not JSON: "));
+    EXPECT_EQ(error_of(" "),
+              "bad.json:1:2: not JSON: syntax error while parsing value - unexpected end of "
               "input; expected '[', '{', or a literal");
     EXPECT_EQ(error_of("{\"a\":nul}"),
               "bad.json:1:9: not JSON: syntax error while parsing value - invalid literal");

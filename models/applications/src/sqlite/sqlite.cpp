@@ -130,8 +130,11 @@ class database_actor {
         executed result;
         while (code == SQLITE_OK || code == SQLITE_ROW) {
             code = sqlite3_step(handle);
-            if (code == SQLITE_ROW && result.answer.empty() && sqlite3_column_text(handle, 0))
-                result.answer = reinterpret_cast<const char*>(sqlite3_column_text(handle, 0));
+            const auto* row = code == SQLITE_ROW ? sqlite3_column_text(handle, 0) : nullptr;
+            if (row == nullptr) continue;
+            // The least row, because versions of SQLite order the findings of a check differently.
+            const std::string text = reinterpret_cast<const char*>(row);
+            if (result.answer.empty() || text < result.answer) result.answer = text;
         }
         result.done = code == SQLITE_DONE;
         if (!result.done) result.answer = sqlite3_errmsg(database_);
