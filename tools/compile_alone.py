@@ -9,7 +9,7 @@ the checkout. Exit code 1 means that a source does not compile.
 
 All sources take half an hour of processor, and a third of them include the usual headers. So a
 changed header selects only the sources that have lost something through it: a header that it has
-stopped including, or a name that it has stopped mentioning.
+stopped including, a name that it has stopped mentioning, or a type that it has stopped defining.
 """
 
 import functools
@@ -25,10 +25,16 @@ import tidy
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"](?:\.\./)*([^>"]+)[>"]', re.MULTILINE)
 NOT_CODE = re.compile(r'(?:#include|//)[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"', re.DOTALL)
+DEFINED_TYPE = re.compile(r"\b(?:struct|class|union|enum)\s+(?:\[\[\w+\]\]\s+)?(\w+)[^;(){]*\{")
 
 
 def names_in(text: str) -> set[str]:
     return set(re.findall(r"[A-Za-z_]\w*", NOT_CODE.sub(" ", text)))
+
+
+def types_in(text: str) -> set[str]:
+    """Those that it defines. A forward declaration keeps the name, but not the members."""
+    return set(DEFINED_TYPE.findall(NOT_CODE.sub(" ", text)))
 
 
 class Tree:
@@ -79,6 +85,7 @@ def files_at_risk(tree: Tree, former: dict[str, str]) -> set[str]:
         dropped = {tree.resolve(header, it)
                    for it in set(INCLUDE.findall(former[header])) - set(INCLUDE.findall(text))}
         lost_names = names_in(former[header]) - names_in(text)
+        lost_names |= types_in(former[header]) - types_in(text)
         for name in (it for it in tree.texts if header in tree.closure(it)):
             has_lost_header = name.endswith(".cpp") and not dropped <= tree.closure(name)
             if has_lost_header or (lost_names and lost_names & names_in(tree.texts[name])):

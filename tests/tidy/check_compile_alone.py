@@ -21,6 +21,8 @@ FILES = {
     "b.cpp": '#include "high.hpp"\nint use() { return low() + high(); }\n',
     "c.cpp": '#include "high.hpp"\n#include "low.hpp"\n',
     "high.hpp": ONCE + '#include "low.hpp"\nint high();\n',
+    "e.cpp": '#include "shape.hpp"\nint size() { return sizeof(shape); }\n',
+    "shape.hpp": ONCE + "struct shape { int sides; };\n",
     "low.hpp": ONCE + "int low();\n",
     "other.hpp": ONCE,
 }
@@ -65,6 +67,11 @@ class CompileAlone(unittest.TestCase):
     def test_a_declaration_moves_to_a_header_of_the_neighbour(self):
         failed, _ = self.after({"low.hpp": ONCE, "other.hpp": ONCE + "int low();\n"})
         self.assertEqual(failed, {"b.cpp"})
+
+    def test_a_definition_moves_and_leaves_a_forward_declaration(self):
+        failed, _ = self.after({"shape.hpp": ONCE + "struct shape;\n",
+                                "other.hpp": FILES["shape.hpp"]})
+        self.assertEqual(failed, {"e.cpp"})
 
     def test_a_header_lacks_an_include(self):
         failed, _ = self.after({"other.hpp": ONCE + "inline int other() { return low(); }\n"})
