@@ -12,6 +12,14 @@ endif()
 project(partita VERSION 0.5.0 LANGUAGES CXX
         DESCRIPTION "Deterministic simulation and fault-injection testbed for distributed actors")
 
+# A build directory of release 0.4 or earlier has stored the defaults of that release.
+if(DEFINED CACHE{PARTITA_COLD_OPTIMIZATION} AND NOT DEFINED CACHE{PARTITA_WARM_OPTIMIZATION}
+   AND DEFINED CACHE{PARTITA_PRECOMPILE})
+    foreach(name PARTITA_WERROR PARTITA_PRECOMPILE PARTITA_COLD_OPTIMIZATION)
+        unset(${name} CACHE)
+    endforeach()
+endif()
+
 option(PARTITA_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(PARTITA_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(PARTITA_INSTALL "Make the install rules and the CMake package" ${PROJECT_IS_TOP_LEVEL})
@@ -38,6 +46,17 @@ if(NOT DEFINED CMAKE_UNITY_BUILD)
     # A user compiles Partita once and does not edit it.
     set(CMAKE_UNITY_BUILD ON)
     set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+endif()
+# Ninja starts a compiler for each processor, and each may need this much memory.
+set(partita_compiler_mebibytes 2048)
+cmake_host_system_information(RESULT partita_mebibytes QUERY TOTAL_PHYSICAL_MEMORY)
+math(EXPR partita_compilers "(${partita_mebibytes} - 1) / ${partita_compiler_mebibytes}")
+if(partita_compilers LESS 1)
+    set(partita_compilers 1)
+endif()
+if(NOT CMAKE_JOB_POOL_COMPILE AND NOT CMAKE_JOB_POOLS)
+    set_property(GLOBAL APPEND PROPERTY JOB_POOLS partita_compilers=${partita_compilers})
+    set(CMAKE_JOB_POOL_COMPILE partita_compilers)
 endif()
 # No source is a module. CMake 3.28 and later would scan each for imports, and clang needs a further
 # package for that.

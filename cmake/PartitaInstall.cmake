@@ -50,7 +50,7 @@ install(DIRECTORY ${partita_header_folders} DESTINATION ${CMAKE_INSTALL_INCLUDED
 configure_package_config_file(
     ${PROJECT_SOURCE_DIR}/cmake/partitaConfig.cmake.in ${PROJECT_BINARY_DIR}/partitaConfig.cmake
     INSTALL_DESTINATION ${partita_package_dir})
-# Each release serves the users of earlier ones; see docs/compatibility.md.
+# Each release is compatible with earlier ones; see docs/compatibility.md.
 write_basic_package_version_file(
     ${PROJECT_BINARY_DIR}/partitaConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/partitaConfig.cmake
@@ -79,7 +79,14 @@ set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_NAME libpartita-dev)
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_SECTION libdevel)
 set(CPACK_COMPONENT_UNSPECIFIED_DESCRIPTION "${PROJECT_DESCRIPTION}: libraries for your own")
 # The development package depends on the packages in PartitaPackages.cmake.
-list(TRANSFORM partita_packages REPLACE "^[^ ]+ +([^ ]+) .*" "\\1" OUTPUT_VARIABLE partita_needed)
+set(partita_needed "")
+foreach(row IN LISTS partita_packages)
+    if(row MATCHES "^([^ ]+) +([^ ]+) ")
+        if(TARGET ${CMAKE_MATCH_1})  # an optional one may be missing
+            list(APPEND partita_needed ${CMAKE_MATCH_2})
+        endif()
+    endif()
+endforeach()
 list(REMOVE_DUPLICATES partita_needed)
 list(APPEND partita_needed "partita (= ${PROJECT_VERSION})" "g++ | clang" cmake make pkg-config)
 list(JOIN partita_needed ", " CPACK_DEBIAN_UNSPECIFIED_PACKAGE_DEPENDS)

@@ -8,6 +8,9 @@ set(suffix "")
 if(EXISTS ${source}/.git)  # or Git would name the commit of a project that has a copy of Partita
     # The build runs the code of this checkout, so it trusts the checkout of another user too.
     file(REAL_PATH ${source} checkout)
+    unset(ENV{GIT_DIR})  # a hook of another repository may have started the build
+    unset(ENV{GIT_WORK_TREE})
+    unset(ENV{GIT_INDEX_FILE})
     set(git git -c safe.directory=${checkout} --no-optional-locks -C ${checkout})
     execute_process(COMMAND ${git} rev-parse --verify HEAD OUTPUT_VARIABLE commit ERROR_QUIET)
     execute_process(COMMAND ${git} status --porcelain --untracked-files=no

@@ -2,6 +2,7 @@
 #include <array>
 #include <cctype>
 #include <filesystem>
+#include <optional>
 #include <span>
 
 #include <cli/options/files.hpp>
@@ -36,14 +37,18 @@ void check_project_name(const std::string& name) {
         throw failure(name + ": the build uses this name; choose another");
 }
 
-/// The option with which CMake finds Partita's libraries, if it needs one.
-std::string libraries_option() {
-    std::error_code ignored;
-    const auto prefix = find_own_program().name.parent_path().parent_path();
-    if (!std::filesystem::exists(prefix / "include/partita", ignored))
-        return " -DPARTITA_GIT_URL=URL   # Partita's repository; its libraries are not installed";
-    if (prefix == "/usr") return {};
-    return " " + legible_command({"-DCMAKE_PREFIX_PATH=" + prefix.string()});
+/// The option that makes CMake find Partita's libraries: those next to this program, or else those
+/// of the system, which need none. Returns nullopt if there are no libraries.
+std::optional<std::string> prefix_option() {
+    const auto has_libraries = [](const std::filesystem::path& prefix) {
+        std::error_code ignored;
+        return std::filesystem::exists(prefix / "include/partita", ignored);
+    };
+    const auto own = find_own_program().name.parent_path().parent_path();
+    if (own != "/usr" && has_libraries(own))
+        return " " + legible_command({"-DCMAKE_PREFIX_PATH=" + own.string()});
+    return has_libraries("/usr") || has_libraries("/usr/local") ? std::optional<std::string>("")
+                                                                : std::nullopt;
 }
 
 /// A project that tests unchanged programs, and so needs no compiler.
@@ -145,10 +150,16 @@ int create_project(const new_arguments& args) {
         return exit_code::holds;
     }
     write_project(directory, starter_files);
+    const std::optional<std::string> option = prefix_option();
     print("Created " + name + ". Build it, search it and run its tests:\n\n    " +
-          legible_command({"cd", path}) + "\n    cmake -B build" + libraries_option() +
+          legible_command({"cd", path}) + "\n    cmake -B build" + option.value_or("") +
           "\n    cmake --build build\n    build/" + name + " explore " + name +
           "\n    ctest --test-dir build\n");
+    if (!option) {
+        print(
+            "\nPartita's libraries were not found. Install them, or let CMake compile them: add\n"
+            "-DPARTITA_GIT_URL=URL, with the address of Partita's repository.\n");
+    }
     return exit_code::holds;
 }
 
