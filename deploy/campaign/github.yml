@@ -56,4 +56,8 @@ jobs:
       - run: partita campaign merge nightly-*.db --out nightly.db
       - uses: actions/upload-artifact@v4
         with: { name: nightly, path: nightly.db }
-      - run: partita campaign gate nightly.db --baseline regressions
+      - name: Fail if a finding is new
+        run: |
+          set -- regressions/*.schedule
+          if [ -e "$1" ]; then set -- --baseline regressions; else set --; fi
+          partita campaign gate nightly.db "$@"
