@@ -29,6 +29,10 @@ if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL Release AND CMAKE_CXX_COMPILER_
         deploy.the_package_installs_into_a_clean_root PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600)
 endif()
 
+add_test(NAME deploy.the_version_has_the_commit
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_version.py
+                 $<TARGET_FILE:partita_program> ${PROJECT_VERSION})
+
 find_program(PARTITA_DPKG_QUERY dpkg-query)
 if(TARGET partita_download AND PARTITA_DPKG_QUERY AND CMAKE_BUILD_TYPE STREQUAL Release)
     set_target_properties(partita_download PROPERTIES EXCLUDE_FROM_ALL OFF)

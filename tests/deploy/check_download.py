@@ -20,6 +20,8 @@ DOWNLOAD = Path(sys.argv.pop(1)).resolve()
 NAME = DOWNLOAD.name.removesuffix(".tar.gz")
 HOLDS, VIOLATED, BAD_INPUT = 0, 1, 2
 NO_USER = 65534
+LOST_UPDATE = ("echo 0 > n; add() { n=$(cat n); echo $((n + 1)) > n; }; "
+               "add & sleep 0.001; add; wait; test $(cat n) = 2")
 
 
 def unpack(folder):
@@ -137,10 +139,23 @@ class BusyboxRoot(DownloadCase):
             "-- sh -c 'echo new > f'", "kill")
 
     def test_a_search_finds_a_lost_update(self):
-        script = ("echo 0 > n; add() { n=$(cat n); echo $((n + 1)) > n; }; "
-                  "add & sleep 0.001; add; wait; test $(cat n) = 2")
         self.find_explain_and_replay(
-            f"partita explore --seed 1 --trials 300 -- sh -c {shlex.quote(script)}", "stall")
+            f"partita explore --seed 1 --trials 300 -- sh -c {shlex.quote(LOST_UPDATE)}", "stall")
+
+    def test_a_suite_finds_a_flaky_test(self):
+        (self.home / "suite").write_text(LOST_UPDATE)
+        report = self.partita("partita test --seed 1 --budget 20s --list 'echo add' "
+                              "--run 'sh suite {}'", VIOLATED)
+        self.assertIn("flaky: add", report)
+
+    def test_shards_of_a_campaign_on_a_cluster_file_merge(self):
+        (self.home / "a.cluster").write_text("app processes\nclient: sh add\nfaults: stall\n")
+        (self.home / "add").write_text(LOST_UPDATE)
+        (self.home / "a.campaign").write_text("explore a.cluster --seeds 1..2 --trials 300\n")
+        report = self.partita("for i in 1 2; do partita campaign shard a.campaign --shard $i/2; "
+                              "done; partita campaign merge a-*.db --out a.db; "
+                              "partita campaign gate a.db", VIOLATED)
+        self.assertIn("2 of 2 units", report)
 
     def test_a_search_of_an_image_finds_a_stale_lock(self):
         with tarfile.open(self.home / "layer.tar", "w") as layer:
@@ -184,7 +199,7 @@ class Workflows(DownloadCase):
         temporary = Path(tempfile.mkdtemp(dir=self.folder))
         exported = temporary / "exported"
         exported.touch()
-        output = self.output(["bash", "-ec", step["run"]], code, env={
+        output = self.output(["sh", "-ec", step["run"]], code, env={
             **dict.fromkeys(job["env"], ""), **variables, "RUNNER_TEMP": temporary,
             "GITHUB_PATH": exported, "GITHUB_ENV": exported,
             "PATH": f"{self.folder}/bin:/usr/bin:/bin"})
@@ -209,7 +224,7 @@ class Workflows(DownloadCase):
         self.assertIn("partita", self.output([f"{path}/partita", "--version"]))
 
     def test_a_missing_variable_is_named(self):
-        output, _ = self.install(self.new_workflow("workload"), code=1)
+        output, _ = self.install(self.new_workflow("workload"), code=2)
         self.assertIn("PARTITA_URL: set this repository variable", output)
 
     def test_the_workflow_for_compose_installs_the_download(self):
