@@ -298,7 +298,7 @@ class Pytest(SuiteCase):
         [failure] = tests["tests/test_shop.py::test_start"]["failures"]
         self.assertIn("assert ready", failure["because"])
         self.assertRegex(self.text("why", failure["id"], code=1),
-                         r"thread \d+ [^;]* in \w+ \(test_shop.py:\d+\)")
+                         r"thread \d+ [^;]* (in|called by) \w+ \(test_shop.py:\d+\)")
 
 
 class Cargo(SuiteCase):
