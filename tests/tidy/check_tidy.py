@@ -62,7 +62,8 @@ class Tidy(unittest.TestCase):
         self.assertEqual(self.findings(), {"old.cpp"})
 
     def test_a_template_is_checked_where_it_is_used(self):
-        self.commit({"half.hpp": "template <class T> double half(T it) { return it / 2 * 1.0; }\n",
+        self.commit({"half.hpp": "#pragma once\n"
+                                 "template <class T> double half(T it) { return it / 2 * 1.0; }\n",
                      "user.cpp": '#include "half.hpp"\ndouble use() { return half(3); }\n'})
         self.assertEqual(self.findings(), {"half.hpp"})
 
