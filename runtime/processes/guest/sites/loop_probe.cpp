@@ -241,12 +241,13 @@ bool notices_step(long address) {
 }
 
 void on_tick(ucontext_t& context) {
-    const long ticks = ++probe.silent_ticks;
-    if (ticks >= cycle_ticks) report_computing();
-    const bool is_short = ticks == cycle_ticks || ticks == counting_ticks;
-    const bool is_long =
-        ticks == long_probe_ticks || ticks % probe_interval_ticks == 0 || is_overdue() ||
-        (ticks == early_probe_ticks && may_await_compiler(context.uc_mcontext.gregs[REG_RIP]));
+    const long silent_ticks = ++probe.silent_ticks;
+    if (silent_ticks >= cycle_ticks) report_computing();
+    const bool is_short = silent_ticks == cycle_ticks || silent_ticks == counting_ticks;
+    const bool is_long = silent_ticks == long_probe_ticks ||
+                         silent_ticks % probe_interval_ticks == 0 || is_overdue() ||
+                         (silent_ticks == early_probe_ticks &&
+                          may_await_compiler(context.uc_mcontext.gregs[REG_RIP]));
     if ((!is_short && !is_long) || has(context.uc_mcontext.gregs[REG_EFL], trap_flag)) return;
     probe.steps_max = is_long ? long_probe_steps : short_probe_steps;
     probe.steps = probe.string_steps = 0;

@@ -216,9 +216,9 @@ void count_memory_change() { ++loops_so_far->memory_changes; }
 /// The pause grows with the wait, so that a long wait is cheap and a short one is not much longer.
 void pause_in_loop(thread& self) {
     constexpr long pause_min = 20 * microsecond;
-    constexpr long pause_max = 64 * millisecond;
+    constexpr long sleep_max = 64 * millisecond;
     constexpr long pauses_per_wait = 16;
-    pause_for(self, std::clamp((now() - self.spin.since) / pauses_per_wait, pause_min, pause_max));
+    pause_for(self, std::clamp((now() - self.spin.since) / pauses_per_wait, pause_min, sleep_max));
 }
 
 }  // namespace partita::guest
