@@ -1,8 +1,6 @@
 # The libraries of the program, in dependency order.
-add_subdirectory(workers)
 add_subdirectory(report)
 add_subdirectory(options)
-add_subdirectory(disks)
 add_subdirectory(why)
 add_subdirectory(debug)
 add_subdirectory(searches)

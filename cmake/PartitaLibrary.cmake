@@ -26,7 +26,7 @@ function(partita_add_library name)
         "PUBLIC;PRIVATE;PRIVATE_HEADERS")
     set(include_root ${CMAKE_CURRENT_SOURCE_DIR}/include)
     if(arg_INTERNAL AND NOT EXISTS ${include_root})
-        # Headers are next to the sources, and are included by their path: <cli/options/files.hpp>.
+        # Headers are next to the sources, and are included by their path: <cli/report/junit.hpp>.
         set(include_root ${PROJECT_SOURCE_DIR})
         file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
     else()

@@ -27,7 +27,7 @@ else()
 endif()
 
 file(CONFIGURE OUTPUT ${output} @ONLY CONTENT [[
-#include <cli/options/version.hpp>
+#include <models/replaying/version.hpp>
 
-const char* const partita::cli::version_and_commit = "@version@ (@commit@)";
+const char* const partita::engine::version_and_commit = "@version@ (@commit@)";
 ]])

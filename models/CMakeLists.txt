@@ -4,3 +4,9 @@ add_subdirectory(trials)
 add_subdirectory(applications)
 add_subdirectory(studies)
 add_subdirectory(programs)
+
+# The engine: it neither prints nor knows an option.
+add_subdirectory(workers)
+add_subdirectory(wording)
+add_subdirectory(replaying)
+add_subdirectory(explaining)

@@ -7,12 +7,12 @@
 #include <CLI/CLI.hpp>
 
 #include <cli/campaign/working_directory.hpp>
-#include <cli/options/files.hpp>
-#include <cli/options/input_files.hpp>
-#include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/sensitivity.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/input_files.hpp>
+#include <models/replaying/stored_inputs.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

@@ -12,10 +12,10 @@
 #include <partita/corpus/campaign_results.hpp>
 
 #include <cli/options/plan_options.hpp>
-#include <cli/options/schedule_source.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/session.hpp>
 #include <cli/searches/test_suite.hpp>
+#include <models/replaying/schedule_source.hpp>
 #include <partita/faults/plan.hpp>
 
 /// A campaign is a text file with one search per line, in command-line syntax. Each search is split

@@ -4,13 +4,13 @@
 #include <map>
 #include <span>
 
-#include <cli/options/application_files.hpp>
-#include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
-#include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/json_report.hpp>
 #include <cli/searches/test_suite.hpp>
+#include <models/replaying/application_files.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/schedule_source.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/signature.hpp>

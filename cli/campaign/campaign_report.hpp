@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include <cli/report/failure.hpp>
 #include <cli/report/session.hpp>
 #include <partita/corpus/campaign_results.hpp>
 

@@ -5,9 +5,9 @@
 #include <iterator>
 
 #include <cli/campaign/working_directory.hpp>
-#include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/report/certificate_text.hpp>
+#include <models/replaying/replaying.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -16,12 +16,12 @@
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/own_program.hpp>
 
-#include <cli/options/input_files.hpp>
 #include <cli/searches/coverage.hpp>
 #include <cli/searches/divergence.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/test_search.hpp>
+#include <models/replaying/input_files.hpp>
 
 namespace partita::cli {
 namespace {

@@ -3,18 +3,18 @@
 #include <filesystem>
 #include <memory>
 
-#include <cli/report/json_report.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
-#include <cli/options/schedule_source.hpp>
-#include <cli/options/site_check.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/schedule_source.hpp>
+#include <models/replaying/site_check.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include "stored_commands.hpp"
 

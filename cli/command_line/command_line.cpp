@@ -10,8 +10,8 @@
 
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/wording/layout.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
@@ -211,9 +211,10 @@ int run_command_line(int argc, char** argv, std::vector<application> application
                      const optional_parts& parts) {
     if (serve_as_twin(argc, argv, applications)) return exit_code::holds;
     const std::string program = name_of(argc, argv);
+    warning_listener = complain;
     try {
         return run_words(
-            {command_of(argc, argv), std::move(applications), {}, nullptr, parts.discovery},
+            {{std::move(applications)}, command_of(argc, argv), {}, nullptr, parts.discovery},
             {argv + std::min(argc, 1), argv + argc}, parts);
     } catch (const interrupted&) {
         complain("interrupted");

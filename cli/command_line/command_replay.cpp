@@ -1,16 +1,17 @@
 #include <algorithm>
 
-#include <cli/disks/call_text.hpp>
-#include <cli/disks/recorded_trial.hpp>
-#include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/recordings/recording_replay.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/power_loss.hpp>
 #include <cli/why/page.hpp>
+#include <models/explaining/disks/call_text.hpp>
+#include <models/explaining/disks/recorded_trial.hpp>
+#include <models/replaying/replaying.hpp>
+#include <models/wording/outcome_text.hpp>
 #include "debugging.hpp"
 #include "stored_commands.hpp"
 

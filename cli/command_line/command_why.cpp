@@ -1,12 +1,13 @@
 #include <algorithm>
 
-#include <cli/options/replaying.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/recordings/recording_replay.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
 #include <cli/why/exports.hpp>
 #include <cli/why/page.hpp>
+#include <models/replaying/replaying.hpp>
+#include <models/wording/outcome_text.hpp>
 #include "stored_commands.hpp"
 
 namespace partita::cli {

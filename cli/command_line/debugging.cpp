@@ -5,11 +5,11 @@
 #include <fstream>
 #include <string>
 
-#include <cli/disks/call_text.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/explaining/disks/call_text.hpp>
+#include <models/wording/outcome_text.hpp>
 
 namespace partita::cli {
 namespace {

@@ -4,11 +4,10 @@
 #include <optional>
 
 #include <cli/options/declaration.hpp>
+#include <models/explaining/disks/call_text.hpp>
 #include <partita/trials/run.hpp>
 
 namespace partita::cli {
-
-class disk_events;
 
 /// The flags of `run` and `replay` that inspect a trial.
 struct debug_options {

@@ -2,11 +2,10 @@
 
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
+#include <models/replaying/schedule_source.hpp>
 
 /// The sub-commands that store, replay and explain counterexamples, one per file.
 namespace partita::cli {
-
-struct stored_schedule;
 
 /// For --log-stderr: sets the parameter that adds the output of programs to the trace.
 void log_programs(const session&, stored_schedule&);

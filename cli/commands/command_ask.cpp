@@ -7,8 +7,8 @@
 #include <cli/nodes/asking.hpp>
 #include <cli/nodes/security_arguments.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/runtime/client.hpp>
 #include "commands.hpp"
 

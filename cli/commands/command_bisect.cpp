@@ -1,7 +1,8 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"

@@ -13,11 +13,11 @@
 #include <cli/campaign/engines.hpp>
 #include <cli/campaign/processes.hpp>
 #include <cli/campaign/shard.hpp>
-#include <cli/options/files.hpp>
-#include <cli/options/input_files.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/input_files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>

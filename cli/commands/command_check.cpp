@@ -7,17 +7,17 @@
 #include <new>
 #include <optional>
 
-#include <cli/report/json_report.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/checkers/check.hpp>
 #include <partita/checkers/history_codec.hpp>
 #include <partita/checkers/initial_state.hpp>
 #include <partita/checkers/jepsen_rules.hpp>
 #include <partita/checkers/operation_counts.hpp>
 
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/decimal.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>

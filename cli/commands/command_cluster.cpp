@@ -4,15 +4,15 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/workers/messages.hpp>
 
-#include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
-#include <cli/options/site_check.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/real_cluster/cluster_venue.hpp>
 #include <cli/recordings/recording.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/site_check.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -128,7 +128,7 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     if (interruptions::came() != 0) interruptions::obey();
     process_runner trials(target.app, {}, {});
     value_or_throw(check_message_types(target.app, target.base, result.trial, trials));
-    const int code = target.exit_code_for(result.trial);
+    const int code = exit_code_of_run(target, result.trial);
     if (args.json) {
         print_json(cluster_report{{target.base, result.trial, args.trace}, result.processes});
         return code;

@@ -5,8 +5,8 @@
 #include <iterator>
 
 #include <cli/report/failure.hpp>
-#include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/wording/layout.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include "commands.hpp"

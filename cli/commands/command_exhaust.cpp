@@ -11,12 +11,12 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/certificate_text.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/divergence.hpp>
 #include <cli/searches/extension.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/power_loss.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

@@ -4,7 +4,6 @@
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/code_report.hpp>
 #include <cli/searches/exploration.hpp>
@@ -13,6 +12,7 @@
 #include <cli/searches/known_causes.hpp>
 #include <cli/searches/sensitivity.hpp>
 #include <cli/why/page.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/system_kind.hpp>

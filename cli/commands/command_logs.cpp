@@ -2,13 +2,14 @@
 #include <algorithm>
 #include <utility>
 
-#include <cli/options/replaying.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/layout.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/why/diagnosis.hpp>
+#include <cli/why/page.hpp>
+#include <models/explaining/diagnosis.hpp>
+#include <models/replaying/replaying.hpp>
+#include <models/wording/layout.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/sim/event_groups.hpp>
 
 #include "commands.hpp"

@@ -5,9 +5,9 @@
 #include <optional>
 #include <span>
 
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>

@@ -18,10 +18,10 @@
 #include <partita/runtime/socket_node.hpp>
 
 #include <cli/nodes/security_arguments.hpp>
-#include <cli/options/files.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/deployment.hpp>

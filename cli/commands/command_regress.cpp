@@ -4,16 +4,17 @@
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include <cli/options/files.hpp>
-#include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/junit.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/progress_bar.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/replaying.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>

@@ -3,16 +3,16 @@
 
 #include <cli/command_line/debugging.hpp>
 #include <cli/command_line/run_wrapper.hpp>
-#include <cli/options/default_need.hpp>
-#include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
-#include <cli/options/site_check.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/layout.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
+#include <models/replaying/default_need.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/site_check.hpp>
+#include <models/wording/layout.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
 #include "commands.hpp"
@@ -188,7 +188,7 @@ int run_command(const session& invocation, const run_arguments& args) {
         if (args.wrapper) args.wrapper->deliver_files(target);
         return rewrite(*target.story, result, leak, args.json);
     }
-    int code = target.exit_code_for(result);
+    int code = exit_code_of_run(target, result);
     const auto as_expected = only_if(compares, code == exit_code::holds);
     if (leak) code = exit_code::nondeterministic;
     std::string page;

@@ -1,14 +1,15 @@
 #include <partita/trials/shrinking.hpp>
 
-#include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/assertion_counter.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/power_loss.hpp>
+#include <models/replaying/replaying.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>

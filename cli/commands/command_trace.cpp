@@ -1,11 +1,12 @@
-#include <cli/disks/call_text.hpp>
-#include <cli/disks/recorded_trial.hpp>
-#include <cli/options/files.hpp>
-#include <cli/options/schedule_source.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/explaining/disks/call_text.hpp>
+#include <models/explaining/disks/recorded_trial.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/schedule_source.hpp>
+#include <models/wording/outcome_text.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {

@@ -6,10 +6,10 @@
 #include <cli/campaign/engines.hpp>
 #include <cli/campaign/shard.hpp>
 #include <cli/commands/resumable_runner.hpp>
-#include <cli/options/input_files.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/searches/assertion_counter.hpp>
+#include <models/replaying/input_files.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/worklist.hpp>
 #include <partita/text/duration.hpp>

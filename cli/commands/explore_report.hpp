@@ -12,12 +12,12 @@
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/certificate_text.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/searches/code_report.hpp>
 #include <cli/searches/coverage.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/extension.hpp>
 #include <cli/searches/sensitivity.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/host_names.hpp>

@@ -3,10 +3,10 @@
 #include <cstdio>
 #include <memory>
 
-#include <cli/options/files.hpp>
 #include <cli/real_cluster/cluster_directory.hpp>
 #include <cli/recordings/recording.hpp>
 #include <cli/report/failure.hpp>
+#include <models/replaying/files.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include <cli/options/replaying.hpp>
+#include <models/replaying/replaying.hpp>
 
 namespace partita::cli {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include <cli/options/replaying.hpp>
+#include <models/replaying/replaying.hpp>
 
 namespace partita::cli {
 

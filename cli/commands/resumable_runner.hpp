@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include <cli/options/input_files.hpp>
+#include <models/replaying/input_files.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {

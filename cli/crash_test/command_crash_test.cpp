@@ -7,9 +7,10 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/options/variables.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/json_report.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
 #include <cli/searches/findings.hpp>
+#include <models/wording/json_report.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/text/duration.hpp>

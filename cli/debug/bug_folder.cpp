@@ -9,8 +9,8 @@
 
 #include <cli/debug/disk_export.hpp>
 #include <cli/debug/folder_texts.hpp>
-#include <cli/disks/recorded_trial.hpp>
 #include <cli/report/failure.hpp>
+#include <models/explaining/disks/recorded_trial.hpp>
 #include <partita/processes/inspection.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>

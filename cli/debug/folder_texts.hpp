@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include <cli/disks/disk_story.hpp>
-#include <cli/disks/injection.hpp>
+#include <models/explaining/disks/disk_story.hpp>
+#include <models/explaining/disks/injection.hpp>
 
 /// The README, the scripts and the lists of the folder for a maintainer.
 namespace partita::cli {

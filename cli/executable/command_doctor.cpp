@@ -7,15 +7,15 @@
 #include <set>
 #include <span>
 
-#include <cli/options/application_files.hpp>
-#include <cli/options/input_files.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/json_report.hpp>
-#include <cli/report/layout.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/application_files.hpp>
+#include <models/replaying/input_files.hpp>
+#include <models/wording/json_report.hpp>
+#include <models/wording/layout.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/applications/program_nodes.hpp>
 #include <partita/processes/call_support.hpp>

@@ -7,9 +7,9 @@
 #include <optional>
 
 #include <cli/report/failure.hpp>
-#include <cli/report/json_report.hpp>
-#include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/wording/json_report.hpp>
+#include <models/wording/layout.hpp>
 #include <partita/images/cache.hpp>
 #include <partita/images/image.hpp>
 #include <partita/processes/dates.hpp>

@@ -6,8 +6,9 @@
 #include <map>
 
 #include <cli/commands/commands.hpp>
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
 #include <partita/applications/maelstrom.hpp>
 #include <partita/sim/latency.hpp>
 #include <partita/text/duration.hpp>
@@ -306,7 +307,7 @@ int run_search(const session& invocation, const maelstrom_arguments& args,
         for (const std::string& each : options.notes) complain("note: " + each);
     }
     maelstrom_extension extension(options);
-    session search{invocation.program, {app}, {}};
+    session search{{{app}}, invocation.program, {}};
     search.extension = &extension;
     return run_words(std::move(search), words, {.usual_commands = add_usual_commands});
 }

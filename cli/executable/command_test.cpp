@@ -1,9 +1,9 @@
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/suites/listing.hpp>
 #include <cli/suites/suite_report.hpp>
+#include <models/replaying/files.hpp>
+#include <models/wording/outcome_text.hpp>
 
 #include "program_commands.hpp"
 

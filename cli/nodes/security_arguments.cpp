@@ -2,9 +2,9 @@
 
 #include <sys/stat.h>
 
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
 
 namespace partita::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include <cli/options/files.hpp>
 #include <cli/report/session.hpp>
+#include <models/replaying/files.hpp>
 
 namespace partita::cli {
 

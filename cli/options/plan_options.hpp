@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include <cli/report/json_report.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/faults/plan.hpp>
 
 #include <cli/options/trial_options.hpp>

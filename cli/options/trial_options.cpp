@@ -8,13 +8,13 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
 
-#include <cli/options/application_files.hpp>
-#include <cli/options/files.hpp>
-#include <cli/options/schedule_source.hpp>
-#include <cli/options/site_check.hpp>
-#include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <models/replaying/application_files.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/schedule_source.hpp>
+#include <models/replaying/site_check.hpp>
+#include <models/replaying/stored_inputs.hpp>
+#include <models/wording/outcome_text.hpp>
 
 namespace partita::cli {
 namespace {
@@ -167,11 +167,9 @@ void declare(declaration& parser, trial_options& options) {
     parser.word({"--property", "NAME", "Check this property only"}, options.property);
 }
 
-settings subject::config() const { return value_or_throw(settings_of(app, base.application)); }
-
-int subject::exit_code_for(const outcome& result) const {
-    if (!has_expectations()) return exit_code_of(result.verdict);
-    return mismatch(*story, result) ? exit_code::violated : exit_code::holds;
+int exit_code_of_run(const subject& target, const outcome& result) {
+    if (!target.has_expectations()) return exit_code_of(result.verdict);
+    return mismatch(*target.story, result) ? exit_code::violated : exit_code::holds;
 }
 
 subject subject_of(const session& invocation, const trial_options& options) {

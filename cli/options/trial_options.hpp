@@ -11,6 +11,7 @@
 #include <cli/options/declaration.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/session.hpp>
+#include <models/replaying/subject.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {
@@ -32,27 +33,8 @@ void declare(declaration&, trial_options&);
 /// Whether no option overrides the schedule file.
 [[nodiscard]] bool is_unaltered(const trial_options&);
 
-/// The application and base schedule that the options select.
-struct subject {
-    application app;
-    schedule base;
-    /// Arguments of `run` that select the same trial. Empty if its file cannot be read again.
-    std::vector<std::string> words;
-    /// The scenario file, if any.
-    std::optional<scenario> story{};
-    /// Whether commands of --with run in place of the usual workload.
-    bool replaces_workload = false;
-    /// A line about assumed defaults, printed first; may be empty.
-    std::string note{};
-    bool has_schedule = false;              ///< from a file or from --with
-    std::optional<std::string> property{};  ///< the only one that is checked
-    bool has_usual_workload = true;         ///< neither a file nor --with has replaced it
+[[nodiscard]] int exit_code_of_run(const subject&, const outcome&);
 
-    [[nodiscard]] settings config() const;
-    /// Whether a scenario's expected output decides the result instead of the verdict.
-    [[nodiscard]] bool has_expectations() const { return story && story->has_expectations(); }
-    [[nodiscard]] int exit_code_for(const outcome&) const;
-};
 /// Validates the schedule. Throws failure for unknown names and invalid values.
 [[nodiscard]] subject subject_of(const session&, const trial_options&);
 

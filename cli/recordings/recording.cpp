@@ -4,12 +4,12 @@
 #include <array>
 #include <utility>
 
-#include <cli/report/json_report.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/workers/messages.hpp>
 
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include <cli/options/schedule_source.hpp>
+#include <models/replaying/schedule_source.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/runtime/membership.hpp>
 #include <partita/runtime/overlay_change.hpp>
@@ -14,11 +14,11 @@
 #include <partita/sim/event_groups.hpp>
 #include <partita/workers/messages.hpp>
 
-#include <cli/options/files.hpp>
-#include <cli/options/site_check.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/site_check.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>

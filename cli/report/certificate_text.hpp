@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include <cli/report/json_report.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/assertion_counts.hpp>

@@ -1,6 +1,7 @@
 #pragma once
 
-#include <partita/text/failure.hpp>
+#include <models/wording/failure.hpp>
+#include <partita/schedules/trial.hpp>
 
 namespace partita::cli {
 
@@ -13,8 +14,10 @@ enum exit_code : int {
     inconclusive = 4
 };
 
-/// The top level prints a failure as one line and exits with `bad_input`.
-using partita::detail::failure;
-using partita::detail::value_or_throw;
+/// The exit code that a verdict gives.
+[[nodiscard]] inline int exit_code_of(verdict value) {
+    if (value == verdict::holds) return exit_code::holds;
+    return value == verdict::violated ? exit_code::violated : exit_code::inconclusive;
+}
 
 }  // namespace partita::cli

@@ -5,7 +5,7 @@
 
 #include <pugixml.hpp>
 
-#include <cli/report/layout.hpp>
+#include <models/wording/layout.hpp>
 #include <partita/text/legible.hpp>
 
 namespace partita::cli {

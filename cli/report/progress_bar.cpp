@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
-#include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/wording/json_report.hpp>
 
 namespace partita::cli {
 namespace {

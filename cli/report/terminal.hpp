@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <string>
 
+#include <models/wording/json_report.hpp>
 #include <partita/sim/trace_table.hpp>
 
 namespace partita::cli {
@@ -25,5 +26,7 @@ void complain(const std::string& line);
 [[nodiscard]] bool errors_on_terminal();
 /// Returns the width of the descriptor's terminal, or `usual`.
 [[nodiscard]] std::size_t columns_of(int descriptor, std::size_t usual);
+
+void print_json(const auto& report) { print(as_json(report) + "\n"); }
 
 }  // namespace partita::cli

@@ -7,10 +7,10 @@
 #include <span>
 #include <tuple>
 
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
+#include <models/wording/layout.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/system_kind.hpp>
 

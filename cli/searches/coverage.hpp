@@ -3,7 +3,7 @@
 #include <optional>
 
 #include <cli/options/plan_options.hpp>
-#include <cli/report/json_report.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/trials/explore.hpp>
 
 namespace partita {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <span>
 
-#include <cli/report/layout.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <models/wording/layout.hpp>
+#include <models/wording/outcome_text.hpp>
 
 namespace partita::cli {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include <cli/report/json_report.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/faults/plan.hpp>
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/application.hpp>

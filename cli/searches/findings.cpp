@@ -4,12 +4,12 @@
 #include <filesystem>
 #include <span>
 
-#include <cli/options/lost_checks.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/layout.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/extension.hpp>
+#include <models/replaying/lost_checks.hpp>
+#include <models/wording/layout.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/host_names.hpp>
 

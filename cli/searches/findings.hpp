@@ -8,8 +8,8 @@
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/search.hpp>
 
-#include <cli/options/search_origin.hpp>
 #include <cli/options/trial_options.hpp>
+#include <models/replaying/search_origin.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {

@@ -4,8 +4,8 @@
 #include <array>
 #include <filesystem>
 
-#include <cli/options/stored_inputs.hpp>
 #include <cli/report/failure.hpp>
+#include <models/replaying/stored_inputs.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/supervision.hpp>

@@ -1,6 +1,6 @@
 #include <cli/searches/power_loss.hpp>
 
-#include <cli/report/layout.hpp>
+#include <models/wording/layout.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/host_names.hpp>

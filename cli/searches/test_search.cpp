@@ -4,10 +4,10 @@
 #include <array>
 #include <set>
 
-#include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/searches/exploration.hpp>
+#include <models/replaying/replaying.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>

@@ -1,11 +1,11 @@
 #include <cli/suites/failure_keeper.hpp>
 
-#include <cli/options/files.hpp>
 #include <cli/options/reproduction.hpp>
-#include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/suites/runners/runner.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/schedule_source.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>

@@ -5,9 +5,9 @@
 #include <iostream>
 #include <utility>
 
-#include <cli/report/json_report.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 

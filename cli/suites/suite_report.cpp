@@ -6,9 +6,9 @@
 #include <set>
 
 #include <cli/options/reproduction.hpp>
-#include <cli/report/json_report.hpp>
 #include <cli/report/junit.hpp>
 #include <cli/searches/sensitivity.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>

@@ -6,13 +6,14 @@
 #include <set>
 
 #include <cli/options/reproduction.hpp>
-#include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/terminal.hpp>
 #include <cli/suites/budget_shares.hpp>
 #include <cli/suites/failure_keeper.hpp>
 #include <cli/suites/suite_progress_line.hpp>
 #include <cli/suites/task_pool.hpp>
 #include <cli/why/page.hpp>
+#include <models/replaying/schedule_source.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/processes/threads.hpp>
 #include <partita/text/duration.hpp>

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include <cli/options/input_files.hpp>
 #include <cli/searches/test_search.hpp>
+#include <models/replaying/input_files.hpp>
 
 namespace partita::cli {
 

@@ -1,4 +1,5 @@
-partita_add_library(why INTERNAL COLD PRECOMPILED trials PUBLIC partita::options partita::disks)
+partita_add_library(
+    why INTERNAL COLD PRECOMPILED trials PUBLIC partita::options partita::explaining)
 
 include(PartitaPage)
 partita_inline_page(partita_why why)

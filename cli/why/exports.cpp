@@ -5,9 +5,9 @@
 #include <map>
 #include <sstream>
 
-#include <cli/disks/call_text.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/why/pictures.hpp>
+#include <models/explaining/disks/call_text.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/checkers/history_codec.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/utf8.hpp>

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include <cli/why/diagnosis.hpp>
+#include <models/explaining/diagnosis.hpp>
 
 /// The output formats of a diagnosis.
 namespace partita::cli {

@@ -6,12 +6,14 @@
 #include <map>
 #include <queue>
 
-#include <cli/disks/file_pictures.hpp>
-#include <cli/options/files.hpp>
+#include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/json_report.hpp>
+#include <cli/report/terminal.hpp>
 #include <cli/why/exports.hpp>
 #include <cli/why/pictures.hpp>
+#include <models/explaining/disks/file_pictures.hpp>
+#include <models/replaying/files.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
@@ -157,6 +159,31 @@ void append_summary(const std::string& file, const std::string& text) {
 }
 
 }  // namespace
+
+why_subject replayed_subject(const session& invocation, const stored_schedule& input,
+                             const replayed& replay, const std::string& corpus_file,
+                             const isolation_options& isolation) {
+    const std::string edits = joined(replay.outcome.edits, "; ");
+    if (!replay.app) throw failure(input.name + ": stale: " + edits);
+    why_subject subject{*replay.app, replay.outcome.replayed, isolation};
+    subject.program = invocation.program;
+    subject.property = replay.property;
+    if (replay.outcome.fit != replay_fit::exact) {
+        subject.notices = {"The schedule is " + std::string(to_text(replay.outcome.fit)) + ": " +
+                           edits};
+    } else if (can_be_read_again(input.name)) {
+        subject.words = {"replay", input.name};
+        if (corpus_file != corpus_usual)
+            subject.words.insert(subject.words.end(), {"--corpus", corpus_file});
+    }
+    if (replay.fails_differently && input.finding) {
+        const violation& stored = input.finding->violation;
+        subject.notices.push_back("The schedule fails differently. The stored failure was " +
+                                  stored.property + ": " + stored.kind);
+    }
+    subject.notices.insert(subject.notices.end(), replay.notices.begin(), replay.notices.end());
+    return subject;
+}
 
 void declare_html(declaration& parser, std::optional<std::string>& file) {
     parser.output({"--html", "FILE", "Also write a page that explains the trial"}, file, "<");

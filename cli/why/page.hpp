@@ -5,10 +5,17 @@
 #include <string>
 
 #include <cli/options/declaration.hpp>
-#include <cli/why/diagnosis.hpp>
+#include <cli/report/session.hpp>
+#include <models/explaining/diagnosis.hpp>
+#include <models/replaying/replaying.hpp>
 
 /// Writes a diagnosis as one self-contained HTML page.
 namespace partita::cli {
+
+/// Returns the trial of a replay. Throws failure if the program cannot run its schedule.
+[[nodiscard]] why_subject replayed_subject(const session&, const stored_schedule&, const replayed&,
+                                           const std::string& corpus_file,
+                                           const isolation_options&);
 
 /// `--html FILE`.
 void declare_html(declaration&, std::optional<std::string>& file);

@@ -4,8 +4,8 @@
 #include <map>
 #include <set>
 
-#include <cli/report/outcome_text.hpp>
-#include <cli/why/longest_order.hpp>
+#include <models/explaining/longest_order.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <why_page.hpp>
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include <cli/why/diagnosis.hpp>
+#include <models/explaining/diagnosis.hpp>
 
 /// Self-contained SVG documents.
 namespace partita::cli {

@@ -17,7 +17,7 @@ namespace partita::cli::campaign_test {
 using test::any_below;
 
 const session& here() {
-    static const session instance{"partita", {test::relay_application()}, {}, nullptr};
+    static const session instance{{{test::relay_application()}}, "partita", {}, nullptr};
     return instance;
 }
 

@@ -11,8 +11,8 @@
 #include <partita/runtime/overlay.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include <cli/options/schedule_source.hpp>
 #include <cli/recordings/recording.hpp>
+#include <models/replaying/schedule_source.hpp>
 
 namespace partita::test::recording_test {
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include <cli/report/json_report.hpp>
-#include <cli/report/layout.hpp>
+#include <models/wording/json_report.hpp>
+#include <models/wording/layout.hpp>
 
 namespace partita::cli::report_test {
 

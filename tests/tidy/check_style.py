@@ -26,6 +26,8 @@ TEXT = CODE + (".cmake", ".txt", ".json", ".py", ".sh", ".in")
 # The libraries that each library may include, in addition to itself and text.
 WORLD = {"schedules", "runtime", "sim", "faults"}
 TRIALS = WORLD | {"checkers", "trials"}
+ENGINE = TRIALS | {"corpus", "workers", "wording", "replaying", "searching"}
+COMMANDS = ENGINE | {"explaining", "exhausting", "crash_states", "suites"}
 USES = {
     "text": set(),
     "schedules": set(),
@@ -45,32 +47,38 @@ USES = {
     "models/asking": TRIALS,
     "models/applications": TRIALS | {"sqlite"},
     "models/programs": TRIALS | {"applications", "processes", "images"},
-    "cli/workers": TRIALS,
-    "cli/report": TRIALS | {"corpus", "workers"},
-    "cli/options": TRIALS | {"corpus", "workers", "report"},
-    "cli/searches": TRIALS | {"corpus", "workers", "report", "options"},
-    "cli/campaign": TRIALS | {"corpus", "workers", "report", "options", "searches"},
-    "cli/disks": TRIALS | {"workers", "report"},
-    "cli/why": TRIALS | {"corpus", "workers", "report", "options", "disks"},
-    "cli/debug": TRIALS | {"processes", "workers", "report", "options", "disks"},
-    "cli/recordings": TRIALS | {"corpus", "workers", "report", "options", "why"},
-    "cli/real_cluster": TRIALS | {"corpus", "workers", "report", "options", "why", "recordings"},
-    "cli/nodes": TRIALS | {"workers", "report", "options"},
-    "cli/testing": TRIALS | {"corpus", "workers", "report", "options", "why"},
-    "cli/command_line": TRIALS
-    | {"corpus", "workers", "report", "options", "searches", "recordings", "disks", "why"},
-    "cli/crash_test": TRIALS | {"workers", "report", "options", "searches", "applications"},
-    "cli/first": {"command_line", "crash_test", "applications"},
-    "cli/commands": TRIALS
-    | {"corpus", "workers", "report", "options", "searches", "campaign", "real_cluster", "nodes",
-       "disks", "why", "recordings", "command_line"},
+    "models/workers": TRIALS,
+    "models/wording": TRIALS | {"workers"},
+    "models/replaying": TRIALS | {"corpus", "workers", "wording"},
+    "models/explaining": TRIALS | {"corpus", "workers", "wording", "replaying"},
+    "models/searching": TRIALS | {"corpus", "workers", "wording", "replaying"},
+    "models/exhausting": ENGINE,
+    "models/crash_states": ENGINE | {"applications"},
+    "models/suites": ENGINE | {"processes", "images"},
+    "cli/report": COMMANDS,
+    "cli/options": COMMANDS | {"report"},
+    "cli/why": COMMANDS | {"report", "options"},
+    "cli/searches": COMMANDS | {"report", "options", "why"},
+    "cli/campaign": COMMANDS | {"report", "options", "searches"},
+    "cli/suites": COMMANDS | {"report", "options", "searches", "why"},
+    "cli/debug": COMMANDS | {"processes", "report", "options"},
+    "cli/recordings": COMMANDS | {"report", "options", "why"},
+    "cli/real_cluster": COMMANDS | {"report", "options", "why", "recordings"},
+    "cli/nodes": COMMANDS | {"report", "options"},
+    "cli/testing": COMMANDS | {"report", "options", "why"},
+    "cli/command_line": COMMANDS | {"report", "options", "searches", "recordings", "why"},
+    "cli/crash_test": COMMANDS | {"report", "options", "searches", "why", "applications"},
+    "cli/first": COMMANDS | {"command_line", "crash_test", "applications"},
+    "cli/commands": COMMANDS
+    | {"report", "options", "searches", "campaign", "real_cluster", "nodes", "why", "recordings",
+       "command_line"},
     "cli/main": TRIALS | {"commands", "cli", "applications"},
-    "cli/full": TRIALS
-    | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",
-       "applications", "studies", "command_line"},
-    "cli/executable": TRIALS
-    | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"}
-    | {"searches", "debug", "disks", "why", "images", "command_line", "crash_test"},
+    "cli/full": COMMANDS
+    | {"report", "options", "searches", "commands", "cli", "discovery", "applications", "studies",
+       "command_line"},
+    "cli/executable": COMMANDS
+    | {"processes", "applications", "cli", "full", "commands", "options", "report", "searches",
+       "debug", "why", "images", "command_line", "crash_test"},
 }
 LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 
@@ -95,7 +103,8 @@ OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/gues
            "runtime/processes/src/machine/launch.cpp",
            "runtime/processes/src/machine/cycle_counter.cpp",
            "runtime/processes/src/machine/surroundings.cpp",
-           "examples/threads/")
+           "examples/threads/", "models/workers/", "models/replaying/", "models/searching/",
+           "models/exhausting/", "models/crash_states/", "models/suites/")
 
 # The folders of the guest kernel. Each may include only earlier ones.
 GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "sites", "proc",
@@ -294,7 +303,7 @@ def include_findings(path, raw_lines):
         library = library_of(path)
         if library is None:
             continue
-        ours = re.match(r"(?:partita|cli)/(\w+)/", name)
+        ours = re.match(r"(?:partita|cli|models)/(\w+)/", name)
         own = {library.split("/")[-1], "cli" if library == "cli/commands" else "text", "text"}
         if ours and ours.group(1) in LIBRARIES and ours.group(1) not in USES[library] | own:
             allowed = ", ".join(sorted(USES[library] | own))
@@ -441,7 +450,8 @@ def self_cases():
     yield "include", False, "sim/src/a.cpp", "#include <partita/runtime/ids.hpp>"
     yield "include", True, "corpus/src/a.cpp", "#include <partita/runtime/ids.hpp>"
     yield "include", False, "tests/sim/a_test.cpp", "#include <partita/cli/program.hpp>"
-    yield "include", True, "cli/report/a.cpp", "#include <cli/options/files.hpp>"
+    yield "include", True, "cli/report/a.cpp", "#include <cli/options/declaration.hpp>"
+    yield "include", True, "models/searching/a.cpp", "#include <cli/report/terminal.hpp>"
     yield "layer", True, "runtime/processes/guest/tasks/a.cpp", '#include "../files/pipe.hpp"'
     yield "layer", False, "runtime/processes/guest/net/a.cpp", '#include "../files/pipe.hpp"'
     yield "seam", True, "cli/report/a.cpp", "if (app.runs_programs) f();"

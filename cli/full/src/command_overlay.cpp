@@ -5,11 +5,11 @@
 #include <vector>
 
 #include <cli/full/full_parts.hpp>
-#include <cli/options/files.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
+#include <models/wording/json_report.hpp>
 #include <overlay_page.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/overlay.hpp>

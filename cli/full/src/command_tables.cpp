@@ -4,8 +4,8 @@
 
 #include <cli/full/full_parts.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/wording/json_report.hpp>
 #include <partita/studies/tables.hpp>
 #include <partita/text/list.hpp>
 

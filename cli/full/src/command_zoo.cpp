@@ -10,9 +10,10 @@
 #include <cli/options/plan_options.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/outcome_text.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/exploration.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
 

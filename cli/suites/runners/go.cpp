@@ -5,8 +5,8 @@
 #include <climits>
 #include <map>
 
-#include <cli/options/files.hpp>
 #include <cli/suites/runners/runner.hpp>
+#include <models/replaying/files.hpp>
 #include <partita/text/list.hpp>
 
 namespace partita::cli::suites {

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/suites/runners/runner.hpp>
+#include <models/replaying/files.hpp>
 #include <partita/text/json.hpp>
 #include <partita/trials/test_parameters.hpp>
 

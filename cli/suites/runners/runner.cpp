@@ -8,9 +8,9 @@
 #include <memory>
 #include <sstream>
 
-#include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <models/replaying/files.hpp>
 #include <partita/images/tool.hpp>
 #include <partita/processes/inspection.hpp>
 #include <partita/text/legible.hpp>

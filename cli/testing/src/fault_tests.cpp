@@ -9,8 +9,8 @@
 #include <partita/schedules/search.hpp>
 #include <partita/trials/run.hpp>
 
-#include <cli/report/outcome_text.hpp>
 #include <cli/why/page.hpp>
+#include <models/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

@@ -5,18 +5,19 @@
 #include <filesystem>
 #include <memory>
 
-#include <cli/options/files.hpp>
-#include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
-#include <cli/report/layout.hpp>
-#include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/replaying.hpp>
+#include <models/wording/layout.hpp>
+#include <models/wording/outcome_text.hpp>
 
-#include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/session.hpp>
+#include <models/replaying/schedule_source.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita {
@@ -71,7 +72,7 @@ std::vector<file_test> file_tests(const std::string& directory,
                                   std::vector<application> applications, auto list_files,
                                   auto run_file) try {
     const auto invocation =
-        std::make_shared<session>(session{"partita", std::move(applications), {}});
+        std::make_shared<session>(session{{std::move(applications)}, "partita", {}});
     std::vector<file_test> tests;
     for (const fs::path& file : list_files(directory)) {
         const auto body = [invocation, file, run_file]() -> std::string {

@@ -1,1 +1,0 @@
-partita_add_library(disks INTERNAL COLD PRECOMPILED trials PUBLIC partita::options)

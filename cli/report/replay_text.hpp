@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+
+#include <models/replaying/replaying.hpp>
+#include <models/wording/json_report.hpp>
+
+namespace partita::cli {
+
+/// The base of the reports on a replay.
+struct replay_fields : replay_outcome {
+    replay_fit replay = fit;
+    partita::verdict verdict = report.verdict;
+    nullable<partita::violation> violation{report.violation};
+};
+
+/// `exact`, `trace changed`, `repaired` with its edits, or `stale` with the reason, one per line.
+[[nodiscard]] std::string format_replay(const replayed&);
+
+/// An indented line for each edit, for the neighbouring schedules that were tried, and for a
+/// failure other than the stored one.
+[[nodiscard]] std::string details_of(const replayed&);
+
+/// `exact, reproduces`, `repaired, fixed`, `stale`: for a list.
+[[nodiscard]] std::string replay_summary(const replayed&);
+
+[[nodiscard]] int exit_code_of(const replayed&);
+
+}  // namespace partita::cli

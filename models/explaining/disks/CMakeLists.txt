@@ -1,0 +1,1 @@
+partita_add_library(disks INTERNAL COLD PRECOMPILED trials PUBLIC partita::wording)

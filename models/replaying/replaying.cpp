@@ -1,0 +1,206 @@
+#include <models/replaying/replaying.hpp>
+
+#include <algorithm>
+
+#include <models/replaying/counterexamples.hpp>
+#include <models/replaying/files.hpp>
+#include <models/replaying/lost_checks.hpp>
+#include <models/replaying/search_origin.hpp>
+#include <models/replaying/site_check.hpp>
+#include <models/replaying/stored_inputs.hpp>
+#include <models/wording/failure.hpp>
+#include <models/wording/outcome_text.hpp>
+#include <partita/runtime/node.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/assert.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/one_property.hpp>
+
+namespace partita::engine {
+namespace {
+
+replayed stale(const stored_schedule& input, std::string reason) {
+    replayed result;
+    result.outcome.fit = replay_fit::stale;
+    result.outcome.replayed = input.schedule;
+    result.outcome.report.verdict = verdict::inconclusive;
+    result.outcome.edits = {std::move(reason)};
+    result.notices = input.notices;
+    return result;
+}
+
+result<void> check(const application& app, const schedule& input) {
+    if (auto checked = check_schedule(app, input); !checked) return checked;
+    return check_nodes(app, input);
+}
+
+stored_failure failure_of(const application& app, const counterexample& finding, schedule input) {
+    stored_failure stored{std::move(input), finding.violation, finding.trace_hash,
+                          stored_input(finding, landmarks_input)};
+    // A counterexample that was stored under a stricter default may fail only with that. Later ones
+    // record the value that they had, so that a fixed bug does not return through the stricter
+    // model.
+    for (const auto& [name, value] : app.former_defaults) {
+        if (!finding.inputs.contains(name)) stored.former_defaults.emplace(name, value);
+    }
+    return stored;
+}
+
+/// A trial reports its first violation only, so the stored property goes first. It is checked even
+/// if it is not by default: an earlier release did not record that the user had selected it.
+application with_stored_property_first(application app, const stored_schedule& input) {
+    const std::string& name = input.finding->violation.property;
+    const auto alone = with_one_property(app, name);
+    if (!alone || is_switched_off(app, *input.finding, input.schedule)) return app;
+    for (property& each : app.properties) {
+        if (each.name == name) each.usual = nullptr;
+    }
+    const auto check_early = [own = alone->properties.front()](const evidence& facts) {
+        std::optional<finding> failure;
+        try {
+            failure = own.check(facts);
+        } catch (const bound_reached&) {
+            return failure;  // another property may have the reason; this one has its turn again
+        } catch (const unusable_output&) {
+            return failure;
+        }
+        if (failure && failure->property.empty()) failure->property = own.name;
+        return failure;
+    };
+    app.properties.insert(app.properties.begin(), {"stored property", "", check_early});
+    return app;
+}
+
+bool fails_as_stored(const replayed& result, const counterexample& finding) {
+    const auto& problem = result.outcome.report.violation;
+    return problem && same_failure(*problem, finding.violation);
+}
+
+replayed after_one_trial(const stored_schedule& input, const std::optional<std::string>& property,
+                         const isolation_options& isolation) {
+    replayed result = prepare_replay(*input.app, input, property);
+    process_runner trials(*result.app, {}, isolation);
+    result.outcome.report = trials.run_one({&input.schedule, {}, wanted::sites});
+    result.outcome.trace_changed = result.outcome.report.trace_hash != input.finding->trace_hash;
+    return result;
+}
+
+replayed replay_finding(const catalog& systems, stored_schedule& input,
+                        const isolation_options& isolation,
+                        std::optional<std::size_t> neighbours_max) {
+    if (const auto found = resolve(systems, input); !found)
+        return stale(input, found.error().message);
+    const counterexample& finding = *input.finding;
+    // Nothing that a counterexample names may run outside a trial, so this builds nothing.
+    for (const std::string& each : suite_files_of(finding)) {
+        if (!is_file(each))
+            return stale(input, escaped(each) + " is missing: run `partita test` here first");
+        if (each.ends_with(".py")) continue;
+        input.notices.emplace_back("this runs the last build; `partita test` builds again");
+        break;
+    }
+    restore_surroundings(*input.app, finding, input.schedule);
+    if (auto checked = check(*input.app, input.schedule); !checked)
+        return stale(input, checked.error().message);
+    replayed result = begin_replay(input, isolation);
+    const trial_report first = result.outcome.report;
+    // Only a trial shows that an argument, such as a command of a template, no longer exists.
+    if (first.violation && first.violation->property == "schedule" &&
+        !fails_as_stored(result, finding))
+        return stale(input, first.violation->explanation);
+    const application& app = *result.app;
+    process_runner trials(app, {}, isolation);
+    failure_replay replay =
+        replay_failure(app, failure_of(app, finding, input.schedule), trials,
+                       {neighbours_max, traced_in_worker(app, isolation), first});
+    result.outcome = std::move(replay.result);
+    judge_replay(systems, input, replay.assertions, isolation, result);
+    if (result.outcome.trace_changed) {
+        std::ranges::move(changed_inputs(app, finding, input.schedule),
+                          std::back_inserter(result.notices));
+    }
+    return result;
+}
+
+replayed replay_plain(const catalog& systems, stored_schedule& input,
+                      const isolation_options& isolation) {
+    const application& app = application_of(systems, input);
+    check_file(app, input);
+    replayed result = prepare_replay(app, input);
+    process_runner trials(app, {}, isolation);
+    result.outcome = replay(effective_schedule(app, input), {}, trials);
+    result.note = note_on_steps(app, input);
+    if (result.is_stale()) {
+        const auto types = check_message_types(app, input.schedule, result.outcome.report, trials);
+        if (!types) throw failure(input.name + ": " + types.error().message);
+    }
+    return result;
+}
+
+}  // namespace
+
+replayed prepare_replay(const application& app, const stored_schedule& input,
+                        const std::optional<std::string>& property) {
+    replayed result;
+    result.notices = input.notices;
+    if (property) result.app = with_one_property(app, *property);
+    if (result.app) {
+        result.property = property;
+    } else {
+        result.app = input.finding ? with_stored_property_first(app, input) : app;
+    }
+    return result;
+}
+
+// The properties can change a trial: one of programs ends at the first violation that is checked,
+// and runs only the checkers that are. So the stored trace may be that of the stored property alone
+// or that of all, and another violation may end the trial before the stored one occurs.
+replayed begin_replay(const stored_schedule& input, const isolation_options& isolation) {
+    PARTITA_ASSERT(input.app != nullptr);
+    if (!input.finding) return prepare_replay(*input.app, input);
+    const counterexample& finding = *input.finding;
+    const std::optional<std::string> selected = origin_of(finding).property;
+    if (selected || is_switched_off(*input.app, finding, input.schedule))
+        return after_one_trial(input, selected, isolation);
+    replayed alone = after_one_trial(input, finding.violation.property, isolation);
+    const bool fails_alone = fails_as_stored(alone, finding);
+    if (!alone.property || (fails_alone && !alone.outcome.trace_changed)) return alone;
+    replayed all = after_one_trial(input, std::nullopt, isolation);
+    return fails_alone && !fails_as_stored(all, finding) ? alone : all;
+}
+
+void judge_replay(const catalog& systems, const stored_schedule& input,
+                  const assertion_counts& assertions, const isolation_options& isolation,
+                  replayed& result) {
+    if (!input.finding || fails_as_stored(result, *input.finding)) return;
+    replay_outcome& outcome = result.outcome;
+    result.fails_differently = outcome.report.verdict == verdict::violated;
+    if (result.fails_differently) return;
+    auto reason = lost_property(systems, *input.app, *input.finding, input.schedule);
+    if (!reason && !result.is_stale() && outcome.report.verdict == verdict::holds)
+        reason = lost_assertion(*input.app, *input.finding, input.schedule, assertions, isolation);
+    if (!reason) return;
+    outcome.fit = replay_fit::stale;
+    outcome.replayed = input.schedule;
+    outcome.edits = {std::move(*reason)};
+    outcome.report.verdict = verdict::inconclusive;
+    outcome.report.violation.reset();
+    outcome.neighbours = 0;  // they have shown nothing
+}
+
+replayed replay_stored(const catalog& systems, stored_schedule input,
+                       const isolation_options& isolation,
+                       std::optional<std::size_t> neighbours_max) {
+    return input.finding ? replay_finding(systems, input, isolation, neighbours_max)
+                         : replay_plain(systems, input, isolation);
+}
+
+counterexample_status status_of(const replayed& replayed) {
+    if (replayed.is_stale()) return counterexample_status::stale;
+    const bool holds = replayed.outcome.report.verdict == verdict::holds;
+    return holds ? counterexample_status::fixed : counterexample_status::reproduces;
+}
+
+}  // namespace partita::engine

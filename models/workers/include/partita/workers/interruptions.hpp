@@ -1,0 +1,29 @@
+#pragma once
+
+#include <signal.h>
+
+#include <partita/workers/cli_names.hpp>
+
+namespace partita::engine {
+
+/// While this object exists, the first SIGINT or SIGTERM is only recorded, so that the program can
+/// report its results and clean up. A second signal ends the program, unless it repeats the first
+/// within a second or two. A process_runner starts no trials after a signal. Only one object may
+/// exist at a time.
+class interruptions {
+   public:
+    interruptions();
+    ~interruptions();
+    interruptions(const interruptions&) = delete;
+    interruptions& operator=(const interruptions&) = delete;
+
+    /// Returns the recorded signal, or 0.
+    [[nodiscard]] static int came();
+    /// Ends the program with the recorded signal. Call it after all cleanup.
+    [[noreturn]] static void obey();
+
+   private:
+    struct sigaction before_[2];
+};
+
+}  // namespace partita::engine

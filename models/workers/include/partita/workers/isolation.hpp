@@ -1,0 +1,86 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include <partita/faults/plan.hpp>
+#include <partita/schedules/runner.hpp>
+#include <partita/trials/application.hpp>
+#include <partita/trials/run.hpp>
+#include <partita/workers/cli_names.hpp>
+
+/// Runs trials in worker processes, so that an application that crashes, aborts, hangs or corrupts
+/// memory ends only one worker, not the search.
+namespace partita::engine {
+
+struct isolation_options {
+    /// Worker processes, 1 to 256.
+    std::size_t jobs = 1;
+    /// Real time that one handler may take before its worker is killed and the trial counts as
+    /// violated with kind "hang".
+    std::chrono::milliseconds watchdog{10'000};
+    /// Every Nth trial of a search runs twice with different heap layouts, and the trace hashes are
+    /// compared. 0 disables this.
+    std::uint32_t sentinel_every = 64;
+};
+
+/// A schedule whose two runs differed, and where their traces diverge.
+struct nondeterminism {
+    partita::schedule schedule;
+    divergence where;
+};
+
+/// Distributes trials over forked worker processes, which share the application, and survives the
+/// death of any of them. Reports arrive in index order and do not depend on the number of jobs.
+class process_runner final : public runner {
+   public:
+    /// The plan bounds the offers. The application must outlive the runner.
+    process_runner(const application&, fault_plan, const isolation_options&);
+    ~process_runner() override;
+
+    /// Does nothing once leak() is set. Throws interrupted after a signal (see interruptions).
+    void run(std::span<const trial_request>, const sink& done) override;
+    void run_ahead(std::span<const trial_request>, std::size_t window, const sink& done) override;
+    [[nodiscard]] schedule describe(const trial_request&) const override;
+    [[nodiscard]] decision renamed(const decision&, const name_map&) const override;
+    [[nodiscard]] std::size_t batch_size() const override;
+
+    /// From this time on, run() abandons its trials and throws interrupted.
+    void set_deadline(std::chrono::steady_clock::time_point);
+
+    /// The first nondeterministic trial detected, if any.
+    [[nodiscard]] const std::optional<nondeterminism>& leak() const;
+    /// Repeats a sample of the trials in a twin process (see twin.hpp). A difference sets leak().
+    void compare_with_twin();
+    /// How many trials ended their worker.
+    [[nodiscard]] std::uint64_t casualties() const;
+    /// The vocabulary of all sites reached so far. Its fresh() has all labels.
+    [[nodiscard]] vocabulary& words();
+
+   private:
+    struct pool;
+    std::unique_ptr<pool> pool_;
+};
+
+/// One trial in a worker process of its own. When the worker dies or hangs, the outcome is violated
+/// ("no failures" / "signal SIGSEGV", "signal SIGABRT", "hang", "exit 3") and its trace holds all
+/// events up to the end (the worker streams them).
+[[nodiscard]] outcome run_isolated(const application&, const schedule&, const isolation_options&);
+
+/// Calls `done` with the outcome of each schedule, as from run_isolated(), until it returns false.
+/// The trials of programs share one worker, and with it what they have in common.
+void run_each_isolated(const application&, std::span<const schedule>, const isolation_options&,
+                       const std::function<bool(std::size_t index, const outcome&)>& done);
+
+/// Appends the event's source line to `first`, if debug information is available.
+[[nodiscard]] divergence with_source(divergence, const application&, const schedule&,
+                                     const isolation_options&);
+
+/// Runs check_determinism in a worker process. Returns nullopt if the worker dies.
+[[nodiscard]] std::optional<divergence> isolated_determinism(const application&, const schedule&,
+                                                             const isolation_options&);
+
+}  // namespace partita::engine

@@ -1,0 +1,71 @@
+#include <partita/workers/interruptions.hpp>
+
+#include <ctime>
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <partita/runtime/worker_process.hpp>
+
+namespace partita::engine {
+namespace {
+
+volatile sig_atomic_t last_signal = 0;
+volatile std::time_t last_time = 0;
+/// A copy of `last_signal` that the workers of the process `signal_owner` share. May be null.
+volatile sig_atomic_t* shared_signal = nullptr;
+volatile pid_t signal_owner = 0;
+constexpr int handled_signals[2] = {SIGINT, SIGTERM};
+
+/// timeout(1) and similar tools signal the process and then its group. Count that once.
+void record_signal(int number) {
+    const std::time_t now = ::time(nullptr);
+    if (last_signal != 0 && (number != last_signal || now > last_time + 1)) {
+        ::signal(number, SIG_DFL);
+        ::raise(number);
+    }
+    if (last_signal == 0) last_time = now;
+    last_signal = number;
+    if (shared_signal != nullptr && signal_owner == ::getpid()) *shared_signal = number;
+}
+
+/// A fork that handles signals of its own must not use the page of its parent.
+void share_signal_with_workers() {
+    if (signal_owner != ::getpid()) {
+        void* const page = ::mmap(nullptr, sizeof(sig_atomic_t), PROT_READ | PROT_WRITE,
+                                  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        shared_signal = page == MAP_FAILED ? nullptr : static_cast<sig_atomic_t*>(page);
+        signal_owner = ::getpid();
+    }
+    if (shared_signal != nullptr) *shared_signal = 0;
+}
+
+}  // namespace
+
+interruptions::interruptions() {
+    last_signal = 0;
+    share_signal_with_workers();
+    struct sigaction action {};
+    action.sa_handler = &record_signal;  // no SA_RESTART: blocking calls must return
+    sigemptyset(&action.sa_mask);
+    for (int index = 0; index < 2; ++index)
+        sigaction(handled_signals[index], &action, &before_[index]);
+}
+
+interruptions::~interruptions() {
+    for (int index = 0; index < 2; ++index)
+        sigaction(handled_signals[index], &before_[index], nullptr);
+}
+
+int interruptions::came() {
+    return is_worker_process && shared_signal != nullptr ? *shared_signal : last_signal;
+}
+
+void interruptions::obey() {
+    const int number = last_signal;
+    ::signal(number, SIG_DFL);
+    ::raise(number);
+    ::_exit(128 + number);
+}
+
+}  // namespace partita::engine

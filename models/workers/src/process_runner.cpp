@@ -1,0 +1,499 @@
+#include <poll.h>
+
+#include <algorithm>
+#include <bit>
+#include <ctime>
+#include <deque>
+#include <map>
+#include <set>
+#include <stdexcept>
+#include <system_error>
+#include <utility>
+
+#include <partita/trials/system_kind.hpp>
+#include <partita/workers/interruptions.hpp>
+#include <partita/workers/isolation.hpp>
+#include <partita/workers/twin.hpp>
+#include <partita/workers/worker.hpp>
+
+#include "trial_server.hpp"
+
+namespace partita::engine {
+namespace {
+
+constexpr std::size_t jobs_max = 256;
+/// A batch is a barrier. It is long enough to amortise the wait at its end, and short enough that a
+/// search that stops at the first failure does not run far past it.
+constexpr std::size_t batch_per_job = 8'192;
+constexpr std::size_t batch_max = 65'536;
+
+constexpr std::size_t chunks_max = 2;   // per worker
+constexpr std::size_t chunk_first = 4;  // trials, until their duration is known
+constexpr std::size_t chunk_max = 1'024;
+constexpr double chunk_ns = 2e6;  // the intended duration of a chunk
+constexpr unsigned idle_deaths_max = 8;
+
+}  // namespace
+
+/// The workers of one process_runner and their outstanding trials.
+///
+/// Each worker has up to two chunks, so that it never waits for the next. Chunks are sized by
+/// estimated time and shrink towards the end of a batch, so that all workers finish together. The
+/// unreported trials of a dead worker are reassigned.
+struct process_runner::pool {
+    pool(const application& application, fault_plan plan, const isolation_options& options)
+        : application_(application),
+          options_(options),
+          plan_(plan),
+          local_(application, std::move(plan)) {
+        if (options.jobs < 1 || options.jobs > jobs_max) {
+            throw std::invalid_argument("jobs: expected 1 to 256");
+        }
+        slots_.resize(options.jobs);
+    }
+
+    void run(std::span<const trial_request> requests, std::size_t window, const sink& done) {
+        if (leak_) return;
+        window_ = window;
+        requests_ = requests;
+        done_ = &done;
+        undispatched_ = delivered_ = 0;
+        returned_.clear();
+        early_.clear();
+        leak_at_ = no_trial;
+        idle_deaths_ = 0;
+        try {
+            while (delivered_ < requests_.size()) {
+                if (interruptions::came() != 0) throw interrupted();
+                if (std::chrono::steady_clock::now() >= deadline_) throw interrupted("out of time");
+                dispatch();
+                if (!any_outstanding()) break;  // dispatch has stopped at a leak
+                wait();
+            }
+        } catch (...) {
+            // Discard the outstanding trials of the aborted batch.
+            for (worker_slot& each : slots_) each = {};
+            first_number_ += requests.size();
+            throw;
+        }
+        diagnose_leak();
+        first_number_ += requests.size();
+    }
+
+   private:
+    friend class process_runner;  // its functions forward to these members
+
+    const application& application_;
+    isolation_options options_;
+    fault_plan plan_;
+    local_runner local_;  ///< runs trials in the workers; in the parent it only stores labels
+    std::optional<nondeterminism> leak_;
+    std::uint64_t casualties_ = 0;
+    std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::time_point::max();
+    std::vector<sampled_trial> sample_;
+    std::time_t first_sample_time_ = 0;  ///< when the first sample was taken
+
+    /// Trials of a batch, by index.
+    struct range {
+        std::size_t first = 0;
+        std::size_t count = 0;
+        [[nodiscard]] bool contains(std::size_t index) const { return index - first < count; }
+    };
+
+    /// Reports that arrived out of order.
+    struct early_reports {
+        std::size_t count = 0;
+        std::vector<std::byte> bytes;
+    };
+
+    /// A worker, if started, and the state of the exchange with it.
+    struct worker_slot {
+        std::unique_ptr<worker> process;
+        std::deque<range> outstanding;  ///< unreported trials, in the order sent
+        payload outgoing;
+        std::size_t written = 0;  ///< of `outgoing`
+        frame_buffer incoming;
+    };
+
+    void diagnose_leak() {
+        if (leak_at_ == no_trial) return;
+        const schedule leaking = local_.describe(requests_[leak_at_ - first_number_]);
+        const divergence unlocated{0, "the trace hash of the first run",
+                                   "a different trace hash; two further runs were equal"};
+        leak_ = nondeterminism{
+            leaking, isolated_determinism(application_, leaking, options_).value_or(unlocated)};
+    }
+
+    // ---- dispatch ----
+
+    /// The first request that must not be read yet.
+    [[nodiscard]] std::size_t window_end() const {
+        return delivered_ + std::min(window_, requests_.size() - delivered_);
+    }
+
+    [[nodiscard]] bool has_work() const {
+        return leak_at_ == no_trial && (undispatched_ < window_end() || !returned_.empty());
+    }
+
+    [[nodiscard]] bool any_outstanding() const {
+        return std::ranges::any_of(
+            slots_, [](const worker_slot& each) { return !each.outstanding.empty(); });
+    }
+
+    void dispatch() {
+        for (std::size_t depth = 0; depth < chunks_max; ++depth) {
+            for (worker_slot& each : slots_) {
+                if (!has_work()) return;
+                if (each.outstanding.size() == depth && start(each)) assign(each);
+            }
+        }
+    }
+
+    /// Returns false if no worker can be started but others are running.
+    [[nodiscard]] bool start(worker_slot& slot) {
+        if (slot.process != nullptr) return true;
+        try {
+            slot.process = std::make_unique<worker>([this](pipe_end& pipe, heartbeat& pulse) {
+                (void)local_.words().take_fresh();  // the parent has them
+                serve_trials(local_, pipe, pulse);
+            });
+            return true;
+        } catch (const std::system_error&) {
+            if (!any_outstanding()) throw;
+            return false;
+        }
+    }
+
+    [[nodiscard]] std::size_t chunk_size() const {
+        if (window_ < requests_.size()) return 1;
+        const double by_time =
+            trial_ns_ > 0 ? chunk_ns / trial_ns_ : static_cast<double>(chunk_first);
+        const std::size_t share =
+            (requests_.size() - undispatched_) / (slots_.size() * 2 * chunks_max);
+        const auto limit =
+            static_cast<std::size_t>(std::min(by_time, static_cast<double>(chunk_max)));
+        return std::max<std::size_t>(1, std::min(limit, std::max(share, chunk_first)));
+    }
+
+    [[nodiscard]] range take_chunk() {
+        const std::size_t limit = chunk_size();
+        if (returned_.empty()) {
+            const range chunk{undispatched_, std::min(limit, window_end() - undispatched_)};
+            undispatched_ += chunk.count;
+            return chunk;
+        }
+        range& first = returned_.front();
+        const range chunk{first.first, std::min(limit, first.count)};
+        first = {first.first + chunk.count, first.count - chunk.count};
+        if (first.count == 0) returned_.erase(returned_.begin());
+        return chunk;
+    }
+
+    void assign(worker_slot& slot) {
+        const range chunk = take_chunk();
+        if (slot.outstanding.empty()) slot.process->expect();
+        slot.outstanding.push_back(chunk);
+        payload trials;
+        const schedule* last_base = nullptr;
+        for (const trial_request& each : requests_.subspan(chunk.first, chunk.count)) {
+            order_.base.reset();
+            if (each.base != last_base) order_.base = *each.base;
+            last_base = each.base;
+            order_.what = each.what;
+            order_.decisions.assign(each.decisions.begin(), each.decisions.end());
+            encode(trials, order_);
+        }
+        put_frame(slot.outgoing,
+                  work_order{first_number_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
+                             options_.sentinel_every,
+                             detail::system_of(application_).budgets.shares_worker},
+                  encoded_values{trials.bytes()});
+        flush(slot);
+    }
+
+    void flush(worker_slot& slot) {
+        const std::span<const std::byte> all = slot.outgoing.bytes();
+        std::size_t written = 0;
+        // read() detects a dead worker.
+        if (slot.process->pipe().write_some(all.subspan(slot.written), written) ==
+            pipe_end::passage::closed) {
+            return;
+        }
+        slot.written += written;
+        if (slot.written < all.size()) return;
+        slot.outgoing.clear();
+        slot.written = 0;
+    }
+
+    // ---- replies ----
+
+    void wait() {
+        std::vector<pollfd> descriptors;
+        std::vector<worker_slot*> waiting;
+        for (worker_slot& each : slots_) {
+            if (each.outstanding.empty()) continue;
+            const short events = each.outgoing.size() == 0 ? POLLIN : POLLIN | POLLOUT;
+            descriptors.push_back({each.process->pipe().descriptor(), events, 0});
+            waiting.push_back(&each);
+        }
+        if (poll(descriptors.data(), descriptors.size(), worker::slice_ms(options_.watchdog)) < 0)
+            return;
+        for (std::size_t index = 0; index < descriptors.size(); ++index) {
+            worker_slot& each = *waiting[index];
+            if ((descriptors[index].revents & POLLOUT) != 0) flush(each);
+            if ((descriptors[index].revents & (POLLIN | POLLHUP | POLLERR)) != 0) read(each);
+            if (each.process != nullptr && !each.outstanding.empty() &&
+                each.process->overdue(options_.watchdog)) {
+                handle_end(each, each.process->kill_for("hang"));
+            }
+        }
+    }
+
+    void read(worker_slot& slot) {
+        const auto status = slot.process->pipe().read_some(slot.incoming.incoming());
+        if (status == pipe_end::passage::closed) return handle_end(slot, slot.process->collect());
+        try {
+            take_frames(slot);
+        } catch (const garbled_frame& garbled) {
+            slot.incoming.clear();
+            handle_end(slot, slot.process->kill_for(garbled.what()));
+        }
+    }
+
+    void take_frames(worker_slot& slot) {
+        while (const auto frame = slot.incoming.next()) take_reply(slot, frame_reader(*frame));
+    }
+
+    void take_reply(worker_slot& slot, frame_reader reply) {
+        auto done = reply.take<work_done>();
+        for (auto& [site, label] : done.labels) local_.words().add(site, std::move(label));
+        if (slot.outstanding.empty() ||
+            done.first != first_number_ + slot.outstanding.front().first ||
+            done.count > slot.outstanding.front().count || done.count == 0) {
+            throw garbled_frame();
+        }
+        range& front = slot.outstanding.front();
+        const std::size_t first = std::exchange(front.first, front.first + done.count);
+        front.count -= done.count;
+        if (front.count == 0) slot.outstanding.pop_front();
+        const double each_ns = static_cast<double>(done.elapsed_ns) / done.count;
+        trial_ns_ = trial_ns_ > 0 ? (3 * trial_ns_ + each_ns) / 4 : each_ns;
+        idle_deaths_ = 0;
+        leak_at_ = std::min(leak_at_, done.leak);
+        accept(first, done.count, reply.rest());
+    }
+
+    void accept(std::size_t first, std::size_t count, std::span<const std::byte> reports) {
+        if (first != delivered_) {
+            early_[first] = {count, {reports.begin(), reports.end()}};
+            return;
+        }
+        deliver(count, reports);
+        while (!early_.empty() && early_.begin()->first == delivered_) {
+            const early_reports next = std::move(early_.begin()->second);
+            early_.erase(early_.begin());
+            deliver(next.count, next.bytes);
+        }
+    }
+
+    void deliver(std::size_t count, std::span<const std::byte> reports) {
+        frame_reader reader(reports);
+        for (std::size_t left = count; left > 0; --left) {
+            if (interruptions::came() != 0) throw interrupted();
+            reader.take(report_);
+            refuse_unusable_output();
+            sample();
+            (*done_)(delivered_, report_);
+            ++delivered_;
+        }
+    }
+
+    /// A search cannot judge clients that print no history. A candidate of a shrink or a repair
+    /// only does not fail.
+    void refuse_unusable_output() const {
+        const trial_request& request = requests_[delivered_];
+        const bool is_search = request.what >= wanted::tally || request.what == wanted::offers ||
+                               !request.decisions.empty();
+        if (is_search && report_.verdict == verdict::inconclusive && report_.violation &&
+            report_.violation->property == output_property)
+            throw std::invalid_argument(report_.violation->explanation);
+    }
+
+    /// Samples the first trials, then exponentially fewer.
+    void sample() {
+        const std::uint64_t number = first_number_ + delivered_;
+        const bool is_selected =
+            number < 2 || (std::has_single_bit(number) && std::countr_zero(number) % 2 == 0);
+        const bool comparable =
+            !report_.violation || (report_.violation->property != "no failures" &&
+                                   report_.violation->property != "schedule");
+        // Searches end some trials early; those are inconclusive.
+        if (!is_selected || !comparable || report_.verdict == verdict::inconclusive) return;
+        // The twin runs ordinary trials, from which a survey may differ.
+        if (is_survey(requests_[delivered_].what)) return;
+        if (sample_.empty()) first_sample_time_ = std::time(nullptr);
+        // A full sample has the first trials and the latest.
+        if (sample_.size() == detail::system_of(application_).budgets.twin_samples_max)
+            sample_.pop_back();
+        sample_.push_back({local_.describe(requests_[delivered_]), report_.trace_hash});
+    }
+
+    // ---- when a worker ends ----
+
+    void handle_end(worker_slot& slot, const worker_end& end) {
+        // Its last frames may still be in the pipe.
+        try {
+            while (slot.process->pipe().read_some(slot.incoming.incoming()) ==
+                   pipe_end::passage::some) {
+            }
+            take_frames(slot);
+        } catch (const garbled_frame&) {
+            // The remaining trials count as unreported.
+        }
+        const heartbeat& pulse = slot.process->pulse();
+        const std::uint64_t trial = pulse.trial.load();
+        const std::uint64_t trace_hash = pulse.trace_hash.load();
+        const bool busy = pulse.busy.load();
+        std::vector<range> unreported(slot.outstanding.begin(), slot.outstanding.end());
+        slot = {};
+        if (is_to_blame(end, trial, busy, unreported)) {
+            blame(trial - 1 - first_number_, end, trace_hash, unreported);
+        }
+        returned_.insert(returned_.end(), unreported.begin(), unreported.end());
+        std::ranges::sort(returned_, {}, &range::first);
+    }
+
+    /// Whether the worker's last trial, counted from 1, caused its death.
+    [[nodiscard]] bool is_to_blame(const worker_end& end, std::uint64_t trial, bool busy,
+                                   const std::vector<range>& unreported) {
+        const bool open =
+            trial > first_number_ && std::ranges::any_of(unreported, [&](const range& each) {
+                return each.contains(trial - 1 - first_number_);
+            });
+        if (!open) {
+            if (++idle_deaths_ < idle_deaths_max || unreported.empty()) return false;
+            throw std::runtime_error("worker processes exited before running a trial: " + end.kind);
+        }
+        // An external signal or a hang between trials (a stopped process) is probably not the
+        // trial's fault, so retry it once.
+        const bool may_be_unrelated = end.from_outside || (!busy && end.kind == "hang");
+        return !may_be_unrelated || !retried_.insert(trial).second;
+    }
+
+    void blame(std::size_t index, const worker_end& end, std::uint64_t trace_hash,
+               std::vector<range>& unreported) {
+        const auto found = std::ranges::find_if(
+            unreported, [&](const range& each) { return each.contains(index); });
+        const range whole = *found;
+        *found = {whole.first, index - whole.first};
+        unreported.push_back({index + 1, whole.first + whole.count - index - 1});
+        std::erase_if(unreported, [](const range& each) { return each.count == 0; });
+        idle_deaths_ = 0;
+        const std::optional<trial_report> unreduced = run_without_copies(requests_[index]);
+        payload report;
+        encode(report, unreduced ? *unreduced : report_loss(requests_[index], end, trace_hash));
+        accept(index, 1, report.bytes());
+    }
+
+    /// A handler may have failed in a copy of its actor, in an order that this trial did not have.
+    /// Without the reduction the search tries that order if it can occur. Returns nullopt if the
+    /// trial itself ends its worker.
+    [[nodiscard]] std::optional<trial_report> run_without_copies(const trial_request& request) {
+        if (!plan_.skips_commuting || request.what != wanted::offers) return std::nullopt;
+        using labels = std::vector<std::pair<site_id, std::string>>;
+        auto answer = call_in_worker<std::pair<trial_report, labels>>(
+            [&] {
+                fault_plan plan = plan_;
+                plan.skips_commuting = false;
+                local_runner trials(application_, std::move(plan));
+                trial_report report = trials.run_one(request);
+                return std::pair(std::move(report), trials.words().take_fresh());
+            },
+            options_.watchdog);
+        if (!answer) return std::nullopt;
+        for (auto& [site, label] : answer->second) local_.words().add(site, std::move(label));
+        return std::move(answer->first);
+    }
+
+    [[nodiscard]] trial_report report_loss(const trial_request& request, const worker_end& end,
+                                           std::uint64_t trace_hash) {
+        ++casualties_;
+        trial_report lost = lost_report(request, violation_of(end, options_.watchdog), trace_hash);
+        if (end.is_defect) {
+            lost.verdict = verdict::inconclusive;
+        } else if (application_.excuse) {
+            // An excuse needs the trace, which was lost with the worker.
+            const outcome again = run_isolated(application_, local_.describe(request), options_);
+            if (again.lost) {
+                lost.verdict = again.verdict;
+                lost.violation = again.violation;
+            }
+        }
+        return lost;
+    }
+
+    std::vector<worker_slot> slots_;
+    // State of the current batch.
+    std::span<const trial_request> requests_;
+    std::size_t window_ = SIZE_MAX;
+    const sink* done_ = nullptr;
+    std::uint64_t first_number_ = 0;  ///< trials are numbered across batches
+    std::size_t undispatched_ = 0;    ///< the first index that was never dispatched
+    std::vector<range> returned_;     ///< trials of dead workers, to dispatch again
+    std::size_t delivered_ = 0;
+    std::map<std::size_t, early_reports> early_;
+    std::uint64_t leak_at_ = no_trial;
+    unsigned idle_deaths_ = 0;  ///< consecutive workers that died before starting a trial
+    // State kept across batches.
+    ordered_trial order_;              ///< reused buffer
+    trial_report report_;              ///< reused buffer
+    double trial_ns_ = 0;              ///< estimate; 0 if unknown
+    std::set<std::uint64_t> retried_;  ///< trials that lost a worker to a signal from outside
+};
+
+// ---- the runner --------------------------------------------------------------------------------
+
+process_runner::process_runner(const application& application, fault_plan plan,
+                               const isolation_options& options)
+    : pool_(std::make_unique<pool>(application, std::move(plan), options)) {}
+
+process_runner::~process_runner() = default;
+
+void process_runner::run(std::span<const trial_request> requests, const sink& done) {
+    pool_->run(requests, SIZE_MAX, done);
+}
+
+void process_runner::run_ahead(std::span<const trial_request> requests, std::size_t window,
+                               const sink& done) {
+    pool_->run(requests, window, done);
+}
+
+schedule process_runner::describe(const trial_request& request) const {
+    return pool_->local_.describe(request);
+}
+
+decision process_runner::renamed(const decision& one, const name_map& names) const {
+    return pool_->local_.renamed(one, names);
+}
+
+std::size_t process_runner::batch_size() const {
+    return std::min(pool_->options_.jobs * batch_per_job, batch_max);
+}
+
+const std::optional<nondeterminism>& process_runner::leak() const { return pool_->leak_; }
+
+void process_runner::compare_with_twin() {
+    if (pool_->leak_) return;
+    pool_->leak_ = engine::compare_with_twin(pool_->application_, pool_->sample_,
+                                             pool_->first_sample_time_, pool_->options_);
+}
+
+void process_runner::set_deadline(std::chrono::steady_clock::time_point time) {
+    pool_->deadline_ = time;
+}
+
+std::uint64_t process_runner::casualties() const { return pool_->casualties_; }
+
+vocabulary& process_runner::words() { return pool_->local_.words(); }
+
+}  // namespace partita::engine

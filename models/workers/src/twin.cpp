@@ -1,0 +1,226 @@
+#include <partita/workers/twin.hpp>
+
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <system_error>
+#include <thread>
+
+#include <partita/text/number.hpp>
+#include <partita/trials/one_property.hpp>
+#include <partita/workers/messages.hpp>
+#include <partita/workers/own_program.hpp>
+#include <partita/workers/worker.hpp>
+
+extern char** environ;
+
+namespace partita {
+PARTITA_MESSAGE(application_file, path, text, tolerates_mistakes)
+}  // namespace partita
+
+namespace partita::engine {
+namespace {
+
+constexpr const char* twin_word = "partita-twin";
+constexpr int twin_descriptor = 3;
+
+/// A request to a twin, and its reply.
+struct twin_question {
+    partita::schedule schedule;
+    std::uint64_t event = 0;                 ///< event whose line to return, from 1; 0 for none
+    std::optional<application_file> file{};  ///< of the application, so that it is not read again
+    /// If it is the only one. A trial ends when its verdict is known, so this affects the trace.
+    std::optional<std::string> property{};
+};
+struct twin_answer {
+    std::uint64_t trace_hash = 0;
+    std::vector<std::uint64_t> lines{};  ///< digests of all events, when a line was wanted
+    std::string line{};
+};
+
+PARTITA_MESSAGE(twin_question, schedule, event, file, property)
+PARTITA_MESSAGE(twin_answer, trace_hash, lines, line)
+
+bool can_start_twin = false;
+
+/// Whether these are the arguments that the process was started with.
+bool are_process_arguments(int argc, char** argv) {
+    std::ifstream file("/proc/self/cmdline", std::ios::binary);
+    const std::string all{std::istreambuf_iterator<char>(file), {}};
+    if (argc == 0) return false;
+    std::string operands(1, '\0');
+    for (int index = 1; index < argc; ++index) operands += std::string(argv[index]) + '\0';
+    // A loader has its own name and options first, and then the file of the program.
+    const own_program program = find_own_program();
+    return program.is_started_by_loader ? all.ends_with('\0' + program.name.string() + operands)
+                                        : all == argv[0] + operands;
+}
+
+twin_question question_about(const application& app, const schedule& trial, std::uint64_t event) {
+    twin_question question{trial, event, app.file};
+    if (app.properties.size() == 1 && !app.properties.front().usual)
+        question.property = app.properties.front().name;
+    return question;
+}
+
+twin_answer answer_to(const application& application, const twin_question& question) {
+    const outcome result = run(application, question.schedule, {.record_sites = false});
+    twin_answer answer{result.trace_hash, {}, {}};
+    if (question.event == 0) return answer;
+    const auto events = result.trace.events();
+    for (const traced_event& each : events)
+        answer.lines.push_back(name_hash(result.trace.line(each)));
+    if (question.event <= events.size())
+        answer.line = result.trace.line(events[question.event - 1]);
+    return answer;
+}
+
+/// The list that execve takes, which ends with null.
+std::vector<char*> pointers_to(std::vector<std::string>& words) {
+    std::vector<char*> pointers;
+    pointers.reserve(words.size() + 1);
+    for (std::string& each : words) pointers.push_back(each.data());
+    pointers.push_back(nullptr);
+    return pointers;
+}
+
+[[noreturn]] void become_twin(const pipe_end& parent) {
+    std::error_code ignored;
+    const std::string directory = std::filesystem::current_path(ignored);
+    if (::dup2(parent.descriptor(), twin_descriptor) < 0 || ::chdir("/") != 0) ::_exit(1);
+    // Keep the variables of the loader and sanitizers.
+    std::vector<std::string> variables{"HOME=/nonexistent", "LC_ALL=POSIX", "TZ=Pacific/Kiritimati",
+                                       "PARTITA_TWIN=1", "PARTITA_ORIGINAL_DIRECTORY=" + directory};
+    for (char** each = environ; *each != nullptr; ++each) {
+        const std::string_view entry(*each);
+        if (entry.starts_with("LD_") || entry.find("SAN_OPTIONS=") != std::string_view::npos)
+            variables.emplace_back(entry);
+        // The twin must not get or build an image again; see partita/images/image.hpp.
+        if (entry.starts_with("PARTITA_FOUND_IMAGES=")) variables.emplace_back(entry);
+        // Nodes that are processes must find the same programs.
+        if (entry.starts_with("PATH="))
+            variables.push_back("PARTITA_ORIGINAL_" + std::string(entry));
+    }
+    std::vector<std::string> arguments{"partita"};
+    if (const own_program program = find_own_program(); program.is_started_by_loader)
+        arguments.push_back(program.name);
+    arguments.emplace_back(twin_word);
+    ::execve("/proc/self/exe", pointers_to(arguments).data(), pointers_to(variables).data());
+    ::_exit(1);
+}
+
+/// A worker that executes the program again.
+class twin_process {
+   public:
+    explicit twin_process(std::chrono::milliseconds timeout) : timeout_(timeout) {}
+
+    /// Returns nullopt if the twin has exited or times out.
+    [[nodiscard]] std::optional<twin_answer> ask(const twin_question& question) {
+        const pipe_end& pipe = process_.pipe();
+        if (!pipe.write_all(frame_of(question).bytes())) return std::nullopt;
+        for (;;) {
+            if (const auto frame = frames_.next()) return frame_reader(*frame).take<twin_answer>();
+            pollfd ready{pipe.descriptor(), POLLIN, 0};
+            if (::poll(&ready, 1, static_cast<int>(timeout_.count())) <= 0) return std::nullopt;
+            if (!pipe.read_more(frames_.incoming())) return std::nullopt;
+        }
+    }
+
+   private:
+    std::chrono::milliseconds timeout_;
+    worker process_{[](pipe_end& pipe, heartbeat&) { become_twin(pipe); }};
+    frame_buffer frames_;
+};
+
+void wait_beyond(std::time_t second) {
+    while (std::time(nullptr) == second) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+}
+
+/// Finds where the traces diverge. `first` is from this process, `second` from the twin.
+divergence divergence_of(const application& application, sampled_trial trial, twin_process& twin,
+                         std::uint64_t twin_hash, const isolation_options& options) {
+    // Details such as system calls differ before any message does.
+    if (!application.detail_parameter.empty())
+        trial.schedule.application.parameters[application.detail_parameter] = "on";
+    const outcome local = run_isolated(application, trial.schedule, options);
+    const auto events = local.trace.events();
+    wait_beyond(std::time(nullptr));  // the clock may be the cause
+    const auto remote = twin.ask(question_about(application, trial.schedule, 1));
+    std::uint64_t index = 0;
+    while (remote && index < std::min(events.size(), remote->lines.size()) &&
+           name_hash(local.trace.line(events[index])) == remote->lines[index]) {
+        ++index;
+    }
+    if (!remote || (index == events.size() && index == remote->lines.size())) {
+        return {0, "trace hash " + to_hex(trial.trace_hash), "trace hash " + to_hex(twin_hash)};
+    }
+    const auto reply = twin.ask(question_about(application, trial.schedule, index + 1));
+    const std::string nothing = "(nothing)";
+    const std::string line = index < events.size() ? local.trace.line(events[index]) : nothing;
+    return with_source({index + 1, line, reply && !reply->line.empty() ? reply->line : nothing},
+                       application, trial.schedule, options);
+}
+
+}  // namespace
+
+std::optional<nondeterminism> compare_with_twin(const application& application,
+                                                const std::vector<sampled_trial>& trials,
+                                                std::time_t start_time,
+                                                const isolation_options& options) {
+    if (!can_start_twin || trials.empty()) return std::nullopt;
+    std::optional<twin_process> twin;
+    try {
+        twin.emplace(options.watchdog);
+    } catch (const std::system_error& error) {
+        // A limit on processes must not discard a finished search.
+        std::fprintf(stderr, "partita: determinism was not checked in a new process: %s\n",
+                     error.what());
+        return std::nullopt;
+    }
+    wait_beyond(start_time);
+    for (const sampled_trial& each : trials) {
+        const auto answer = twin->ask(question_about(application, each.schedule, 0));
+        if (!answer) return std::nullopt;
+        if (answer->trace_hash == each.trace_hash) continue;
+        return nondeterminism{each.schedule,
+                              divergence_of(application, each, *twin, answer->trace_hash, options)};
+    }
+    return std::nullopt;
+}
+
+bool serve_as_twin(int argc, char** argv, const std::vector<application>& applications) {
+    const bool is_twin = argc == 2 && std::string_view(argv[1]) == twin_word;
+    if (!is_twin) {
+        can_start_twin = are_process_arguments(argc, argv);
+        return false;
+    }
+    const pipe_end parent(twin_descriptor);
+    frame_buffer frames;
+    std::optional<application> loaded;  // all questions are about one application
+    while (parent.read_more(frames.incoming())) {
+        while (const auto frame = frames.next()) {
+            const auto request = frame_reader(*frame).take<twin_question>();
+            const auto app = std::ranges::find(applications, request.schedule.application.name,
+                                               &application::name);
+            if (app == applications.end()) return true;
+            if (!loaded) {
+                const auto described =
+                    request.file ? app->load(*request.file) : result<application>(*app);
+                if (!described) return true;
+                loaded = request.property ? with_one_property(*described, *request.property)
+                                          : *described;
+                if (!loaded) return true;
+            }
+            if (!parent.write_all(frame_of(answer_to(*loaded, request)).bytes())) return true;
+        }
+    }
+    return true;
+}
+
+}  // namespace partita::engine
