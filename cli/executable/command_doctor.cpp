@@ -24,6 +24,7 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/isolation.hpp>
 
 #include "compose_keys.hpp"
@@ -291,8 +292,8 @@ int judge(const subject& target, const outcome& result, bool has_daemon, doctor_
     // The watchdog or a bound says nothing about the program.
     const bool is_bound =
         result.violation && result.violation->kind != setup_failed &&
-        (result.violation->property == "bounds" || result.violation->property == setup_property ||
-         result.violation->property == workload_property);
+        has_kind(result, violation_kind::bound, violation_kind::no_success, violation_kind::setup,
+                 violation_kind::idle_workload, violation_kind::untested_store);
     const bool is_cut_short = is_bound || may_kill_worker(result);
     if (has_failed || (result.violation && !is_cut_short)) {
         report.verdict = "failed";

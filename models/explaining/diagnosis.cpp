@@ -14,6 +14,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/system_kind.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
 namespace {
@@ -129,8 +130,7 @@ void run_neighbours(diagnosis& why, bool repeats) {
         for (const timeline_event& event : why.neighbours.back().run.events)
             events += 1 + event.content.size() / 200;
         // Each further hang would take another watchdog period.
-        if (result.violation && result.violation->kind == "hang")
-            events += neighbour_events_max / 2;
+        if (has_kind(result, violation_kind::hang)) events += neighbour_events_max / 2;
         return events < neighbour_events_max;
     };
     run_each_isolated(subject.app, schedules, subject.isolation, take);
@@ -321,7 +321,7 @@ diagnosis diagnose(why_subject input) {
         detail::system_of(subject.app).budgets.confirms_by_hash && !subject.recorded;
     why.is_deterministic = true;
     if (!checks_later) check_determinism(why);
-    const bool hangs = why.result.violation && why.result.violation->kind == "hang";
+    const bool hangs = has_kind(why.result, violation_kind::hang);
     if (!subject.recorded && !hangs && why.run.events.size() < neighbour_events_max)
         why.storage = storage_log_of(subject.app, subject.schedule, why.result, subject.isolation);
     if (!subject.recorded)

@@ -17,6 +17,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/one_property.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
 namespace {
@@ -107,7 +108,7 @@ replayed replay_finding(const catalog& systems, stored_schedule& input,
     replayed result = begin_replay(input, isolation);
     const trial_report first = result.outcome.report;
     // Only a trial shows that an argument, such as a command of a template, no longer exists.
-    if (first.violation && first.violation->property == "schedule" &&
+    if (has_kind(first, violation_kind::bad_schedule, violation_kind::bad_argument) &&
         !fails_as_stored(result, finding))
         return stale(input, first.violation->explanation);
     const application& app = *result.app;

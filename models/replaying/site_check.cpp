@@ -14,6 +14,7 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/system_kind.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/trials/worklist_notes.hpp>
 #include <partita/workers/worker.hpp>
 
@@ -104,7 +105,7 @@ result<void> check_nodes(const application& application, const schedule& input) 
 result<void> check_message_types(const application& application, const schedule& input,
                                  const trial_report& report, runner& trials) {
     // A trial whose set-up has failed has no sites to compare with.
-    if (report.violation && report.violation->property == setup_property) return {};
+    if (has_kind(report, violation_kind::setup)) return {};
     std::optional<std::set<std::string>> types;
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         if (index < report.met.size() && report.met[index]) continue;

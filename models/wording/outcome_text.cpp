@@ -16,6 +16,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/requests.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
 namespace {
@@ -152,10 +153,9 @@ std::string format_verdict(verdict value, const std::optional<violation>& proble
 }
 
 void refuse_bad_input(const trial_report& report) {
-    const auto& problem = report.violation;
-    if (problem && report.verdict == verdict::inconclusive &&
-        (problem->kind == "bad argument" || problem->property == output_property))
-        throw failure(problem->explanation);
+    if (report.verdict == verdict::inconclusive &&
+        has_kind(report, violation_kind::bad_argument, violation_kind::bad_output))
+        throw failure(report.violation.value().explanation);
 }
 
 keyed<keyed<std::uint64_t>> keyed_operations(const std::vector<function_outcomes>& counts) {

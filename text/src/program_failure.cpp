@@ -191,6 +191,12 @@ bool same_identity(const failure_identity& left, const failure_identity& right) 
            agree(left.lines, right.lines);
 }
 
+std::string_view to_text(program_defect defect) {
+    constexpr std::array<std::string_view, 5> names{"none", "heap", "stack", "sanitizer",
+                                                    "runtime"};
+    return names.at(static_cast<std::size_t>(defect));
+}
+
 std::string errors_text(const std::vector<reported_error>& errors) {
     constexpr std::size_t named_max = 3;
     constexpr std::size_t bytes_max = 600;

@@ -15,6 +15,7 @@
 #include <cli/searches/exploration.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -110,7 +111,7 @@ exploration run(const hunt& target, const zoo_arguments& args) {
     // A search goes on after a bound, but a variant that reaches one is not silent.
     const auto& first = result.outcome.first_inconclusive;
     if (!result.smallest && first && first->second.violation &&
-        first->second.violation->property == "bounds")
+        is_at_bound(*first->second.violation))
         result.smallest = shrink_outcome{first->first, first->second, 0, false};
     return result;
 }

@@ -11,6 +11,7 @@
 #include <partita/trials/printed_history.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/system_kind.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "actors/generate.hpp"
 #include "shapes.hpp"
@@ -31,9 +32,8 @@ constexpr std::uint64_t trials_per_window_place = 8;
 /// Ends a call of the runner before its last trial.
 struct round_ended {};
 
-bool is_inconclusive_by(std::string_view property, const trial_report& report) {
-    return report.verdict == verdict::inconclusive && report.violation &&
-           report.violation->property == property;
+bool is_inconclusive_by(violation_kind kind, const trial_report& report) {
+    return report.verdict == verdict::inconclusive && has_kind(report, kind);
 }
 
 bool ends_alike(const trial_report& one, const trial_report& other) {
@@ -43,10 +43,6 @@ bool ends_alike(const trial_report& one, const trial_report& other) {
 
 std::string explanation_suffix(const trial_report& report) {
     return report.violation ? ": " + report.violation->explanation : "";
-}
-
-bool has_no_success(const trial_report& report) {
-    return is_inconclusive_by("bounds", report) && report.violation->kind == no_success_kind;
 }
 
 std::uint64_t faults_begun(const schedule& input, const trial_report& report) {
@@ -275,30 +271,32 @@ class random_search {
         show_progress();
         const bool is_inconclusive = report.verdict == verdict::inconclusive;
         // A bound reached because of a long generated wait is not the application's fault.
-        if (is_inconclusive && (bounds_are_findings_ || is_inconclusive_by("bounds", report)) &&
+        if (is_inconclusive && (bounds_are_findings_ || is_at_bound(report.violation.value())) &&
             !options_.base && detail::longest_wait(input) >= long_wait) {
             ++outcome_.abandoned;
             return;
         }
         if (worth.is_discarded) return;
         if (worth.disturbs_first_start && !options_.judges_first_start &&
-            report.verdict != verdict::holds && !has_no_success(report))
+            report.verdict != verdict::holds &&
+            !is_inconclusive_by(violation_kind::no_success, report))
             return list_first_start_failure(input, report);
         // Faults may outlast a short workload. That proves nothing, but leaves nothing open either.
-        if (outcome_.trials > 1 && has_no_success(report) && fault_count(input) != 0) {
+        if (outcome_.trials > 1 && is_inconclusive_by(violation_kind::no_success, report) &&
+            fault_count(input) != 0) {
             ++outcome_.without_success;
             return;
         }
         update_maxima(report.tally);
         // The first trial has shown that the operations work. A correct store may refuse a few.
-        if (outcome_.trials > 1 && is_inconclusive_by(workload_property, report) &&
-            report.violation->kind == untested_store_kind)
+        if (outcome_.trials > 1 && is_inconclusive_by(violation_kind::untested_store, report))
             return;
         if (is_inconclusive && ++outcome_.inconclusive == 1)
             outcome_.first_inconclusive.emplace(input, report);
         // If the set-up or the clients of the undisturbed trial fail, so will all others.
-        is_over_ = outcome_.trials == 1 && (is_inconclusive_by(setup_property, report) ||
-                                            is_inconclusive_by(workload_property, report));
+        is_over_ = outcome_.trials == 1 && is_inconclusive &&
+                   has_kind(report, violation_kind::setup, violation_kind::idle_workload,
+                            violation_kind::untested_store);
         if (is_futile()) {
             is_over_ = true;
             outcome_.add_shortfall("further trials, because none had a verdict");

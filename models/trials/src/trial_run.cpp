@@ -10,6 +10,7 @@
 #include <partita/trials/gap_rule.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/supervision.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "behaviour.hpp"
 #include "command_bound.hpp"
@@ -190,7 +191,7 @@ class trial_run final : private venue, private trial_control {
     [[nodiscard]] partita::trace take_trace() { return world_.take_trace(); }
     [[nodiscard]] trial_doubts doubts_about(const violation& problem) const {
         trial_doubts doubts;
-        if (problem.property == gaps_property) doubts.behind_gap = driver_.excused;
+        if (kind_of(problem) == violation_kind::gap) doubts.behind_gap = driver_.excused;
         for (const auto& source : resources_.warnings) {
             for (std::string& each : source()) doubts.warnings.insert(std::move(each));
         }

@@ -11,6 +11,7 @@
 #include <partita/trials/gap_rule.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/system_kind.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/event_log.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
@@ -127,7 +128,7 @@ std::optional<worker_end> try_once(const application& application, const schedul
         const auto run_reference = [&](const partita::schedule& it) {
             return run_isolated(application, it, options);
         };
-        auto failure = reason->property == gaps_property
+        auto failure = kind_of(*reason) == violation_kind::gap
                            ? despite_gaps(application, {schedule, result.trace, *result.violation},
                                           run_reference)
                            : std::nullopt;

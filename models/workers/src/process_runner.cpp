@@ -11,6 +11,7 @@
 #include <utility>
 
 #include <partita/trials/system_kind.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/isolation.hpp>
 #include <partita/workers/twin.hpp>
@@ -314,8 +315,8 @@ struct process_runner::pool {
         const trial_request& request = requests_[delivered_];
         const bool is_search = request.what >= wanted::tally || request.what == wanted::offers ||
                                !request.decisions.empty();
-        if (is_search && report_.verdict == verdict::inconclusive && report_.violation &&
-            report_.violation->property == output_property)
+        if (is_search && report_.verdict == verdict::inconclusive &&
+            has_kind(report_, violation_kind::bad_output))
             throw std::invalid_argument(report_.violation->explanation);
     }
 
@@ -325,8 +326,8 @@ struct process_runner::pool {
         const bool is_selected =
             number < 2 || (std::has_single_bit(number) && std::countr_zero(number) % 2 == 0);
         const bool comparable =
-            !report_.violation || (report_.violation->property != "no failures" &&
-                                   report_.violation->property != "schedule");
+            !has_kind(report_, violation_kind::hang, violation_kind::broken_process,
+                      violation_kind::bad_schedule, violation_kind::bad_argument);
         // Searches end some trials early; those are inconclusive.
         if (!is_selected || !comparable || report_.verdict == verdict::inconclusive) return;
         // The twin runs ordinary trials, from which a survey may differ.

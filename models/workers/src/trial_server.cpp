@@ -5,6 +5,7 @@
 #include <exception>
 
 #include <partita/trials/shaken_heap.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
 namespace {
@@ -70,7 +71,7 @@ class trial_server {
         // Check only the bulk trials of a search. Where a hang is noticed depends on real time.
         // A survey is slow to repeat, and may differ from an ordinary trial of its schedule.
         if (sentinel_every != 0 && number % sentinel_every == 0 && request_.what != wanted::sites &&
-            !is_survey(request_.what) && !(report.violation && report.violation->kind == "hang")) {
+            !is_survey(request_.what) && !has_kind(report, violation_kind::hang)) {
             // Smaller than in check_determinism, because this runs often.
             const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
             if (run_guarded(number, true).trace_hash != report.trace_hash) {

@@ -9,6 +9,7 @@
 #include <partita/trials/file_patterns.hpp>
 #include <partita/trials/requests.hpp>
 #include <partita/trials/run.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "candidates.hpp"
 #include "metered_runner.hpp"
@@ -132,7 +133,7 @@ shrunk_failure shrink_failure(const application& app, const schedule& failing, r
 }
 
 bool may_end_process(const trial_report& report) {
-    return report.lost || (report.violation && report.violation->property == "no failures");
+    return report.lost || has_kind(report, violation_kind::hang, violation_kind::broken_process);
 }
 
 schedule steadied(const schedule& failing, runner& trials, const fault_plan* plan,

@@ -5,6 +5,7 @@
 
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 namespace partita::detail {
 namespace {
@@ -21,15 +22,9 @@ bool is_deliberate_end(const std::string& signal, const program_failure* failure
     const auto is_defect = [](const std::string& it) {
         return it == "SIGSEGV" || it == "SIGILL" || it == "SIGFPE";
     };
-    // Go handles SIGSEGV itself.
-    const auto reports_defect = [](const reported_error& it) {
-        return it.format == "sanitizer" ||
-               (it.format == "go" &&
-                it.message.find("invalid memory address") != std::string::npos);
-    };
     if (is_defect(signal)) return false;
     return failure == nullptr || (std::ranges::none_of(failure->child_signals, is_defect) &&
-                                  std::ranges::none_of(failure->errors, reports_defect));
+                                  failure->defect == program_defect::none);
 }
 
 impaired_machines impaired_at(const trace& log, std::uint64_t event) {
@@ -63,7 +58,8 @@ void disk_supervisor::restart_impaired() {
 
 std::optional<violation> after_disk_error(const cluster_layout& cluster, const trace& log,
                                           const violation& failure) {
-    if (!failure.event || (failure.kind != "client failed" && failure.kind != "unexpected result"))
+    if (!failure.event || !is_one_of(kind_of(failure), violation_kind::client_failed,
+                                     violation_kind::unexpected_result))
         return std::nullopt;
     if (failure.failure && !is_deliberate_end(failure.failure->signal, &*failure.failure))
         return std::nullopt;

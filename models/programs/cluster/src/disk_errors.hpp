@@ -18,8 +18,8 @@ namespace partita::detail {
 /// How long an impaired server may keep clients waiting before it is restarted.
 inline constexpr duration impaired_time_max = std::chrono::seconds(30);
 
-/// Whether a program could choose to end like this, as opposed to a bad access or the finding of a
-/// sanitizer. SIGBUS is how Linux reports a disk error in a mapped file.
+/// Whether a program could choose to end like this, as opposed to a bad access or a
+/// program_defect. SIGBUS is how Linux reports a disk error in a mapped file.
 [[nodiscard]] bool is_deliberate_end(const std::string& signal, const program_failure*);
 
 /// The machines that are impaired at an event, with the time of their first error.

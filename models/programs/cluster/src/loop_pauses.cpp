@@ -11,6 +11,7 @@
 #include <partita/processes/threads.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 namespace partita::detail {
 namespace {
@@ -61,12 +62,15 @@ std::optional<std::pair<std::string, std::string>> amend_loop_sites(const trace&
 
 std::optional<violation> after_loop_pause(const trace& events, const violation& failure,
                                           std::uint64_t first_event) {
-    if (failure.property == "schedule" || failure.property == "bounds") return std::nullopt;
+    const violation_kind kind = kind_of(failure);
+    if (kind == violation_kind::bad_schedule || kind == violation_kind::bad_argument ||
+        is_at_bound(failure))
+        return std::nullopt;
     const auto pause = unreleased_pause(events, failure.event.value_or(UINT64_MAX), first_event);
     if (!pause) return std::nullopt;
     // The loop has outlasted the watchdog without a pause, so the program would not end either.
-    const bool never_ends =
-        failure.kind == "hang" || failure.property == "recovers" || failure.property == "deadlocks";
+    const bool never_ends = kind == violation_kind::hang || kind == violation_kind::no_recovery ||
+                            kind == violation_kind::deadlock;
     if (never_ends && !pause->is_tentative) return std::nullopt;
     return violation{"bounds", "pause in a loop",
                      "Partita paused thread " + std::to_string(pause->thread) +

@@ -10,6 +10,7 @@
 #include <partita/text/duration.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "cluster_control.hpp"
 #include "containers/declared_ports.hpp"
@@ -258,7 +259,8 @@ std::optional<std::string> setup_problem(const name_map& hosts, const trace& log
                                          const violation& failure) {
     if (!log.notes<setup_end>().empty()) return std::nullopt;
     // Within a set-up, only judge_first_start() checks these.
-    if (failure.property == "exits" || failure.property == "recovers") return std::nullopt;
+    using enum violation_kind;
+    if (is_one_of(kind_of(failure), client_failed, server_failed, no_recovery)) return std::nullopt;
     std::map<node_id, std::string> running;
     std::map<node_id, std::string> last_exits;  // under a restart policy
     for (const traced_event& each : log.events()) {

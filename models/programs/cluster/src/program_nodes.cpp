@@ -13,6 +13,7 @@
 #include <partita/trials/place_listing.hpp>
 #include <partita/trials/printed_history.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "loop_pauses.hpp"
 
@@ -208,7 +209,9 @@ std::optional<std::string> first_gap(const name_map& hosts, const trace& events,
 
 std::optional<violation> after_gap(const violation& failure,
                                    const std::optional<std::string>& gap) {
-    if (!gap || failure.property == "schedule") return std::nullopt;
+    if (!gap ||
+        is_one_of(kind_of(failure), violation_kind::bad_schedule, violation_kind::bad_argument))
+        return std::nullopt;
     return violation{std::string(gaps_property), "missing system call",
                      *gap + ". That may be the cause of this failure: " + failure.kind + ": " +
                          failure.explanation};

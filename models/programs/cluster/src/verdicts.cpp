@@ -12,6 +12,7 @@
 #include <partita/trials/clients.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/printed_history.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "cluster_actor.hpp"
 #include "disk_errors.hpp"
@@ -57,9 +58,11 @@ std::optional<finding> check_exits(const cluster_layout& cluster, const evidence
             const auto child = note_in<child_crash>(facts.trace, each);
             if (!child) continue;
             signals.push_back(child->signal);
-            if (const program_failure* const failure = facts.trace.failure_at(each))
-                signals.insert(signals.end(), failure->child_signals.begin(),
-                               failure->child_signals.end());
+            const program_failure* const failure = facts.trace.failure_at(each);
+            if (failure == nullptr) continue;
+            signals.insert(signals.end(), failure->child_signals.begin(),
+                           failure->child_signals.end());
+            if (failure->defect != program_defect::none) exit->failure->defect = failure->defect;
         }
     }
     return exit;
@@ -186,7 +189,7 @@ std::vector<property> cluster_properties(const std::shared_ptr<const cluster_fil
 
 std::optional<violation> excuse_failure(const cluster_layout& cluster, const name_map& hosts,
                                         const trace& log, const violation& failure) {
-    if (failure.property == output_property) return std::nullopt;
+    if (kind_of(failure) == violation_kind::bad_output) return std::nullopt;
     const auto gap = first_gap(hosts, log, failure.event.value_or(UINT64_MAX));
     const auto problem = cluster.has_setup ? setup_problem(hosts, log, failure) : std::nullopt;
     if (!problem) return gap ? after_gap(failure, gap) : after_disk_error(cluster, log, failure);

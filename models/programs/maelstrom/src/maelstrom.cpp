@@ -16,6 +16,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/live_trial.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "actors.hpp"
 #include "workloads.hpp"
@@ -202,7 +203,7 @@ void run_epilogue(const workload& definition, live_trial& trial, const settings&
 /// Names the messages that have used up a bound of the trial, if there were very many.
 std::optional<violation> storm_behind(const trace& events, const violation& failure) {
     constexpr std::uint64_t messages_min = 50'000;
-    if (failure.property != "bounds" || failure.kind == storm_kind) return std::nullopt;
+    if (!is_at_bound(failure) || failure.kind == storm_kind) return std::nullopt;
     const auto notes = events.notes<heavy_traffic>();
     const std::uint64_t messages = notes.size() * heavy_traffic::period;
     if (messages < messages_min) return std::nullopt;

@@ -9,6 +9,7 @@
 
 #include <partita/text/duration.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "stall_lengths.hpp"
 
@@ -121,17 +122,6 @@ class delay_reducer {
     runner& trials_;
 };
 
-/// Go handles SIGSEGV, data races and deadlocks itself, and then exits with a code.
-bool is_defect_in_go(const reported_error& error) {
-    if (error.format == "go race") return true;
-    constexpr std::array<std::string_view, 4> messages{
-        "invalid memory address", "unexpected fault address", "all goroutines are asleep",
-        "concurrent map"};
-    return error.format == "go" && std::ranges::any_of(messages, [&](std::string_view it) {
-               return error.message.find(it) != std::string::npos;
-           });
-}
-
 }  // namespace
 }  // namespace detail
 
@@ -176,7 +166,7 @@ schedule without_unmet_stalls(schedule input, const trial_report& report) {
 }
 
 bool fails_at_any_delay(const violation& problem) {
-    if (problem.kind == "deadlock" || problem.kind == "hang") return true;
+    if (is_one_of(kind_of(problem), violation_kind::deadlock, violation_kind::hang)) return true;
     if (!problem.failure) return false;
     const program_failure& failure = *problem.failure;
     const auto is_bad_access = [](const std::string& signal) {
@@ -184,10 +174,7 @@ bool fails_at_any_delay(const violation& problem) {
     };
     return is_bad_access(failure.signal) ||
            std::ranges::any_of(failure.child_signals, is_bad_access) ||
-           std::ranges::any_of(failure.errors, [](const reported_error& it) {
-               return it.format == "sanitizer" || it.type.find("Sanitizer") != std::string::npos ||
-                      detail::is_defect_in_go(it);
-           });
+           failure.defect != program_defect::none;
 }
 
 shrink_outcome with_least_delay(const schedule& failing, const trial_report& report,

@@ -8,6 +8,7 @@
 
 #include <partita/text/failure_words.hpp>
 
+#include "defects.hpp"
 #include "report_text.hpp"
 
 namespace partita::detail {
@@ -90,6 +91,12 @@ void failure_reader::add(output_stream stream, std::string_view line, time_point
     last_stream_ = static_cast<std::size_t>(stream);
     last_ = {now, last_.number + 1};
     last_text_ = without_colours(line);
+    if (stream == output_stream::standard_error) {
+        if (const auto defect = defect_before_abort(last_text_); defect != program_defect::none) {
+            announced_ = defect;
+            announcement_ = last_;
+        }
+    }
     stream_state& state = streams_.at(last_stream_);
     const report_splitter::report_sink sink = sink_of(last_stream_);
     // A report is printed in one go, so one whose end was not recognised must not take later lines.
@@ -180,7 +187,20 @@ program_failure failure_reader::blame(time_point now, const crash_backtrace* cra
     failure_reader closed = *this;
     for (std::size_t stream = 0; stream < streams_.size(); ++stream)
         closed.streams_.at(stream).splitter.close(closed.sink_of(stream));
-    return closed.blame_closed(now, crash);
+    program_failure failure = closed.blame_closed(now, crash);
+    failure.defect = defect_of(failure, now, crash);
+    return failure;
+}
+
+program_defect failure_reader::defect_of(const program_failure& failure, time_point now,
+                                         const crash_backtrace* crash) const {
+    for (const reported_error& each : failure.errors) {
+        if (const auto defect = defect_in(each); defect != program_defect::none) return defect;
+    }
+    if (crash == nullptr || crash->signal != "SIGABRT") return program_defect::none;
+    const bool is_announced =
+        announced_ != program_defect::none && now - announcement_.time <= logged_age_max;
+    return is_announced ? announced_ : defect_in(*crash);
 }
 
 program_failure failure_reader::blame_closed(time_point now, const crash_backtrace* crash) const {

@@ -65,6 +65,8 @@ class failure_reader {
     void keep_line(stream_state&, const kept_line&);
     void update_watch(std::size_t stream, const error_report&);
     [[nodiscard]] program_failure blame_closed(time_point now, const crash_backtrace*) const;
+    [[nodiscard]] program_defect defect_of(const program_failure&, time_point now,
+                                           const crash_backtrace*) const;
     [[nodiscard]] std::vector<std::string> last_words(std::uint64_t after_number) const;
 
     std::array<stream_state, 2> streams_;  // by output_stream
@@ -78,6 +80,8 @@ class failure_reader {
     error_list finding_;
     std::deque<kept_line> alarms_;  // the last lines that speak of a failure
     std::optional<watched_line> watch_;
+    program_defect announced_ = program_defect::none;  // by the last line that has announced one
+    position announcement_;
 };
 
 /// The first frames outside the C and C++ libraries.

@@ -140,7 +140,9 @@ program_failure job_output::failure_of_child(const child_crash& child, const cra
 
 std::optional<std::pair<child_finding, program_failure>> job_output::take_child_finding() {
     if (!failed_child_) return std::nullopt;
-    program_failure failure{.program = failed_child_->program, .errors = failures_.take_finding()};
+    program_failure failure{.program = failed_child_->program,
+                            .errors = failures_.take_finding(),
+                            .defect = program_defect::sanitizer};
     if (failure.errors.empty()) return std::nullopt;
     failure.description = reasons_text(failure);
     std::pair finding{std::move(*failed_child_), std::move(failure)};

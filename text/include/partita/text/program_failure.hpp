@@ -38,6 +38,17 @@ struct reported_error {
     bool operator==(const reported_error&) const = default;
 };
 
+/// What a library or a runtime has found wrong with a program. No program chooses to end like this.
+enum class program_defect : std::uint8_t {
+    none,
+    heap,       ///< the allocator has found a double free or a damaged block
+    stack,      ///< the stack protector, or a check of a buffer's size
+    sanitizer,  ///< any finding, also of Go's race detector
+    runtime,    ///< Go handles bad accesses, deadlocks and races on maps itself, and then exits
+};
+
+[[nodiscard]] std::string_view to_text(program_defect);
+
 /// How a program has ended, or which forbidden line it has printed, or where it is deadlocked.
 struct program_failure {
     std::string description{};  ///< `db exited with code 1: KeyError: 'k' in get (db.py:3)`
@@ -52,6 +63,7 @@ struct program_failure {
     /// Signals that have killed child processes before the end, or the bad access whose
     /// handler has ended this one. They are no part of the identity.
     std::vector<std::string> child_signals{};
+    program_defect defect = program_defect::none;  ///< no part of the identity either
     bool operator==(const program_failure&) const = default;
 };
 

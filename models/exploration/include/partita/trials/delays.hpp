@@ -43,8 +43,8 @@ inline constexpr duration drawn_delay_max = std::chrono::seconds(20);
 /// Removes the stalls that the trial with this report has not met.
 [[nodiscard]] schedule without_unmet_stalls(schedule, const trial_report&);
 
-/// Whether no timeout can excuse the failure: a bad access to memory, a finding of a sanitizer, or
-/// a deadlock.
+/// Whether no timeout can excuse the failure: a bad access to memory, a program_defect, or a
+/// deadlock.
 [[nodiscard]] bool fails_at_any_delay(const violation&);
 
 /// Removes and shortens stalls while the schedule fails in the same way. The lengths have two

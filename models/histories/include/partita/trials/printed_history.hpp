@@ -9,14 +9,10 @@
 #include <partita/sim/trace.hpp>
 #include <partita/text/result.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 /// The history of clients that are programs, which is in the notes of a trace.
 namespace partita {
-
-/// The kind of an inconclusive trial whose history has no operation that succeeded.
-inline constexpr std::string_view no_success_kind = "no operation of a client succeeded";
-/// The kind of an inconclusive trial without faults whose generated operations prove nothing.
-inline constexpr std::string_view untested_store_kind = "store not tested";
 
 /// A note: one event, in a form that read_history() accepts.
 struct history_line {

@@ -77,7 +77,7 @@ PARTITA_MESSAGE(schedule, application, steps, deviations)
 PARTITA_MESSAGE(source_place, function, file, line, statement)
 PARTITA_MESSAGE(reported_error, format, test, type, message, assertion, details, frames, is_cause)
 PARTITA_MESSAGE(program_failure, description, program, signal, exit_code, errors, lines,
-                omitted_digest, child_signals)
+                omitted_digest, child_signals, defect)
 PARTITA_MESSAGE(failure_identity, text, statements, lines)
 PARTITA_MESSAGE(violation, property, kind, explanation, identity, failure, event)
 PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
