@@ -9,6 +9,7 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/digest_table.hpp>
 #include <partita/trials/printed_history.hpp>
+#include <partita/trials/reducer.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -37,8 +38,7 @@ bool is_inconclusive_by(violation_kind kind, const trial_report& report) {
 }
 
 bool ends_alike(const trial_report& one, const trial_report& other) {
-    return one.verdict == other.verdict && one.violation && other.violation &&
-           same_failure(*one.violation, *other.violation);
+    return one.verdict == other.verdict && fails_alike(one, other);
 }
 
 std::string explanation_suffix(const trial_report& report) {

@@ -14,6 +14,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/reducer.hpp>
 
 #include "actors/generate.hpp"
 #include "timed_steps.hpp"
@@ -127,7 +128,7 @@ class launch_remover {
                    const shrink_options& options)
         : application_(app),
           failure_(failure),
-          expected_(failure.report.violation.value()),
+
           runner_(trials),
           options_(options) {
         // Enough to halve a long workload several times, with a probe for each candidate.
@@ -290,8 +291,7 @@ class launch_remover {
     /// Returns false unless the trial has the failure. Among many faults, each one changes which
     /// values the violation names, so those say nothing about its cause.
     [[nodiscard]] bool adopt(const schedule& candidate, const trial_report& report) {
-        if (report.verdict == verdict::holds || !report.violation ||
-            !same_failure(*report.violation, expected_) ||
+        if (report.verdict == verdict::holds || !fails_alike(report, failure_.report) ||
             (options_.keeps_cause && !is_filled_with_faults(failure_.smallest) &&
              !options_.keeps_cause({failure_.smallest, *failure_.report.violation},
                                    {candidate, *report.violation})))
@@ -331,7 +331,7 @@ class launch_remover {
 
     const application& application_;
     shrink_outcome& failure_;
-    violation expected_;
+
     runner& runner_;
     const shrink_options& options_;
     loose_schedule current_;  // of failure_

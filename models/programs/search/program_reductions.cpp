@@ -6,6 +6,7 @@
 // command `sleep`.
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -56,6 +57,30 @@ std::uint64_t program_shrink_work(const schedule& failing, const trial_report& r
     return shrink_work_for(report, has_short_stalls ? stalls_work : usual_work);
 }
 
+void remove_launches(shrink_state& state) {
+    state.start =
+        with_fewer_launches(state.app, state.start, state.result, state.trials, state.steps);
+}
+
+void remove_stalls(shrink_state& state) {
+    state.result =
+        with_fewer_stalls(state.result, state.trials, state.steps, state.options.fixed_parameters);
+}
+
+void remove_parameters(shrink_state& state) {
+    restore_usual_parameters(state.app, state.result, state.trials, state.options.fixed_parameters);
+}
+
+void centre_faults(shrink_state& state) {
+    const schedule& failing = state.result.smallest;
+    // The middle of its window would make a race look like a missed deadline.
+    if (is_judged_by_delay(state.app) && stall_count(failing) == fault_count(failing)) return;
+    state.result = centred_in_windows(state.app, state.result, state.trials);
+}
+
+constexpr std::array<shrink_pass, 5> program_passes{
+    remove_launches, remove_and_weaken, remove_stalls, remove_parameters, centre_faults};
+
 class program_reductions final : public reductions {
    public:
     reduction_function weakenings(const application& app,
@@ -84,17 +109,7 @@ class program_reductions final : public reductions {
         return options;
     }
 
-    void run_stages(const application& app, const schedule& start, shrink_outcome& result,
-                    runner& trials, const shrink_options& options,
-                    const parameter_names& fixed) const override {
-        result = shrink(with_fewer_launches(app, start, result, trials, options), trials, options);
-        result = with_fewer_stalls(result, trials, options, fixed);
-        restore_usual_parameters(app, result, trials, fixed);
-        // The middle of its window would make a race look like a missed deadline.
-        if (is_judged_by_delay(app) && stall_count(result.smallest) == fault_count(result.smallest))
-            return;
-        result = centred_in_windows(app, result, trials);
-    }
+    std::span<const shrink_pass> passes() const override { return program_passes; }
 
     nearby_scope scope_near(const application& app, const schedule& stored) const override {
         constexpr work_allowance usual{.trials_min = 8, .trials_max = 300, .work_max = 20'000'000};

@@ -4,12 +4,14 @@
 #include <utility>
 #include <vector>
 
+#include <partita/trials/reducer.hpp>
 #include <partita/trials/supervision.hpp>
 
 namespace partita::detail {
 
 void restore_usual_parameters(const application& app, shrink_outcome& result, runner& trials,
                               const parameter_names& fixed) {
+    if (!result.report.violation) return;
     std::vector<std::string> names{std::string(first_start_parameter),
                                    std::string(late_seed_parameter)};
     // Otherwise a program whose fix is to exit at the error would still fail the replay.
@@ -18,12 +20,7 @@ void restore_usual_parameters(const application& app, shrink_outcome& result, ru
     for (const std::string& name : names) {
         schedule candidate = result.smallest;
         if (fixed.contains(name) || candidate.application.parameters.erase(name) == 0) continue;
-        trial_report report = trials.run_one({&candidate, {}, wanted::sites});
-        if (!report.violation || !result.report.violation || report.met != result.report.met ||
-            !same_failure(*report.violation, *result.report.violation))
-            continue;
-        result.smallest = std::move(candidate);
-        result.report = std::move(report);
+        reducer(result, trials).try_candidate(std::move(candidate), site_rule::as_before);
     }
 }
 

@@ -1,6 +1,7 @@
 // A trial of actors takes microseconds, so a shrink can try hundreds of candidates per step. Their
 // sites are named messages, which an edit only renumbers.
 
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -36,10 +37,9 @@ class actor_reductions final : public reductions {
                 .work_max = shrink_work_for(report, work)};
     }
 
-    void run_stages(const application&, const schedule& start, shrink_outcome& result,
-                    runner& trials, const shrink_options& options,
-                    const parameter_names&) const override {
-        result = shrink(start, trials, options);
+    std::span<const shrink_pass> passes() const override {
+        static constexpr std::array<shrink_pass, 1> table{remove_and_weaken};
+        return table;
     }
 
     nearby_scope scope_near(const application&, const schedule&) const override {

@@ -9,6 +9,7 @@
 #include <partita/faults/fault.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/trials/reducer.hpp>
 
 #include "placements.hpp"
 #include "schedule_points.hpp"
@@ -156,9 +157,9 @@ class window_centring {
     window_centring(const application& app, shrink_outcome& result, runner& trials)
         : points_(app, result.smallest),
           values_(points_.original()),
-          expected_(result.report.violation.value()),
+
           result_(result),
-          runner_(trials) {}
+          reducer_(result, trials) {}
 
     void run() {
         for (const point& each : points_.all()) {
@@ -190,19 +191,14 @@ class window_centring {
     }
 
     std::optional<trial_report> failure_of(const variant& values) {
-        const schedule input = points_.schedule_of(values);
-        ++result_.trials;
-        trial_report report = runner_.run_one({&input, {}, wanted::sites});
-        const bool fails = report.violation && same_failure(*report.violation, expected_) &&
-                           std::count(report.met.begin(), report.met.end(), false) == 0;
-        return fails ? std::optional(std::move(report)) : std::nullopt;
+        return reducer_.failure_of(points_.schedule_of(values), site_rule::all);
     }
 
     schedule_points points_;
     variant values_;
-    violation expected_;
+
     shrink_outcome& result_;
-    runner& runner_;
+    reducer reducer_;
 };
 
 }  // namespace

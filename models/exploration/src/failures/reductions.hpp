@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 
 #include <partita/schedules/replay.hpp>
 #include <partita/trials/shrinking.hpp>
@@ -19,6 +20,23 @@ struct nearby_scope {
     bool moves_among_events = false;
 };
 
+/// What the passes of one shrink share.
+struct shrink_state {
+    const application& app;
+    const failure_shrink_options& options;
+    runner& trials;
+    const traced_trial& traced;
+    shrink_outcome result;   ///< the smallest so far, also after an exception; has a violation
+    shrink_options steps{};  ///< for shrink()
+    schedule start{};        ///< the same; it fails alike
+};
+
+/// One row in the table of a shrink.
+using shrink_pass = void (*)(shrink_state&);
+
+/// The pass that calls shrink().
+void remove_and_weaken(shrink_state&);
+
 /// All that differs between actors and programs when a failure is shrunk or looked for again.
 /// Implementations have no state. The application must outlive the functions that they return.
 class reductions {
@@ -33,10 +51,8 @@ class reductions {
                                                             const schedule& failing,
                                                             const trial_report&,
                                                             const parameter_names& fixed) const = 0;
-    /// Runs shrink() and the stages around it, from `start`. The outcome must have its failure, and
-    /// is the smallest so far, also after an exception.
-    virtual void run_stages(const application&, const schedule& start, shrink_outcome&, runner&,
-                            const shrink_options&, const parameter_names& fixed) const = 0;
+    /// remove_and_weaken() and the passes around it, in their order.
+    [[nodiscard]] virtual std::span<const shrink_pass> passes() const = 0;
 
     [[nodiscard]] virtual nearby_scope scope_near(const application&,
                                                   const schedule& stored) const = 0;

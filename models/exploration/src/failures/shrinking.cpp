@@ -3,10 +3,12 @@
 #include <partita/trials/shrinking.hpp>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/trials/file_patterns.hpp>
+#include <partita/trials/reducer.hpp>
 #include <partita/trials/requests.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -18,70 +20,45 @@
 namespace partita {
 namespace {
 
-/// Returns the first candidate that fails with the expected violation.
+/// Returns the first candidate that fails as the trial with the report `expected` does.
 std::optional<schedule> first_failing(const std::vector<schedule>& candidates,
-                                      const violation& expected, runner& trials) {
+                                      const trial_report& expected, runner& trials) {
     std::vector<trial_request> requests;
     requests.reserve(candidates.size());
     for (const schedule& each : candidates) requests.push_back({&each, {}, wanted::sites});
     std::optional<schedule> match;
     trials.run(requests, [&](std::size_t index, const trial_report& report) {
-        if (!match && report.violation && same_failure(*report.violation, expected))
+        if (!match && fails_alike(report, expected))
             match = with_named_events(candidates[index], report);
     });
     return match;
 }
 
-/// Runs the stages before the naming of requests. `result` is the smallest so far, also after an
-/// exception.
-void run_shrink_stages(const application& app, shrink_outcome& result, runner& trials,
-                       const failure_shrink_options& options) {
-    const detail::reductions& reductions = detail::reductions_of(app);
-    const parameter_names& fixed = options.fixed_parameters;
-    shrink_options steps =
-        reductions.shrink_options_for(app, result.smallest, result.report, fixed);
+/// Runs the passes that make the schedule smaller.
+void run_shrink_passes(detail::shrink_state& state) {
+    const detail::reductions& reductions = detail::reductions_of(state.app);
+    const failure_shrink_options& options = state.options;
+    const shrink_outcome& failure = state.result;
+    state.steps = reductions.shrink_options_for(state.app, failure.smallest, failure.report,
+                                                options.fixed_parameters);
     // Finding weaker faults runs the trial in this process.
-    if (!may_end_process(result.report)) steps.weaken = reductions.weakenings(app, options.plan);
+    if (!may_end_process(failure.report))
+        state.steps.weaken = reductions.weakenings(state.app, options.plan);
     if (options.trials_max) {
-        steps.trials_max = *options.trials_max;
-        steps.work_max = UINT64_MAX;
+        state.steps.trials_max = *options.trials_max;
+        state.steps.work_max = UINT64_MAX;
     }
-    const fault_plan* const plan = options.plan ? &*options.plan : nullptr;
-    reductions.run_stages(app, steadied(result.smallest, trials, plan, fixed), result, trials,
-                          steps, fixed);
-}
-
-/// Process numbers and random names of files change with any edit of a program.
-void name_files(const application& app, shrink_outcome& failure, const traced_trial& traced) try {
-    const auto is_at_file = [](const deviation& it) {
-        return is_site_of(site_place::disk, it.site.parts());
-    };
-    const schedule& failing = failure.smallest;
-    if (!app.read_requests || !failure.report.violation || may_end_process(failure.report) ||
-        std::ranges::none_of(failing.deviations, is_at_file))
-        return;
-    schedule named = detail::with_file_patterns(failing, traced(failing).trace, [&] {
-        schedule other = failing;
-        std::string& seed = other.application.parameters["seed"];
-        seed = seed == "2" ? "3" : "2";
-        return traced(other).trace;
-    });
-    if (named == failing) return;
-    const outcome result = traced(named);
-    if (!result.violation || !same_failure(*result.violation, *failure.report.violation) ||
-        result.met != failure.report.met)
-        return;
-    failure.smallest = std::move(named);
-    failure.report = static_cast<const trial_report&>(result);
-} catch (const interrupted&) {
-    return;
+    state.start = steadied(failure.smallest, state.trials, options.plan ? &*options.plan : nullptr,
+                           options.fixed_parameters);
+    for (const detail::shrink_pass each : reductions.passes()) each(state);
 }
 
 /// A shrink that has used up its budget can leave a row of waits.
-void join_waits(shrink_outcome& failure, const traced_trial& traced) try {
-    schedule joined = failure.smallest;
+void join_waits(detail::shrink_state& state) {
+    const schedule& failing = state.result.smallest;
+    schedule joined = failing;
     joined.steps.clear();
-    for (const step& each : failure.smallest.steps) {
+    for (const step& each : failing.steps) {
         const auto* const next = std::get_if<wait_step>(&each);
         auto* const last =
             joined.steps.empty() ? nullptr : std::get_if<wait_step>(&joined.steps.back());
@@ -91,19 +68,43 @@ void join_waits(shrink_outcome& failure, const traced_trial& traced) try {
             joined.steps.push_back(each);
         }
     }
-    if (joined == failure.smallest || !failure.report.violation || may_end_process(failure.report))
-        return;
-    const outcome result = traced(joined);
-    if (!result.violation || !same_failure(*result.violation, *failure.report.violation) ||
-        result.met != failure.report.met)
-        return;
-    failure.smallest = std::move(joined);
-    failure.report = static_cast<const trial_report&>(result);
+    if (joined != failing)
+        reducer(state.result, state.traced).try_candidate(std::move(joined), site_rule::as_before);
+}
+
+/// Process numbers and random names of files change with any edit of a program.
+void name_files(detail::shrink_state& state) {
+    const auto is_at_file = [](const deviation& it) {
+        return is_site_of(site_place::disk, it.site.parts());
+    };
+    const schedule& failing = state.result.smallest;
+    if (std::ranges::none_of(failing.deviations, is_at_file)) return;
+    schedule named = detail::with_file_patterns(failing, state.traced(failing).trace, [&] {
+        schedule other = failing;
+        std::string& seed = other.application.parameters["seed"];
+        seed = seed == "2" ? "3" : "2";
+        return state.traced(other).trace;
+    });
+    if (named != failing)
+        reducer(state.result, state.traced).try_candidate(std::move(named), site_rule::as_before);
+}
+
+/// These only make the schedule of a program easier to read, and harder to lose in an edit.
+constexpr std::array<detail::shrink_pass, 2> tidying_passes{join_waits, name_files};
+
+void run_tidying_passes(detail::shrink_state& state) try {
+    const trial_report& report = state.result.report;
+    if (!state.app.read_requests || !report.violation || may_end_process(report)) return;
+    for (const detail::shrink_pass each : tidying_passes) each(state);
 } catch (const interrupted&) {
     return;
 }
 
 }  // namespace
+
+void detail::remove_and_weaken(shrink_state& state) {
+    state.result = shrink(state.start, state.trials, state.steps);
+}
 
 shrunk_failure shrink_failure(const application& app, const schedule& failing, runner& trials,
                               const failure_shrink_options& options) {
@@ -111,22 +112,26 @@ shrunk_failure shrink_failure(const application& app, const schedule& failing, r
         options.traced ? options.traced : [&app](const schedule& it) { return run(app, it); };
     // A corpus sorts the deviations, and the result must not depend on whether one was used.
     schedule start = canonical(failing);
-    // The stages move faults among packets.
+    // The passes move faults among packets.
     if (names_request(app, start)) start = with_packet_sites(app, start, traced(start).trace);
     detail::metered_runner metered(trials, options.trials_max.value_or(SIZE_MAX));
-    shrink_outcome result{.smallest = start,
-                          .report = metered.run_one({&start, {}, wanted::sites}),
-                          .minimal = false};
+    detail::shrink_state state{.app = app,
+                               .options = options,
+                               .trials = metered,
+                               .traced = traced,
+                               .result = {.smallest = start,
+                                          .report = metered.run_one({&start, {}, wanted::sites}),
+                                          .minimal = false}};
+    shrink_outcome& result = state.result;
     metered.remember(start, result.report);
     try {
-        if (result.report.violation) run_shrink_stages(app, result, metered, options);
+        if (result.report.violation) run_shrink_passes(state);
     } catch (const interrupted&) {
         result.minimal = false;
     }
     result.trials = metered.trials();
     result.work = metered.work();
-    if (app.read_requests) join_waits(result, traced);
-    name_files(app, result, traced);
+    run_tidying_passes(state);
     schedule by_packets = result.smallest;
     name_requests(app, result.smallest, result.report, traced);
     return {std::move(result), std::move(by_packets)};
@@ -152,7 +157,7 @@ schedule steadied(const schedule& failing, runner& trials, const fault_plan* pla
     std::vector<schedule> plain;
     if (jitters && has_seed) plain.push_back(without({"latency", "seed"}));
     plain.push_back(without({jitters ? "latency" : "seed"}));
-    if (auto match = first_failing(plain, *report.violation, trials)) return *match;
+    if (auto match = first_failing(plain, report, trials)) return *match;
     if (!jitters || (plan != nullptr && !plan->reverses(fault_kind::order))) return failing;
     // Delay one message past the next event of its destination.
     std::vector<schedule> late;
@@ -163,7 +168,7 @@ schedule steadied(const schedule& failing, runner& trials, const fault_plan* pla
             late.back().deviations.push_back({"hold", site_label(label), {"past", "1"}});
         }
     }
-    return first_failing(late, *report.violation, trials).value_or(failing);
+    return first_failing(late, report, trials).value_or(failing);
 }
 
 void name_requests(const application& app, schedule& failing, trial_report& report,
@@ -173,15 +178,13 @@ void name_requests(const application& app, schedule& failing, trial_report& repo
         !report.violation || may_end_process(report))
         return;
     const schedule named = with_request_sites(app, failing, traced(failing).trace);
+    shrink_outcome failure{.smallest = failing, .report = report};
+    reducer renaming(failure, traced);
     const auto adopt = [&](const schedule& candidate) {
         if (candidate == failing) return true;
-        const outcome result = traced(candidate);
-        if (!result.violation || !same_failure(*result.violation, *report.violation) ||
-            std::count(result.met.begin(), result.met.end(), true) !=
-                std::count(report.met.begin(), report.met.end(), true))
-            return false;
-        failing = candidate;
-        report = static_cast<const trial_report&>(result);
+        if (!renaming.try_candidate(candidate, site_rule::as_many)) return false;
+        failing = failure.smallest;
+        report = failure.report;
         return true;
     };
     if (adopt(named) || named.deviations.size() == 1) return;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <partita/text/duration.hpp>
+#include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
@@ -35,7 +36,7 @@ std::vector<duration> round_lengths_below(duration limit) {
 class delay_reducer {
    public:
     delay_reducer(shrink_outcome& least, runner& trials)
-        : least_(least), expected_(least.report.violation.value()), trials_(trials) {}
+        : least_(least), reducer_(least, trials, wanted::verdict) {}
 
     /// Stalls that order two threads depend on each other's lengths, so they are shortened together
     /// before each is shortened alone.
@@ -58,12 +59,8 @@ class delay_reducer {
     /// Keeps the candidate if it fails in the same way, with no more delay.
     bool adopt(const schedule& candidate) {
         if (delay_of(candidate) > delay_of(least_.smallest)) return false;
-        trial_report report = trials_.run_one({&candidate, {}, wanted::verdict});
-        ++least_.trials;
-        least_.work += report.work;
-        if (!report.violation || !same_failure(*report.violation, expected_)) return false;
-        least_.smallest = without_unmet_stalls(with_named_events(candidate, report), report);
-        least_.report = std::move(report);
+        if (!reducer_.try_candidate(candidate)) return false;
+        least_.smallest = without_unmet_stalls(least_.smallest, least_.report);
         return true;
     }
 
@@ -118,8 +115,7 @@ class delay_reducer {
     }
 
     shrink_outcome& least_;
-    violation expected_;
-    runner& trials_;
+    reducer reducer_;
 };
 
 }  // namespace

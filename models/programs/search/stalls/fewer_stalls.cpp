@@ -1,23 +1,13 @@
 #include <partita/trials/shrinking.hpp>
 
 #include <partita/text/duration.hpp>
+#include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>
 
 #include "stall_lengths.hpp"
 
 namespace partita {
 namespace {
-
-/// Keeps the candidate if it fails in the same way.
-bool try_instead(schedule candidate, shrink_outcome& current, runner& trials) {
-    trial_report report = trials.run_one({&candidate, {}, wanted::sites});
-    ++current.trials;
-    if (!report.violation || !same_failure(*report.violation, *current.report.violation))
-        return false;
-    current.smallest = with_named_events(std::move(candidate), report);
-    current.report = std::move(report);
-    return true;
-}
 
 /// Computing takes no time, so a shrink often leaves a stall of a nanosecond. A round length with a
 /// margin still fails after small edits, and can be tried on Linux with a sleep.
@@ -33,7 +23,8 @@ void lengthen_stall(std::size_t index, shrink_outcome& current, runner& trials) 
         if (each < least * 3 / 2) continue;
         schedule candidate = current.smallest;
         candidate.deviations[index].arguments.back() = to_text(each);
-        if (try_instead(std::move(candidate), current, trials) || ++attempts == attempts_max)
+        if (reducer(current, trials).try_candidate(std::move(candidate)) ||
+            ++attempts == attempts_max)
             return;
     }
 }
@@ -68,7 +59,7 @@ void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options
         if (fixed.contains(std::string(name))) continue;
         schedule candidate = current.smallest;
         if (candidate.application.parameters.erase(std::string(name)) != 0)
-            (void)try_instead(std::move(candidate), current, trials);
+            reducer(current, trials).try_candidate(std::move(candidate));
     }
 }
 
