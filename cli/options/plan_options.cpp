@@ -59,7 +59,7 @@ std::string with_own_usual_kinds(const std::string& list, const subject& target)
 
 /// A single program has only one machine, so a kind that --kinds names also acts within that.
 std::vector<fault_kind> implied_kinds(const plan_options& options, const subject& target) {
-    if (!options.kinds || !is_judged_by_delay(target.app)) return {};
+    if (!options.kinds || !has_one_machine(target.app)) return {};
     std::vector<fault_kind> kinds = all_fault_kinds();
     std::erase_if(kinds, [&](fault_kind it) {
         const std::optional<fault_kind> outer = row_of(it).in_programs.within_machine;
@@ -191,7 +191,7 @@ void warn_of_idle_option(const std::string& option, const std::string& reason) {
 
 void warn_of_idle_options(const trial_options& trial, const plan_options& options,
                           const subject& target) {
-    if (trial.latency && is_judged_by_delay(target.app))
+    if (trial.latency && has_one_machine(target.app))
         warn_of_idle_option("--latency", "a single program has no links");
     if (options.membership && target.config().is("overlay", "none"))
         warn_of_idle_option("--membership", "the nodes have no overlay");
@@ -202,7 +202,7 @@ void warn_of_idle_options(const trial_options& trial, const plan_options& option
 fault_plan random_plan_of(const plan_options& options, const subject& target) {
     const fault_plan usual = detail::system_of(target.app).faults->usual_plan(target.app);
     fault_plan plan = plan_of(options, target, usual);
-    if (is_judged_by_delay(target.app) && (!options.kinds || names_group(*options.kinds))) {
+    if (has_one_machine(target.app) && (!options.kinds || names_group(*options.kinds))) {
         // A busy machine has these anyway.
         for (const fault_kind kind : {fault_kind::loopback_delay, fault_kind::loopback_split}) {
             if (!names_kind(options.kinds.value_or(""), kind)) (void)plan.allow(kind);

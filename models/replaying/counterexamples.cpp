@@ -94,7 +94,7 @@ std::optional<nondeterminism> find_nondeterminism(const application& app, const 
     std::optional<divergence> hashes;
     if (detail::system_of(app).budgets.confirms_by_hash) {
         const outcome again = run_isolated(app, input, isolation);
-        if (again.trace_hash == report.trace_hash || may_kill_worker(again)) return std::nullopt;
+        if (is_same_run(again, report) || may_kill_worker(again)) return std::nullopt;
         hashes = {0, "trace hash " + to_hex(report.trace_hash),
                   "trace hash " + to_hex(again.trace_hash)};
     }

@@ -156,6 +156,9 @@ class random_search {
         std::optional<trial_report> report = run_alone(survey.schedule, wanted::tally);
         if (report && ends_alike(*report, surveyed)) {
             report->tally.places = surveyed.tally.places;
+        } else if (report && !grant(excuse::survey, survey.schedule, surveyed)) {
+            if (++outcome_.inconclusive == 1)
+                outcome_.first_inconclusive.emplace(survey.schedule, surveyed);
         } else if (report && !replace_survey(survey, surveyed, *report)) {
             report.reset();
         }
@@ -263,34 +266,21 @@ class random_search {
     void take_report(const detail::drawn_trial& trial, const trial_report& report) {
         const schedule& input = trial.schedule;
         count(report);
+        if (!report.excuses.empty())
+            outcome_.excuses.add_trial(report.excuses, with_named_events(input, report));
         outcome_.has_other_worlds = outcome_.has_other_worlds || is_other_world(input);
         if (reports_effort_) faults_ += faults_begun(input, report);
         for (const auto& [name, value] : report.amendments) amendments_[name] = value;
         const detail::trial_worth worth = source_.learn(trial, report);
         if (worth.is_fresh) outcome_.last_fresh = outcome_.trials;
         show_progress();
-        const bool is_inconclusive = report.verdict == verdict::inconclusive;
-        // A bound reached because of a long generated wait is not the application's fault.
-        if (is_inconclusive && (bounds_are_findings_ || is_at_bound(report.violation.value())) &&
-            !options_.base && detail::longest_wait(input) >= long_wait) {
-            ++outcome_.abandoned;
-            return;
-        }
-        if (worth.is_discarded) return;
-        if (worth.disturbs_first_start && !options_.judges_first_start &&
-            report.verdict != verdict::holds &&
-            !is_inconclusive_by(violation_kind::no_success, report))
-            return list_first_start_failure(input, report);
-        // Faults may outlast a short workload. That proves nothing, but leaves nothing open either.
-        if (outcome_.trials > 1 && is_inconclusive_by(violation_kind::no_success, report) &&
-            fault_count(input) != 0) {
-            ++outcome_.without_success;
-            return;
-        }
+        if (is_excused(input, report, worth)) return;
         update_maxima(report.tally);
         // The first trial has shown that the operations work. A correct store may refuse a few.
-        if (outcome_.trials > 1 && is_inconclusive_by(violation_kind::untested_store, report))
+        if (outcome_.trials > 1 && is_inconclusive_by(violation_kind::untested_store, report) &&
+            grant(excuse::no_success, input, report))
             return;
+        const bool is_inconclusive = report.verdict == verdict::inconclusive;
         if (is_inconclusive && ++outcome_.inconclusive == 1)
             outcome_.first_inconclusive.emplace(input, report);
         // If the set-up or the clients of the undisturbed trial fail, so will all others.
@@ -303,6 +293,36 @@ class random_search {
         }
         if (is_idle()) is_over_ = outcome_.is_idle = true;
         if (report.verdict == verdict::violated) take_failure(trial, report);
+    }
+
+    [[nodiscard]] bool grant(excuse id, const schedule& input, const trial_report& report) {
+        return outcome_.excuses.grant(id, with_named_events(input, report));
+    }
+
+    /// Whether the trial has no part in the verdict.
+    [[nodiscard]] bool is_excused(const schedule& input, const trial_report& report,
+                                  const detail::trial_worth& worth) {
+        if (report.verdict == verdict::holds) return worth.discarded_by.has_value();
+        // A bound reached because of a long generated wait is not the application's fault.
+        if (report.verdict == verdict::inconclusive &&
+            (bounds_are_findings_ || is_at_bound(report.violation.value())) && !options_.base &&
+            detail::longest_wait(input) >= long_wait && grant(excuse::drawn_wait, input, report)) {
+            ++outcome_.abandoned;
+            return true;
+        }
+        if (worth.discarded_by && grant(*worth.discarded_by, input, report)) return true;
+        if (is_inconclusive_by(violation_kind::no_success, report)) {
+            // Faults may outlast a short workload. That proves nothing, but leaves nothing open.
+            const bool is_due_to_faults = outcome_.trials > 1 && fault_count(input) != 0 &&
+                                          grant(excuse::no_success, input, report);
+            outcome_.without_success += is_due_to_faults ? 1 : 0;
+            return is_due_to_faults;
+        }
+        if (!worth.disturbs_first_start || options_.judges_first_start ||
+            report.tally.has_acknowledged)
+            return false;
+        list_first_start_failure(outcome_, input, report);
+        return true;
     }
 
     /// Such trials differ only in their random numbers, which have not mattered so far.
@@ -325,15 +345,6 @@ class random_search {
             return input.application.parameters.contains(name) &&
                    !reference_.parameters.contains(name);
         });
-    }
-
-    /// Few users rank such a failure among their bugs, and it would hide the others.
-    void list_first_start_failure(const schedule& input, const trial_report& report) {
-        constexpr std::size_t listed_max = 8;
-        auto& listed = outcome_.first_start_failures;
-        const auto is_alike = [&](const auto& it) { return ends_alike(it.second, report); };
-        if (listed.size() < listed_max && std::ranges::none_of(listed, is_alike))
-            listed.emplace_back(with_named_events(input, report), report);
     }
 
     void take_failure(const detail::drawn_trial& trial, const trial_report& report) {
@@ -414,6 +425,17 @@ class random_search {
 };
 
 }  // namespace
+
+void list_first_start_failure(explore_outcome& outcome, const schedule& input,
+                              const trial_report& report) {
+    constexpr std::size_t listed_max = 8;
+    schedule failing = with_named_events(input, report);
+    outcome.excuses.grant(excuse::first_start, failing);
+    auto& listed = outcome.first_start_failures;
+    const auto is_alike = [&](const auto& it) { return ends_alike(it.second, report); };
+    if (listed.size() < listed_max && std::ranges::none_of(listed, is_alike))
+        listed.emplace_back(std::move(failing), report);
+}
 
 explore_outcome explore(const application& application, const application_reference& reference,
                         const fault_plan& plan, const explore_options& options, runner& trials,

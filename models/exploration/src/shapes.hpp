@@ -29,8 +29,9 @@ struct drawn_trial {
 
 /// What a trial was worth to the generators.
 struct trial_worth {
-    bool is_fresh = false;      ///< it showed new behaviour
-    bool is_discarded = false;  ///< it did what the application does not allow, and has no verdict
+    bool is_fresh = false;  ///< it showed new behaviour
+    /// It did what the application has not asked for, so it needs no verdict.
+    std::optional<excuse> discarded_by{};
     bool disturbs_first_start = false;  ///< its only fault was in the very first start of a server
 };
 

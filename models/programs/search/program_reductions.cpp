@@ -74,7 +74,9 @@ void remove_parameters(shrink_state& state) {
 void centre_faults(shrink_state& state) {
     const schedule& failing = state.result.smallest;
     // The middle of its window would make a race look like a missed deadline.
-    if (is_judged_by_delay(state.app) && stall_count(failing) == fault_count(failing)) return;
+    if (delay_threshold_of(state.app, failing.application) &&
+        stall_count(failing) == fault_count(failing))
+        return;
     state.result = centred_in_windows(state.app, state.result, state.trials);
 }
 
@@ -130,9 +132,9 @@ class program_reductions final : public reductions {
         // failure of this kind counts, and the replay then fails differently.
         const violation of_same_kind{expected.property, expected.kind, expected.explanation};
         // A longer delay would make a fixed program miss its timeouts.
-        const duration delay_max = is_judged_by_delay(app)
-                                       ? std::max(delay_of(replay.replayed), delay_max_usual)
-                                       : duration::max();
+        const auto threshold = delay_threshold_of(app, replay.replayed.application);
+        const duration delay_max =
+            threshold ? std::max(delay_of(replay.replayed), threshold->length) : duration::max();
         nearby_stalls found =
             search_stalls_within(part, replay.replayed, of_same_kind, trials, {}, delay_max);
         budget.charge(part);

@@ -153,6 +153,11 @@ class program_shapes final : public shape_table {
           user_lines_(given_lines_of(search)),
           generators_{user_lines_ ? user_lines_->background() : search.undisturbed,
                       search.options.judges_first_start},
+          varies_setup_sync_(
+              search.app.prologue &&
+              std::ranges::count(search.app.parameters, setup_sync_parameter, &parameter::name) !=
+                  0 &&
+              !search.reference.parameters.contains(std::string(setup_sync_parameter))),
           has_disk_exits_(std::ranges::count(search.app.parameters, disk_exits_parameter,
                                              &parameter::name) != 0),
           starts_clients_(search.app.draw_workload != nullptr),
@@ -221,7 +226,7 @@ class program_shapes final : public shape_table {
         const bool is_too_long =
             draft.purpose == world_purpose::idle_time && report.verdict == verdict::inconclusive;
         return {.is_fresh = is_fresh,
-                .is_discarded = is_too_long,
+                .discarded_by = is_too_long ? std::optional(excuse::drawn_wait) : std::nullopt,
                 .disturbs_first_start = draft.disturbs_first_start};
     }
 
@@ -248,6 +253,10 @@ class program_shapes final : public shape_table {
     [[nodiscard]] schedule completed(program_draft draft) {
         if (has_disk_exits_ && injects_disk_errors(draft.schedule))
             draft.schedule.application.parameters.emplace(disk_exits_parameter, "restart");
+        // Unsynced first files show bugs of their own, but these can hide all later ones.
+        if (varies_setup_sync_ && injects_power_loss(draft.schedule) &&
+            ++power_losses_ % program_odds.power_losses_per_unsynced_setup == 0)
+            draft.schedule.application.parameters.emplace(setup_sync_parameter, "off");
         if (!user_lines_) return std::move(draft.schedule);
         schedule lines = user_lines_->added_to(draft.schedule);
         running_.push_back(std::move(draft));
@@ -272,7 +281,9 @@ class program_shapes final : public shape_table {
     std::size_t command_shapes_;
     std::optional<given_lines> user_lines_;
     program_generators generators_;
-    bool has_disk_exits_;  // as a parameter
+    bool varies_setup_sync_;
+    std::uint64_t power_losses_ = 0;  // drawn trials that have one
+    bool has_disk_exits_;             // as a parameter
     bool starts_clients_;
     bool allows_stalls_;
     std::vector<fault_kind> loopback_kinds_;

@@ -60,6 +60,8 @@ struct program_search_odds {
     std::uint64_t other_seed_after = 12;
     std::uint64_t idle_time_after = 16;
     std::uint64_t first_start_after = 20;
+    /// One in this many trials with a power loss leaves the first files of the servers unsynced.
+    std::uint64_t power_losses_per_unsynced_setup = 2;
     std::uint64_t surveys_after = 32;
     std::uint64_t long_stalls_after = 200;
     std::uint64_t stuck_disks_after = 32;

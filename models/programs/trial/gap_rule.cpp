@@ -71,6 +71,20 @@ std::optional<violation> despite_gaps(const application& app, const failure_afte
     return failure;
 }
 
+bool grant_doubt(const violation& reason, refused_excuses refused, trial_report& report) {
+    // Only a failure needs an excuse. A trial that has reached a bound just gets a better reason.
+    if (!reason.excuse || report.verdict != verdict::violated) return true;
+    if (refused.contains(reason.excuse->id)) return false;
+    report.excuses.push_back(*reason.excuse);
+    return true;
+}
+
+void restore_failure(violation failure, trial_report& report) {
+    report.verdict = verdict::violated;
+    report.violation = std::move(failure);
+    std::erase_if(report.excuses, [](const granted_excuse& it) { return it.id == excuse::gap; });
+}
+
 void add_warning(violation& failure, std::string_view text) {
     failure.explanation.append("\nwarning: ").append(text);
 }

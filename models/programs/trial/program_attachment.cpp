@@ -1,6 +1,7 @@
 #include "program_attachment.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -100,6 +101,10 @@ class program_attachment final : public trial_attachment {
             each.time = std::max(each.time - steps_start.time_since_epoch(), duration{0});
         result.tally.start_work = parts_.resources.start_work;
         result.tally.wakeups = parts_.resources.wakeups;
+        result.tally.has_acknowledged = parts_.resources.has_acknowledged;
+        std::ranges::move(parts_.resources.excuses.take(), std::back_inserter(result.excuses));
+        result.output_hash = parts_.resources.output_hash;
+        result.is_timed_out = parts_.resources.is_timed_out;
         if (contents_ >= wanted::tally) add_to_tally(result, steps_start);
     }
 

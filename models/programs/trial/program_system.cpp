@@ -97,6 +97,8 @@ system_kind system_of(const application& app) {
 
 namespace partita {
 
+bool has_one_machine(const application& app) { return app.runs_programs && app.nodes_most == 1; }
+
 bool has_own_clients(const application& app) {
     const auto is_operation = [](const command_definition& it) {
         return it.effect == command_effect::operation;

@@ -22,6 +22,8 @@ namespace {
 
 result<void> check_parameter(const application& application, const parameter& definition,
                              const std::string& value) {
+    if (definition.name == no_excuse_parameter)
+        return refused_excuses::parse(value).map([](refused_excuses) {});
     const auto invalid = [&](const std::string& expected) {
         return fail(error_code::bad_input, "application " + application.name + ": " +
                                                definition.name + "=" + value + ": expected " +
@@ -349,7 +351,8 @@ std::vector<parameter> common_parameters(const application& application) {
             {"overlay", application.overlay_usual,
              "none (all nodes start connected), or an overlay that the nodes join, optionally "
              "with options: hyparview:active=4",
-             std::move(overlays)}};
+             std::move(overlays)},
+            {std::string(no_excuse_parameter), "none", "the excuses that must not apply", {}}};
 }
 
 schedule undisturbed(const application& application,

@@ -8,6 +8,7 @@
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
+#include <partita/trials/gap_rule.hpp>
 #include <partita/trials/supervision.hpp>
 
 #include "trial_judge.hpp"
@@ -129,11 +130,11 @@ void driver::run() {
     });
     guard([this] { count_occurrences(); });
     if (!output.violation) return;
-    if (auto reason = judge.excuse(*schedule_.application, venue_, *output.violation)) {
-        excused = trial_end{output.verdict, std::move(*output.violation)};
-        output.verdict = verdict::inconclusive;
-        output.violation = std::move(reason);
-    }
+    auto reason = judge.excuse(*schedule_.application, venue_, *output.violation);
+    if (!reason || !grant_doubt(*reason, schedule_.refused, output)) return;
+    excused = trial_end{output.verdict, std::move(*output.violation)};
+    output.verdict = verdict::inconclusive;
+    output.violation = std::move(reason);
 }
 
 response driver::take(std::string_view line) {

@@ -180,6 +180,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
     output.latency = *parse_latency(output.settings.value("latency"));
     output.link = link_of(output.settings);
     output.seed = output.settings.number("seed");
+    output.refused = refused_excuses::in(input.application);
     output.overlay = overlay_of(application, output.settings);
     if (!application.channels.empty())
         output.channels = std::make_shared<const channel_table>(application.channels);

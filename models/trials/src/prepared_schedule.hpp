@@ -36,6 +36,7 @@ struct prepared_schedule {
     latency_model latency;
     link_model link;
     std::uint64_t seed = 0;
+    refused_excuses refused;
     overlay_factory overlay;                        // null: all are connected from the start
     std::shared_ptr<const channel_table> channels;  // null: none declared
     std::vector<prepared_step> steps;

@@ -6,6 +6,7 @@
 
 #include <partita/schedules/codec.hpp>
 #include <partita/text/assert.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/trials/sampling.hpp>
 #include <partita/trials/shaken_heap.hpp>
 #include <partita/trials/system_kind.hpp>
@@ -156,6 +157,18 @@ vocabulary& local_runner::words() { return engine_->words; }
 
 // ---- determinism ----
 
+std::optional<divergence> difference_between(const outcome& first, const outcome& second) {
+    if (first.trace_hash != second.trace_hash) return first_divergence(first.trace, second.trace);
+    if (is_same_run(first, second)) return std::nullopt;
+    const auto [one, other] = std::ranges::mismatch(first.printed, second.printed, {},
+                                                    &printed_line::text, &printed_line::text);
+    if (one == first.printed.end() || other == second.printed.end())
+        return divergence{0, "the output of the first run", "other output"};
+    constexpr std::size_t bytes_max = 200;
+    return divergence{one->events_before, "prints " + without_controls(one->text, bytes_max),
+                      "prints " + without_controls(other->text, bytes_max)};
+}
+
 std::optional<divergence> check_determinism(const application& application,
                                             const schedule& schedule) {
     const std::uint64_t shakes = detail::system_of(application).budgets.determinism_reruns;
@@ -164,8 +177,7 @@ std::optional<divergence> check_determinism(const application& application,
         // Enough blocks that the first allocations of a trial do not consume all of them.
         const shaken_heap heap({.seed = seed, .blocks = 96});
         const outcome repeat = run(application, schedule, {.record_sites = false});
-        if (first.trace_hash != repeat.trace_hash)
-            return first_divergence(first.trace, repeat.trace);
+        if (auto difference = difference_between(first, repeat)) return difference;
     }
     return std::nullopt;
 }

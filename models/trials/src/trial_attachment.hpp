@@ -5,6 +5,7 @@
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/trial_resources.hpp>
 #include <partita/sim/world.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "driver.hpp"
 #include "gated_chooser.hpp"
@@ -19,7 +20,7 @@ struct trial_parts {
     std::span<const decision> decisions;  ///< of the search; valid until connect() returns
     const trial_query& query;
     const run_options& options;
-    trial_resources& resources;
+    supervised_resources& resources;
     const detail::driver& driver;
     partita::world& world;
     scripted_chooser& chooser;

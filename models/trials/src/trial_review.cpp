@@ -34,10 +34,7 @@ outcome run_trial(const prepared_schedule& prepared, std::span<const decision> d
                           .failure = doubts.behind_gap->violation,
                           .has_deviations = !decisions.empty() || !prepared.decisions.empty()},
                          [&](const schedule& it) { return run_reference(app, it, space); });
-        if (failure) {
-            report.verdict = verdict::violated;
-            report.violation = std::move(failure);
-        }
+        if (failure) restore_failure(std::move(*failure), report);
     }
     if (report.violation) {
         for (const std::string& each : doubts.warnings) add_warning(*report.violation, each);

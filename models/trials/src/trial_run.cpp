@@ -98,6 +98,7 @@ class trial_run final : private venue, private trial_control {
           chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
           gate_(chooser_, !schedule.application->prologue, resources_.starting),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
+        resources_.excuses = excuse_log(schedule.refused);
         resources_.attach_failure = [this](auto it) { world_.attach_failure(std::move(it)); };
         resources_.is_up = [this](node_id id) { return world_.find(id) != nullptr; };
         resources_.has_disk_fault = [this](node_id id) {

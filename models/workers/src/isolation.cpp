@@ -119,12 +119,14 @@ std::optional<worker_end> try_once(const application& application, const schedul
     if (const std::string line = source_line(log.crash()); !line.empty())
         problem.explanation += ", at " + line;
     complete_unfinished(result, schedule, std::move(problem));
+    result.is_timed_out = has_kind(result, violation_kind::hang);
     if (end.is_defect) {
         result.verdict = verdict::inconclusive;
         result.lost = true;
     } else if (auto reason = application.excuse
                                  ? application.excuse(result.trace, *result.violation)
-                                 : std::nullopt) {
+                                 : std::nullopt;
+               reason && grant_doubt(*reason, refused_excuses::in(schedule.application), result)) {
         const auto run_reference = [&](const partita::schedule& it) {
             return run_isolated(application, it, options);
         };
@@ -132,8 +134,9 @@ std::optional<worker_end> try_once(const application& application, const schedul
                            ? despite_gaps(application, {schedule, result.trace, *result.violation},
                                           run_reference)
                            : std::nullopt;
-        if (!failure) result.verdict = verdict::inconclusive;
-        result.violation = failure ? std::move(failure) : std::move(reason);
+        result.verdict = verdict::inconclusive;
+        result.violation = std::move(reason);
+        if (failure) restore_failure(std::move(*failure), result);
         result.lost = true;
     }
     return end;

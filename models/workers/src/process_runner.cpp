@@ -420,6 +420,7 @@ struct process_runner::pool {
                                            std::uint64_t trace_hash) {
         ++casualties_;
         trial_report lost = lost_report(request, violation_of(end, options_.watchdog), trace_hash);
+        lost.is_timed_out = has_kind(lost, violation_kind::hang);
         if (end.is_defect) {
             lost.verdict = verdict::inconclusive;
         } else if (application_.excuse) {
@@ -428,6 +429,7 @@ struct process_runner::pool {
             if (again.lost) {
                 lost.verdict = again.verdict;
                 lost.violation = again.violation;
+                lost.excuses = again.excuses;
             }
         }
         return lost;

@@ -74,7 +74,7 @@ class trial_server {
             !is_survey(request_.what) && !has_kind(report, violation_kind::hang)) {
             // Smaller than in check_determinism, because this runs often.
             const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
-            if (run_guarded(number, true).trace_hash != report.trace_hash) {
+            if (!is_same_run(run_guarded(number, true), report)) {
                 reply_.leak = std::min(reply_.leak, number);
             }
         }

@@ -69,6 +69,8 @@ class durable_disk {
     /// These cover the changes up to `last`. Inode 0 is a directory without changes.
     void sync(inode_number, bool is_data_only, change_number last);
     void sync_all(change_number last);
+    /// Whether a power loss could undo anything.
+    [[nodiscard]] bool has_changes() const { return !journal_.empty() || !dirty_.empty(); }
     /// As on Linux, later syncs do not retry the changes of a failed one.
     void fail_sync(inode_number, change_number last, const keeper&);
     void fail_sync_all(change_number last, const keeper&);

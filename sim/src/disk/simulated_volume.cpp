@@ -411,6 +411,11 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::sync_a
                                  ? pass_site(disk_verb::sync, label_index(directory_label), {})
                                  : passed_site{};
     if (site.operation.lost) return 0;
+    if (!request.is_site && !request.is_deferred) {
+        const bool has_changes = durable_.has_changes();
+        complete({std::nullopt, false, last});
+        return has_changes ? 1 : 0;
+    }
     if (!site.operation.error) return begin({std::nullopt, false, last}, request.is_deferred);
     durable_.fail_sync_all(last, keeper());
     return site.result();

@@ -116,7 +116,8 @@ trial_worth actor_shapes::learn(const drawn_trial& trial, const trial_report& re
         points_ && !is_discarded && points_->learn(trial.schedule, report, is_fresh);
     ++trials_;
     if (is_fresh || has_progress) last_progress_ = trials_;
-    return {.is_fresh = is_fresh, .is_discarded = is_discarded};
+    return {.is_fresh = is_fresh,
+            .discarded_by = is_discarded ? std::optional(excuse::overlap) : std::nullopt};
 }
 
 /// A bug that needs several faults often shows nothing new until it fails, and such bugs have taken

@@ -53,7 +53,7 @@ class client_progress {
         const std::uint64_t goal = awaits_all ? 0 : answers() + count;
         // Lets the last step reach its machine.
         (void)control_.run_until([] { return false; }, duration{0});
-        disk_supervisor supervisor(trial_);
+        disk_supervisor supervisor(trial_, cluster_);
         const auto is_over = [&] {
             read_notes();
             // Clients may retry until the recovery restarts an impaired server.

@@ -38,12 +38,6 @@ PARTITA_MESSAGE(job_timeout)
 struct probe_timeout {};
 PARTITA_MESSAGE(probe_timeout)
 
-/// Whether the program has died of a signal that no fault sends.
-bool has_crashed(const program_end& end) {
-    constexpr std::array signals{"SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT"};
-    return std::ranges::count(signals, end.failure.signal) != 0;
-}
-
 /// Whether a history could have this line.
 bool is_history_event(std::string_view line) {
     const auto operations = parse_history(line, "", {.form = form_of(line)});
@@ -90,15 +84,16 @@ class cluster_actor final : public process_actor {
         if (host().has_final_jobs()) {
             group_.emplace(host(), command_group::machine{next, start, kill, send});
         } else if (workload != nullptr && host().serves_operations) {
-            server_.emplace(*workload, host().address.name,
+            server_.emplace(*workload, host().address.name, resources_.excuses,
                             [this](context& self, std::string_view it) { write_input(self, it); });
         } else if (workload != nullptr && workload->host.node == host().address.node) {
-            clients_.emplace(*workload, workload_clients::machine{.next_job = next,
-                                                                  .start = start,
-                                                                  .write = write,
-                                                                  .kill = kill,
-                                                                  .inspect = inspect,
-                                                                  .print = print_line});
+            clients_.emplace(*workload, resources_,
+                             workload_clients::machine{.next_job = next,
+                                                       .start = start,
+                                                       .write = write,
+                                                       .kill = kill,
+                                                       .inspect = inspect,
+                                                       .print = print_line});
         }
     }
 
@@ -159,7 +154,7 @@ class cluster_actor final : public process_actor {
             const job_id job = group_ ? group_->oldest() : 0;
             note_waits(self, job != 0 ? inspect_job(self, job) : inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
-            sync_disk(self);
+            if (options_.syncs_first_files && sync_disk(self)) grant(excuse::setup_sync);
             apply_late_seed();
             resources_.has_ended_setup = true;
         } else if (type == message_type_of<probe_timeout>) {
@@ -178,6 +173,9 @@ class cluster_actor final : public process_actor {
 
    private:
     [[nodiscard]] const cluster_host& host() const { return options_.host; }
+
+    bool grant(excuse id) { return resources_.excuses.grant(id, host().address.name); }
+
     [[nodiscard]] const std::vector<word_list>& commands() const {
         return is_probing_ ? host().probes : host().setup;
     }
@@ -206,6 +204,7 @@ class cluster_actor final : public process_actor {
         // The packets of a long reply arrive together.
         const bool is_new = std::exchange(shared.last_data[self.node()], self.now()) != self.now();
         if (is_new && host().role == host_role::client) ++shared.replies;
+        if (host().role == host_role::client && !clients_) shared.has_acknowledged = true;
     }
 
     void apply_late_seed() {
@@ -413,8 +412,8 @@ class cluster_actor final : public process_actor {
     void check_line(context& self, std::string_view line) {
         constexpr std::size_t quoted_bytes_max = 400;
         const auto matches = [&](const line_pattern& it) { return it.matches(line); };
-        if (!has_forbidden_line_ && !is_impaired_ &&
-            std::ranges::any_of(host().forbidden_lines, matches)) {
+        if (!has_forbidden_line_ && std::ranges::any_of(host().forbidden_lines, matches) &&
+            !(is_impaired_ && grant(excuse::disk_log))) {
             has_forbidden_line_ = true;
             self.note(forbidden_line{without_controls(line, quoted_bytes_max)});
             attach_failure(self, failure_of_line());
@@ -438,7 +437,8 @@ class cluster_actor final : public process_actor {
     void on_end(context& self, const program_end& end) override {
         const bool is_server = host().role == host_role::server;
         const bool has_lost_child = has_lost_child_;
-        const bool is_excused = end_run(end);
+        const bool is_excused =
+            end_run(end) && ((end.status == 0 && !is_server) || grant(excuse::disk_exit));
         const bool may_be_job = end.status == 0 && host().may_finish() && !is_listening_;
         const bool has_finished =
             host().is_task ? end.status == 0
@@ -448,13 +448,13 @@ class cluster_actor final : public process_actor {
                                                   : timing_.on_exit(self.now(), end.status);
         // As after a kill of all its processes, such a server must start again and recover.
         const bool follows_child = has_lost_child && !has_finished && !pause && !has_crashed(end);
-        if ((is_excused || follows_child) && is_server) {
+        if (is_server && (is_excused || (follows_child && grant(excuse::child_loss)))) {
             self.note(program_killed{end.description});
             self.send_after(restart_pause, restart_timeout{});
         } else if (has_finished) {
             resources_.finished.insert(self.node());
             self.note(task_done{});
-        } else if (pause) {
+        } else if (pause && (end.status == 0 || grant(excuse::policy_exit))) {
             self.note(policy_exit{end.status != 0, end.description});
             self.send_after(*pause, policy_timeout{});
         } else if (may_be_job) {
@@ -469,7 +469,9 @@ class cluster_actor final : public process_actor {
     }
 
     void on_killed(context& self, const program_end& end) override {
-        const bool is_failure = !end_run(end) && has_crashed(end);
+        const bool follows_disk_error = end_run(end);
+        const bool is_failure =
+            has_crashed(end) && !(follows_disk_error && grant(excuse::disk_exit));
         self.note(program_killed{end.description});
         if (is_failure || host().is_faulty) note_exit(self, end, is_failure);
         if (server_) server_->on_end(self, end);
@@ -477,7 +479,7 @@ class cluster_actor final : public process_actor {
 
     void on_child_killed(context&) override { has_lost_child_ = true; }
 
-    /// Returns whether a disk error excuses this end.
+    /// Returns whether this end is deliberate, and follows a disk error.
     bool end_run(const program_end& end) {
         has_processes_ = has_lost_child_ = false;
         return std::exchange(is_impaired_, false) &&

@@ -174,6 +174,7 @@ struct cluster_actor_options {
     bool prints_history = true;         ///< if it is a client
     bool has_checks = false;            ///< the commands of a template print a history
     bool tolerates_disk_exits = false;  ///< `disk-exits=restart`
+    bool syncs_first_files = true;      ///< `setup-sync=on`
     bool has_start_sites = false;       ///< `first-start=on`, in a file with a set-up
     std::uint64_t late_seed = 0;        ///< `late-seed`, in such a file
 };

@@ -77,6 +77,7 @@ result<std::shared_ptr<const cluster_file>> cluster_file::parse(
 std::shared_ptr<const cluster_file> cluster_file::of_one_program() {
     auto file = std::make_shared<cluster_file>();
     file->is_one_program_ = true;
+    file->defaults_.delay_max = "auto";
     file->defaults_.parameters = {
         {"command", "none", "the program and its arguments, quoted as in a shell"}};
     file->usual_ = file->build({"none"}).value();

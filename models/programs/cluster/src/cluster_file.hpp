@@ -34,6 +34,8 @@ class cluster_file {
     [[nodiscard]] const std::string& children() const { return defaults_.children; }
     /// The value of the `recovers:` line.
     [[nodiscard]] const std::string& recovers() const { return defaults_.recovers; }
+    /// The value of the `delay-max:` line.
+    [[nodiscard]] const std::string& delay_max() const { return defaults_.delay_max; }
     /// The value of the `processors:` line.
     [[nodiscard]] const std::string& processors() const { return defaults_.processors; }
     /// The value of the `date:` line; empty if there is none.

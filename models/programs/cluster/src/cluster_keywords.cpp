@@ -83,6 +83,11 @@ result<void> apply_recovers(layout_builder& builder, const cluster_line& line) {
     return recovery_bound(builder.defaults.recovers).map([](duration) {});
 }
 
+result<void> apply_delay_max(layout_builder& builder, const cluster_line& line) {
+    builder.defaults.delay_max = joined(line.words, " ");
+    return check_delay_max(builder.defaults.delay_max);
+}
+
 result<void> apply_processors(layout_builder& builder, const cluster_line& line) {
     builder.defaults.processors = joined(line.words, " ");
     return check_processors(builder.defaults.processors);
@@ -314,6 +319,7 @@ constexpr auto keyword_table = [] {
         {"faults", unnamed, "KIND ... [, at most N]", words, single, settings, apply_faults},
         {"param", unnamed, "PARAMETER=value ...", assignments, many, defaults, apply_param},
         {"recovers", unnamed, "DURATION", words, single, defaults, apply_recovers},
+        {"delay-max", unnamed, "DURATION|auto|off", words, single, defaults, apply_delay_max},
         {"processors", unnamed, "N", words, single, defaults, apply_processors},
         {"date", unnamed, "YYYY-MM-DD|today", words, single, defaults, apply_date},
         {"children", unnamed, "on|off", words, single, defaults, apply_children},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/quote.hpp>
 
@@ -51,6 +52,21 @@ std::optional<node_id> cluster_layout::stepped_client() const {
 
 std::size_t cluster_layout::node_count() const {
     return static_cast<std::size_t>(std::ranges::count_if(hosts, &cluster_host::is_node));
+}
+
+result<void> check_delay_max(const std::string& value) {
+    if (value == "auto" || value == "off") return {};
+    const auto length = parse_duration(value);
+    if (length && *length >= duration{0} && *length <= std::chrono::hours(24)) return {};
+    return fail(error_code::bad_input, "delay-max: found " + shown(value) +
+                                           ", expected auto, off or a duration of up to 24h");
+}
+
+const cluster_host& cluster_layout::host_of(node_id id) const {
+    const auto host =
+        std::ranges::find_if(hosts, [&](const cluster_host& it) { return it.address.node == id; });
+    PARTITA_ASSERT(host != hosts.end());
+    return *host;
 }
 
 }  // namespace partita::detail

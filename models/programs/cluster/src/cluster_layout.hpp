@@ -25,6 +25,9 @@ inline constexpr std::string_view usual_recovery_bound = "10m";
 /// The bound for a value of the parameter `recovers`. `off` has the usual one.
 [[nodiscard]] result<duration> recovery_bound(const std::string& value);
 
+/// For a value of the parameter `delay-max`.
+[[nodiscard]] result<void> check_delay_max(const std::string& value);
+
 using word_list = std::vector<std::string>;
 
 struct cluster_workload;
@@ -127,6 +130,9 @@ struct cluster_layout {
     [[nodiscard]] std::optional<node_id> stepped_client() const;
     /// See cluster_host::is_node().
     [[nodiscard]] std::size_t node_count() const;
+    /// Requires: the node is one of the hosts.
+    [[nodiscard]] const cluster_host& host_of(node_id) const;
+    [[nodiscard]] const std::string& name_of(node_id id) const { return host_of(id).address.name; }
 };
 
 /// The parameters that a cluster file declares, and its defaults for those of every cluster.
@@ -137,6 +143,7 @@ struct cluster_defaults {
     std::string children = "on";
     std::string recovers{usual_recovery_bound};
     std::string processors = "auto";
+    std::string delay_max = "off";
     std::string date{};  ///< empty: the usual one
 };
 

@@ -17,7 +17,9 @@
 
 #include "cluster_control.hpp"
 #include "crash_actor.hpp"
+#include "disk_errors.hpp"
 #include "loop_pauses.hpp"
+#include "noted_excuses.hpp"
 #include "noted_failures.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
@@ -82,6 +84,8 @@ result<void> check_crash_settings(const settings& parameters) {
     if (const auto bound = recovery_bound(parameters.value("recovers")); !bound)
         return tl::unexpected(bound.error());
     if (auto status = check_program_settings(parameters); !status) return status;
+    if (auto status = check_delay_max(parameters.value(delay_max_parameter)); !status)
+        return status;
     if (parameters.is("command", no_value) || parameters.is("check", no_value)) {
         return fail(error_code::bad_input,
                     "expected a command and a check, as in: crash-test --check ./verify -- ./save");
@@ -164,6 +168,17 @@ struct phase_timeout {
 };
 PARTITA_MESSAGE(phase_timeout, is_check, explanation)
 
+/// Giving up is a correct answer to a fault. A crash is not, even if a shell hides its signal.
+bool has_given_up(const trace& log, const traced_event& exit) {
+    const program_failure* const failure = log.failure_at(exit);
+    if (!is_deliberate_end(failure != nullptr ? failure->signal : "", failure)) return false;
+    return std::ranges::none_of(log.events(), [&](const traced_event& it) {
+        const auto child =
+            it.id.value < exit.id.value ? note_in<child_crash>(log, it) : std::nullopt;
+        return child && !is_deliberate_end(child->signal, log.failure_at(it));
+    });
+}
+
 class crash_phases {
    public:
     crash_phases(live_trial& trial, const settings& parameters)
@@ -185,6 +200,10 @@ class crash_phases {
         end_faults();
         if (!await_phase()) return std::nullopt;
         if (progress_.command_failure && !trial_.is_disturbed()) return std::nullopt;
+        if (progress_.command_failure && has_given_up(trial_.trace(), *progress_.command_failure))
+            excuses().grant(excuse::command_exit);
+        if (!trial_.trace().notes<program_orphans>().empty())
+            excuse_ended_children(excuses(), "the command");
         return progress_.output;
     }
 
@@ -202,6 +221,12 @@ class crash_phases {
     }
 
    private:
+    /// A machine that has just lost power starts again first.
+    excuse_log& excuses() {
+        if (control_.find(node_) == nullptr) end_faults();
+        return resources_of(*control_.find(node_)).excuses;
+    }
+
     void end_faults() {
         if (trial_.is_disturbed()) trial_.take("fault resolve_all");
     }
@@ -276,11 +301,13 @@ std::optional<finding> check_crash_state(const evidence& facts) {
     return failed_phase(facts.trace, progress_in(facts.trace).check_failure, "check");
 }
 
-/// Giving up is a correct answer to a fault.
 std::optional<finding> check_crash_command(const evidence& facts) {
-    return failed_phase(
-        facts.trace, facts.is_disturbed ? std::nullopt : progress_in(facts.trace).command_failure,
-        "command");
+    std::optional<traced_event> exit = progress_in(facts.trace).command_failure;
+    const auto refused = refused_excuses::parse(facts.settings.value(no_excuse_parameter)).value();
+    if (exit && facts.is_disturbed && has_given_up(facts.trace, *exit) &&
+        !refused.contains(excuse::command_exit))
+        exit.reset();
+    return failed_phase(facts.trace, exit, "command");
 }
 
 std::optional<violation> excuse_crash_failure(const trace& log, const violation& failure) {
@@ -318,12 +345,14 @@ application crash_test() {
                       {"env", none, "NAME=VALUE ... for all three, quoted as in a shell"},
                       {"user", none, "a user of this computer, such as root"},
                       {"logs", "off", "show what the programs print", {"off", "on"}},
+                      {std::string(delay_max_parameter), "auto",
+                       "a search only lists failures that need longer stalls; auto or off"},
                       {"recovers", std::string(usual_recovery_bound),
                        "virtual time for each of the three"}})
             .bounds({.command_max = std::chrono::hours(24),
                      .settle_max = std::chrono::milliseconds(10)})
             .always(crash_check_property, "the check exits with code 0", check_crash_state)
-            .always("exits", "the command exits, and without a fault with code 0",
+            .always("exits", "the command exits: without a fault with code 0, and never by a crash",
                     check_crash_command)
             .reachable(input_mark, "it can then tell what the command had acknowledged")
             .tells<setup_start>([](const setup_start&) { return "runs the set-up"; })

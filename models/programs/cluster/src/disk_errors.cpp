@@ -1,6 +1,7 @@
 #include "disk_errors.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <partita/runtime/machine_port.hpp>
@@ -27,6 +28,14 @@ bool is_deliberate_end(const std::string& signal, const program_failure* failure
                                   failure->defect == program_defect::none);
 }
 
+bool has_crashed(const program_end& end) {
+    constexpr std::array signals{"SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT"};
+    // A sanitizer may have reported a finding and let the program go on.
+    return std::ranges::count(signals, end.failure.signal) != 0 ||
+           (end.failure.defect != program_defect::none && end.status != 0 &&
+            end.failure.signal != "SIGKILL" && end.failure.signal != "SIGTERM");
+}
+
 impaired_machines impaired_at(const trace& log, std::uint64_t event) {
     impaired_machines machines;
     for (const traced_event& each : log.events()) {
@@ -34,6 +43,11 @@ impaired_machines impaired_at(const trace& log, std::uint64_t event) {
         follow_impairment(machines, log, each);
     }
     return machines;
+}
+
+bool is_exit_at_disk_error(const trace& log, const traced_event& event, const child_crash& child) {
+    return is_deliberate_end(child.signal, log.failure_at(event)) &&
+           impaired_at(log, event.id.value).contains(event.node);
 }
 
 bool disk_supervisor::has_impaired(duration time) {
@@ -49,7 +63,9 @@ void disk_supervisor::restart_impaired() {
     if (!has_impaired()) return;
     for (const auto& [id, since] : std::exchange(impaired_, {})) {
         const node* const host = trial_.control()->find(id);
-        if (host == nullptr || !host->machine()->is_running()) continue;
+        if (host == nullptr || !host->machine()->is_running() ||
+            !resources_of(*host).excuses.grant(excuse::forced_restart, cluster_.name_of(id)))
+            continue;
         act_on(trial_, id, [](fiber_context& self) { self.note(impaired_stop{}); });
         host->machine()->control(program_action::stop, grace);
         host->machine()->control(program_action::start, {});
@@ -66,9 +82,12 @@ std::optional<violation> after_disk_error(const cluster_layout& cluster, const t
     const impaired_machines impaired = impaired_at(log, *failure.event);
     for (const cluster_host& each : cluster.hosts) {
         if (each.role != host_role::server || !impaired.contains(each.address.node)) continue;
-        return violation{"bounds", failure.kind + " after a disk error",
-                         each.address.name + " had met a disk error, and was allowed to refuse " +
-                             "work (disk-exits=restart): " + failure.explanation};
+        return violation{.property = "bounds",
+                         .kind = failure.kind + " after a disk error",
+                         .explanation = each.address.name +
+                                        " had met a disk error, and was allowed to refuse " +
+                                        "work (disk-exits=restart): " + failure.explanation,
+                         .excuse = granted_excuse{excuse::disk_refusal, each.address.name}};
     }
     return std::nullopt;
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include <partita/processes/process_actor.hpp>
 #include <partita/schedules/chooser.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/trials/live_trial.hpp>
@@ -22,14 +23,21 @@ inline constexpr duration impaired_time_max = std::chrono::seconds(30);
 /// program_defect. SIGBUS is how Linux reports a disk error in a mapped file.
 [[nodiscard]] bool is_deliberate_end(const std::string& signal, const program_failure*);
 
+/// Whether the program has died of a signal that no fault sends, or of a program_defect.
+[[nodiscard]] bool has_crashed(const program_end&);
+
 /// The machines that are impaired at an event, with the time of their first error.
 using impaired_machines = std::map<node_id, time_point>;
 [[nodiscard]] impaired_machines impaired_at(const trace&, std::uint64_t event);
 
+/// Whether the child has ended deliberately, on a machine that was impaired.
+[[nodiscard]] bool is_exit_at_disk_error(const trace&, const traced_event&, const child_crash&);
+
 /// Stands for the operator who restarts a server that has reported a disk error.
 class disk_supervisor {
    public:
-    explicit disk_supervisor(live_trial& trial) : trial_(trial), notes_(trial) {}
+    disk_supervisor(live_trial& trial, const cluster_layout& cluster)
+        : trial_(trial), cluster_(cluster), notes_(trial) {}
 
     /// Whether a machine has been impaired for at least this long.
     [[nodiscard]] bool has_impaired(duration time = duration{0});
@@ -38,6 +46,7 @@ class disk_supervisor {
 
    private:
     live_trial& trial_;
+    const cluster_layout& cluster_;
     note_cursor notes_;
     impaired_machines impaired_;
 };

@@ -72,12 +72,15 @@ std::optional<violation> after_loop_pause(const trace& events, const violation& 
     const bool never_ends = kind == violation_kind::hang || kind == violation_kind::no_recovery ||
                             kind == violation_kind::deadlock;
     if (never_ends && !pause->is_tentative) return std::nullopt;
-    return violation{"bounds", "pause in a loop",
-                     "Partita paused thread " + std::to_string(pause->thread) +
-                         " in a loop that may be finite" + stack_text(pause->stack) +
-                         ". A longer --watchdog lets such a loop run without a pause. The pause "
-                         "may be the cause of this failure: " +
-                         failure.kind + ": " + failure.explanation};
+    return violation{
+        .property = "bounds",
+        .kind = "pause in a loop",
+        .explanation = "Partita paused thread " + std::to_string(pause->thread) +
+                       " in a loop that may be finite" + stack_text(pause->stack) +
+                       ". A longer --watchdog lets such a loop run without a pause. The pause "
+                       "may be the cause of this failure: " +
+                       failure.kind + ": " + failure.explanation,
+        .excuse = granted_excuse{excuse::loop_pause}};
 }
 
 }  // namespace partita::detail

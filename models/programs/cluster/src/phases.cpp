@@ -30,7 +30,8 @@ bool is_failed_exit(const trace& log, const traced_event& event) {
 }
 
 /// As trial_control::run_until(). No step ends a fault of the first start, so this does.
-bool run_setup_until(live_trial& trial, const std::function<bool()>& is_over, duration time_max) {
+bool run_setup_until(live_trial& trial, const cluster_layout& cluster,
+                     const std::function<bool()>& is_over, duration time_max) {
     constexpr std::chrono::milliseconds pause{100};
     trial_control& control = *trial.control();
     const time_point limit = later(control.now(), time_max);
@@ -44,14 +45,14 @@ bool run_setup_until(live_trial& trial, const std::function<bool()>& is_over, du
         deviations_ended = control.deviations_met();
         control.allow_deviations(false);  // releases held packets
         trial.take("fault resolve_all");
-        disk_supervisor(trial).restart_impaired();
+        disk_supervisor(trial, cluster).restart_impaired();
     }
     return is_over();
 }
 
 /// Waits until `is_over`, which follows a call of `read` for each new note. Returns whether that
 /// has happened in time. Throws bound_reached at a failed job or a failed program.
-bool await_in_setup(live_trial& trial,
+bool await_in_setup(live_trial& trial, const cluster_layout& cluster,
                     const std::function<void(const trace&, const traced_event&)>& read,
                     const std::function<bool()>& is_over, duration time_max) {
     note_cursor notes(trial);
@@ -64,7 +65,7 @@ bool await_in_setup(live_trial& trial,
         });
         return is_over() || has_failed;
     };
-    const bool has_ended = run_setup_until(trial, is_decided, time_max);
+    const bool has_ended = run_setup_until(trial, cluster, is_decided, time_max);
     if (has_failed) throw bound_reached{setup_failed};
     return has_ended;
 }
@@ -72,19 +73,20 @@ bool await_in_setup(live_trial& trial,
 /// Waits in that way until each node has made one of the Notes; an empty node_id stands for any
 /// node.
 template <described... Notes>
-bool await_notes(live_trial& trial, std::vector<node_id> nodes, duration time_max) {
+bool await_notes(live_trial& trial, const cluster_layout& cluster, std::vector<node_id> nodes,
+                 duration time_max) {
     const auto read = [&](const trace& log, const traced_event& event) {
         if ((note_in<Notes>(log, event) || ...))
             std::erase_if(nodes, [&](node_id it) { return it == event.node || it == node_id{}; });
     };
     return await_in_setup(
-        trial, read, [&] { return nodes.empty(); }, time_max);
+        trial, cluster, read, [&] { return nodes.empty(); }, time_max);
 }
 
 void start_in_order(live_trial& trial, const cluster_layout& cluster) {
     for (start_order order(trial, cluster); order.has_waiting(); order.start_due()) {
         if (!await_in_setup(
-                trial, nullptr, [&] { return order.is_due(); }, time_for_jobs(cluster)))
+                trial, cluster, nullptr, [&] { return order.is_due(); }, time_for_jobs(cluster)))
             throw bound_reached{setup_failed};
     }
 }
@@ -92,7 +94,7 @@ void start_in_order(live_trial& trial, const cluster_layout& cluster) {
 template <described Note>
 void await_setup(live_trial& trial, const cluster_layout& cluster, std::vector<node_id> nodes,
                  std::string_view failure = setup_failed) {
-    if (!await_notes<Note>(trial, std::move(nodes), time_for_jobs(cluster)))
+    if (!await_notes<Note>(trial, cluster, std::move(nodes), time_for_jobs(cluster)))
         throw bound_reached{failure};
 }
 
@@ -107,7 +109,7 @@ void await_slow_containers(live_trial& trial, const cluster_layout& cluster, tim
     const auto servers = nodes_where(cluster, [&](const cluster_host& it) {
         return it.awaits_connections && has_image(it) && has_own_tcp_port(*it.program.container);
     });
-    (void)await_notes<server_listens>(trial, servers, declared_time_max);
+    (void)await_notes<server_listens>(trial, cluster, servers, declared_time_max);
 }
 
 /// For the servers that have no probes, if they have an image or belong to a workload.
@@ -124,36 +126,40 @@ void await_connections(live_trial& trial, const cluster_layout& cluster) {
         return it.awaits_connections && !(it.is_spared && cluster.hopes_for_announcement);
     });
     const time_point end = later(trial.control()->now(), listen_time_max);
-    if (!await_notes<server_listens, task_done>(trial, listeners, listen_time_max))
+    if (!await_notes<server_listens, task_done>(trial, cluster, listeners, listen_time_max))
         await_slow_containers(trial, cluster, end);
     // Servers often listen before they have opened their data, and an adapter gives no sign at all.
     trial.take("wait 1s");
-    (void)await_notes<server_listens>(trial, {node_id{}}, duration{0});  // throws after an exit
+    (void)await_notes<server_listens>(trial, cluster, {node_id{}},
+                                      duration{0});  // throws after an exit
 }
 
 /// As a step, a fault could precede that read, and a schedule could lack it.
 void make_first_read(live_trial& trial, const cluster_layout& cluster) {
     const node_id host = cluster.workload->host.node;
+    const bool is_disturbed = trial.control()->deviations_met() != 0;  // in the first start
     request<start_first_read>(trial, {host});
     try {
         await_setup<setup_done>(trial, cluster, {host});
     } catch (const bound_reached&) {
-        refuse_bad_answers(trial.trace(), false);  // they are the better reason
+        refuse_bad_answers(trial.trace(), is_disturbed);  // they are the better reason
         throw;
     }
-    refuse_bad_answers(trial.trace(), false);
+    refuse_bad_answers(trial.trace(), is_disturbed);
 }
 
 /// No fault may reach the rest of the set-up, whose commands need not tolerate any.
 void end_first_start(live_trial& trial, const cluster_layout& cluster, const settings& parameters) {
     // The servers have not started yet if there was nothing to wait for.
-    (void)await_notes<program_start>(trial, cluster.nodes_with(host_role::server), duration{0});
+    (void)await_notes<program_start>(trial, cluster, cluster.nodes_with(host_role::server),
+                                     duration{0});
     resources_of(trial, cluster).starting.clear();
     if (trial.control()->deviations_met() == 0) return;
     if (!recover_servers(trial, cluster, *recovery_bound(parameters.value("recovers"))))
         throw bound_reached{setup_failed};
-    trial.take("wait 1s");                                             // as in await_connections()
-    (void)await_notes<server_ready>(trial, {node_id{}}, duration{0});  // throws after an exit
+    trial.take("wait 1s");  // as in await_connections()
+    (void)await_notes<server_ready>(trial, cluster, {node_id{}},
+                                    duration{0});  // throws after an exit
 }
 
 /// Ends the trial with a violation if a server has exited or has not become ready.
@@ -216,7 +222,7 @@ void run_setup(live_trial& trial, const cluster_layout& cluster, const settings&
         await_setup<setup_announcement>(trial, cluster, {node_id{}},
                                         "no program has announced the end of the set-up");
     } else if (cluster.hopes_for_announcement) {
-        (void)await_notes<setup_announcement>(trial, {node_id{}}, announcement_time_max);
+        (void)await_notes<setup_announcement>(trial, cluster, {node_id{}}, announcement_time_max);
     }
     run_first_command(trial, cluster, parameters);
     if (cluster.workload && !cluster.workload->row().first_read.empty())

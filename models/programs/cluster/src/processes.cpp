@@ -28,6 +28,7 @@
 #include "cluster_control.hpp"
 #include "cluster_file.hpp"
 #include "loop_pauses.hpp"
+#include "noted_excuses.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "property_parts.hpp"
@@ -56,6 +57,8 @@ void apply_test_settings(const settings& parameters, program& target) {
 result<void> check_cluster(const cluster_file& file, const settings& parameters) {
     if (const auto bound = recovery_bound(parameters.value("recovers")); !bound)
         return tl::unexpected(bound.error());
+    if (auto status = check_delay_max(parameters.value(delay_max_parameter)); !status)
+        return status;
     if (!parse_number(parameters.value(late_seed_parameter))) {
         return fail(error_code::bad_input, "late-seed: found " +
                                                shown(parameters.value(late_seed_parameter)) +
@@ -109,6 +112,8 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
             .has_checks = !cluster.checks.empty(),
             .tolerates_disk_exits =
                 !cluster.is_one_program && parameters.is(disk_exits_parameter, "restart"),
+            .syncs_first_files =
+                cluster.is_one_program || parameters.is(setup_sync_parameter, "on"),
             .has_start_sites = cluster.has_setup && parameters.is(first_start_parameter, "on"),
             .late_seed = cluster.has_setup ? parameters.number(late_seed_parameter) : 0};
         options.host.tests = selected_template(each.tests, parameters);
@@ -257,6 +262,8 @@ application cluster_application(const shared_file& file) {
                       {"logs", "off", "show what the programs print", {"off", "on"}},
                       {"children", file->children(), "check the property children", {"off", "on"}},
                       {"recovers", file->recovers(), "time to recover after the faults, or off"},
+                      {std::string(delay_max_parameter), file->delay_max(),
+                       "a search only lists failures that need longer stalls; auto or off"},
                       {std::string(disk_exits_parameter),
                        "fail",
                        "restart: a server may exit or need a restart after a disk error",
@@ -264,6 +271,10 @@ application cluster_application(const shared_file& file) {
                       {std::string(first_start_parameter),
                        "off",
                        "allow deviations in the first start of each server, within the set-up",
+                       {"off", "on"}},
+                      {std::string(setup_sync_parameter),
+                       "on",
+                       "sync the files that the servers have written at the end of the set-up",
                        {"off", "on"}},
                       {std::string(late_seed_parameter), "0",
                        "changes the random bytes that programs get after the set-up"}})
@@ -353,6 +364,7 @@ application runnable_cluster(const shared_file& file) {
     }
     app.epilogue = [file](live_trial& trial, const settings& it) {
         finish_cluster(trial, *file->layout(it), *recovery_bound(it.value("recovers")));
+        grant_noted_excuses(trial, *file->layout(it), it);
     };
     app.faulty_clients = nodes_where(usual, [](const cluster_host& it) { return it.is_faulty; });
     app.workload_time = [file](const trace& log) {
@@ -394,7 +406,8 @@ application single_program() {
     app.translate = nullptr;
     std::erase_if(app.parameters, [](const parameter& it) {
         return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
-               it.name == detail::first_start_parameter || it.name == detail::late_seed_parameter;
+               it.name == detail::first_start_parameter ||
+               it.name == detail::setup_sync_parameter || it.name == detail::late_seed_parameter;
     });
     app.parameters.insert(
         app.parameters.end(),

@@ -212,9 +212,11 @@ std::optional<violation> after_gap(const violation& failure,
     if (!gap ||
         is_one_of(kind_of(failure), violation_kind::bad_schedule, violation_kind::bad_argument))
         return std::nullopt;
-    return violation{std::string(gaps_property), "missing system call",
-                     *gap + ". That may be the cause of this failure: " + failure.kind + ": " +
-                         failure.explanation};
+    return violation{.property = std::string(gaps_property),
+                     .kind = "missing system call",
+                     .explanation = *gap + ". That may be the cause of this failure: " +
+                                    failure.kind + ": " + failure.explanation,
+                     .excuse = granted_excuse{excuse::gap}};
 }
 
 }  // namespace partita

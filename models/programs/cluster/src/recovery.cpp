@@ -188,11 +188,7 @@ class recovery {
             trial_.take("wait " + to_text(std::min(time, piece)));
     }
 
-    [[nodiscard]] const std::string& name_of(node_id id) const {
-        return std::ranges::find_if(cluster_.hosts,
-                                    [&](const cluster_host& it) { return it.address.node == id; })
-            ->address.name;
-    }
+    [[nodiscard]] const std::string& name_of(node_id id) const { return cluster_.name_of(id); }
 
     [[nodiscard]] std::string bound_text() const {
         return "within " + time_in_words(bound_) +
@@ -499,7 +495,7 @@ class recovery {
     const cluster_layout& cluster_;
     duration bound_;
     note_cursor exits_{trial_};
-    disk_supervisor supervisor_{trial_};
+    disk_supervisor supervisor_{trial_, cluster_};
     std::string failed_exit_;  // describes the first one
     bool is_decided_ = false;
     bool has_given_up_ = false;

@@ -20,6 +20,7 @@
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "recovery.hpp"
+#include "workload/stray_lines.hpp"
 #include "workload/workload_phases.hpp"
 
 namespace partita::detail {
@@ -76,9 +77,7 @@ std::optional<finding> check_children(const name_map& hosts, const evidence& fac
     };
     auto crash = first_finding<child_crash>(
         facts.trace, [&](const auto& event, const auto& child) -> std::optional<finding> {
-            if (is_deliberate_end(child.signal, facts.trace.failure_at(event)) &&
-                impaired_at(facts.trace, event.id.value).contains(event.node))
-                return std::nullopt;
+            if (is_exit_at_disk_error(facts.trace, event, child)) return std::nullopt;
             return finding{"child crashed", explain(event, child, "was killed by " + child.signal)};
         });
     if (crash) return crash;
@@ -190,6 +189,7 @@ std::vector<property> cluster_properties(const std::shared_ptr<const cluster_fil
 std::optional<violation> excuse_failure(const cluster_layout& cluster, const name_map& hosts,
                                         const trace& log, const violation& failure) {
     if (kind_of(failure) == violation_kind::bad_output) return std::nullopt;
+    if (auto mistake = mistake_behind_flood(log, failure)) return mistake;
     const auto gap = first_gap(hosts, log, failure.event.value_or(UINT64_MAX));
     const auto problem = cluster.has_setup ? setup_problem(hosts, log, failure) : std::nullopt;
     if (!problem) return gap ? after_gap(failure, gap) : after_disk_error(cluster, log, failure);

@@ -10,6 +10,7 @@
 #include <partita/text/duration.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "stall_lengths.hpp"
@@ -121,9 +122,20 @@ class delay_reducer {
 }  // namespace
 }  // namespace detail
 
-bool is_judged_by_delay(const application& app) {
-    return app.runs_programs && app.nodes_most == 1 && app.file_parameter.empty();
+std::optional<delay_threshold> delay_threshold_of(const application& app,
+                                                  const application_reference& reference) {
+    const auto definition =
+        std::ranges::find(app.parameters, detail::delay_max_parameter, &parameter::name);
+    if (!app.runs_programs || definition == app.parameters.end()) return std::nullopt;
+    const auto given = reference.parameters.find(definition->name);
+    const std::string& value =
+        given == reference.parameters.end() ? definition->usual : given->second;
+    if (value == "off") return std::nullopt;
+    if (value == automatic_value) return delay_threshold{};
+    return delay_threshold{parse_duration(value).value(), false};
 }
+
+bool is_judged_by_delay(const application& app) { return delay_threshold_of(app, {}).has_value(); }
 
 duration delay_of(const schedule& input) {
     duration total{0};

@@ -36,10 +36,9 @@ stall_generator::stall_generator(const application& application, const schedule&
     };
     varies_processors_ = is_automatic(processors_parameter);
     varies_start_ = is_automatic(start_parameter);
-    has_body_ = is_judged_by_delay(application) &&
-                base.application.parameters.contains(std::string(body_parameter));
+    has_body_ = base.application.parameters.contains(std::string(body_parameter));
     for (const node_id each : nodes_of(config)) servers_.insert(each.name());
-    if (is_judged_by_delay(application) &&
+    if (delay_threshold_of(application, base.application) &&
         plan.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty())
         ladder_.emplace();
 }

@@ -57,6 +57,8 @@ struct trial_resources {
     std::uint64_t wakeups = 0;
     /// Called when child_port::has_children() of a node changes. May be empty.
     std::function<void(node_id, bool)> on_children{};
+    std::uint64_t output_hash = 0;  ///< see trial_report
+    bool is_timed_out = false;      ///< the same
 };
 
 }  // namespace partita

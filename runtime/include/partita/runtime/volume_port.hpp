@@ -105,7 +105,7 @@ struct sync {
         false;  ///< returns a number for `finish_sync`, or 0 if nothing is left to do
 };
 struct sync_all {
-    bool is_site = true;
+    bool is_site = true;  ///< otherwise it returns 1 if anything was not durable
     bool is_deferred = false;
 };
 

@@ -87,8 +87,13 @@ thread_wait wait_in(const protocol::record& next, std::int64_t uptime) {
 
 }  // namespace
 
-program_threads::program_threads(const program& target, node_id id, thread_site_port* sites)
-    : program_(target), node_(id), sites_(sites), awaits_body_(!target.body_text.empty()) {}
+program_threads::program_threads(const program& target, node_id id, thread_site_port* sites,
+                                 trial_resources* resources)
+    : program_(target),
+      node_(id),
+      sites_(sites),
+      resources_(resources),
+      awaits_body_(!target.body_text.empty()) {}
 
 void program_threads::take_records(std::string& records) {
     coverage_.take_records(records);
@@ -312,6 +317,7 @@ void program_threads::end_at_loop(context& self, const protocol::loop_found& rep
     if (report.is_waiting != 0)
         cannot_simulate("hang: " + thread + " loops indefinitely" + where +
                         ", and no other thread ends the loop");
+    if (resources_ != nullptr) resources_->is_timed_out = true;
     cannot_simulate("hang: " + thread + " made no system call for " +
                     to_text(duration(program_hang_time)) + " of real time" + where);
 }

@@ -9,6 +9,7 @@
 
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/thread_site_port.hpp>
+#include <partita/runtime/trial_resources.hpp>
 
 #include "../../protocol/records.hpp"
 #include "call_stack.hpp"
@@ -25,7 +26,7 @@ using record_sink = std::function<void(std::string_view encoded_records)>;
 class program_threads {
    public:
     /// `sites` may be null. All arguments must outlive this.
-    program_threads(const program&, node_id, thread_site_port* sites);
+    program_threads(const program&, node_id, thread_site_port* sites, trial_resources*);
 
     /// Adds the records that tell the guest kernel what to watch, once that is known.
     void take_records(std::string& records);
@@ -61,7 +62,8 @@ class program_threads {
 
     const program& program_;
     node_id node_;
-    thread_site_port* sites_;  // null once it has answered
+    thread_site_port* sites_;     // null once it has answered
+    trial_resources* resources_;  // may be null
     thread_site_port* watcher_ = nullptr;
     bool has_sent_settings_ = false;
     bool awaits_body_;

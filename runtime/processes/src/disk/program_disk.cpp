@@ -202,7 +202,7 @@ std::optional<cut_write> program_disk::apply(const protocol::record& record, job
     return cut_write{record.data.size() - static_cast<std::uint64_t>(result), record.data.size()};
 }
 
-void program_disk::sync_all() { submit(volume_request::sync_all{.is_site = false}); }
+bool program_disk::sync_all() { return submit(volume_request::sync_all{.is_site = false}) > 0; }
 
 std::int64_t program_disk::submit(const volume_request::any& request, const shared_block& block) {
     const disk_result<inode_number> result = blocks_.submit_block(request, block);

@@ -37,7 +37,8 @@ class program_disk {
     std::optional<cut_write> apply(const protocol::record&, job_id killable_job, conversation&,
                                    const std::function<void()>& before_answer);
     /// Makes all changes durable. This is not a site.
-    void sync_all();
+    /// Returns whether any change was not durable yet.
+    bool sync_all();
 
    private:
     /// Returns the result for a reply.

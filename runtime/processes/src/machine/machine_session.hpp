@@ -16,6 +16,7 @@
 #include <partita/runtime/ports.hpp>
 #include <partita/runtime/reset_port.hpp>
 #include <partita/text/assert.hpp>
+#include <partita/text/hash.hpp>
 
 #include "../../protocol/crash_point_records.hpp"
 #include "../../protocol/file_use_records.hpp"
@@ -80,7 +81,7 @@ class process_actor::session final : public machine_port,
         disk_.emplace(*volume, node_->real_clock(), program_,
                       std::string(protocol::working_directory), is_killed);
         if (recording != nullptr) log_.emplace(*recording, self.node(), *volume, files_.project());
-        threads_.emplace(program_, self.node(), node_->thread_sites());
+        threads_.emplace(program_, self.node(), node_->thread_sites(), node_->resources());
         if (!program_.search_path && !program_.container)
             program_.search_path = detail::directories_for({program_.command}, files_);
         trial_resources* const resources = node_->resources();
@@ -132,9 +133,10 @@ class process_actor::session final : public machine_port,
         if (process_) protocol::append_record(requests_, seeds_.later);
     }
 
-    void sync_disk() {
-        if (disk_) disk_->sync_all();
+    bool sync_disk() {
+        const bool had_changes = disk_ && disk_->sync_all();
         if (volumes_) volumes_->mark_durable();
+        return had_changes;
     }
 
     void write_input(context& self, job_id job, std::string_view bytes) {
@@ -524,9 +526,11 @@ class process_actor::session final : public machine_port,
     detail::job_output::line_sink line_sink_of(context& self, job_id job) {
         return [this, &self, job](output_stream stream, std::string_view line) {
             if (job == inspecting_job) return command_.on_line(stream, line);
-            if (const trial_resources* const resources = node_->resources();
-                resources != nullptr && resources->output != nullptr)
-                resources->output->on_line(self.node(), line, workload_jobs_.contains(job));
+            if (trial_resources* const resources = node_->resources()) {
+                resources->output_hash = mix_bits(resources->output_hash ^ name_hash(line));
+                if (resources->output != nullptr)
+                    resources->output->on_line(self.node(), line, workload_jobs_.contains(job));
+            }
             if (job != program_job_) return owner_.on_job_line(self, job, stream, line);
             owner_.on_line(self, stream, line);
         };

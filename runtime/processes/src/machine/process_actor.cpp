@@ -40,7 +40,7 @@ job_id process_actor::next_job() const { return session_->next_job(); }
 void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
 void process_actor::reseed(std::uint64_t seed) { session_->reseed(seed); }
 
-void process_actor::sync_disk(context&) { session_->sync_disk(); }
+bool process_actor::sync_disk(context&) { return session_->sync_disk(); }
 
 bool process_actor::is_program_running() const {
     return static_cast<const machine_port&>(*session_).is_running();

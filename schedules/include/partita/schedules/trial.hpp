@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <partita/schedules/chooser.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/schedules/label_list.hpp>
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/program_failure.hpp>
@@ -36,6 +37,8 @@ struct violation {
     std::optional<program_failure> failure{};  ///< from which `identity` derives; not stored
     /// The event of the trace that shows it, if a single one does; not stored.
     std::optional<std::uint64_t> event{};
+    /// Set if it takes the place of a failure, which it calls into doubt; not stored.
+    std::optional<granted_excuse> excuse{};
 
     /// Compares the three texts, which a stored violation has too. To compare bugs, use
     /// same_failure().
@@ -177,8 +180,9 @@ struct trial_tally {
     std::vector<entered_code> code{};            ///< only if coverage is recorded
     /// Why later trials cannot share the set-up of this one. Empty if they can.
     std::string unshared{};
-    std::uint64_t start_work = 0;  ///< see trial_resources
-    std::uint64_t wakeups = 0;     ///< the same
+    std::uint64_t start_work = 0;   ///< see trial_resources
+    std::uint64_t wakeups = 0;      ///< the same
+    bool has_acknowledged = false;  ///< see supervised_resources
 };
 
 /// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator
@@ -251,7 +255,17 @@ struct trial_report {
     /// real time, it is equal in every run.
     std::uint64_t work = 0;
     std::vector<assertion_status> assertions{};  ///< sorted by name
+    std::vector<granted_excuse> excuses{};
+    /// Of the lines that programs have printed. The trace has them only on request.
+    std::uint64_t output_hash = 0;
+    /// A limit of real time has ended the trial, so a faster computer may give another result.
+    bool is_timed_out = false;
 };
+
+/// Whether two trials of one schedule had the same trace and the same output.
+[[nodiscard]] inline bool is_same_run(const trial_report& one, const trial_report& other) {
+    return one.trace_hash == other.trace_hash && one.output_hash == other.output_hash;
+}
 
 /// The schedule of that trial, with `hold MESSAGE until EVENT` in place of `hold MESSAGE past N`,
 /// and with its amendments.

@@ -2,7 +2,9 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <partita/schedules/shrink.hpp>
@@ -27,8 +29,18 @@ inline constexpr duration delay_unit = std::chrono::microseconds(1);
 /// No trial of a random search has more, unless its plan names the lengths of stalls.
 inline constexpr duration drawn_delay_max = std::chrono::seconds(20);
 
-/// Whether searches raise the delay step by step, and judge failures by it. That holds for a single
-/// program. The timeouts of a cluster are under test.
+/// A failure that needs a longer delay is only listed.
+struct delay_threshold {
+    duration length = delay_max_usual;
+    bool is_automatic = true;  ///< it grows with time slices, and a race with the disk is exempt
+};
+
+/// Reads delay_max_parameter. With a threshold, searches also raise the delay step by step. There
+/// is none by default in a cluster, whose timeouts are under test. Requires: the value is valid.
+[[nodiscard]] std::optional<delay_threshold> delay_threshold_of(const application&,
+                                                                const application_reference&);
+
+/// Whether the application has a threshold by default.
 [[nodiscard]] bool is_judged_by_delay(const application&);
 
 /// The most that such a search draws within this many trials.

@@ -39,8 +39,8 @@ struct explore_options {
     /// If set, the search continues after `trials_max` trials, until it is saturated or has done
     /// this much work: trial_report::work, and a fixed amount for each trial.
     std::optional<std::uint64_t> work_max{};
-    /// Whether a failure that needs a fault in the very first start of a server counts as any
-    /// other. Otherwise it is only listed in explore_outcome::first_start_failures.
+    /// Whether a failure that needs a fault in the very first start of a server counts even if
+    /// nothing had been acknowledged. Otherwise it is only listed in explore_outcome::first_start_failures.
     bool judges_first_start = false;
     /// Whether the search ends once many trials have all been the same, without a fault.
     bool ends_if_idle = false;
@@ -121,12 +121,17 @@ struct explore_outcome {
     bool is_idle = false;  ///< see explore_options::ends_if_idle
     /// Whether the first survey was dropped even without breakpoints, so that no stall was drawn.
     bool lacks_survey = false;
+    excuse_counts excuses{};
 
     void add_shortfall(const std::string& text) {
         left_out.push_back(text);
         shortfalls.push_back(text);
     }
 };
+
+/// Counts the trial under excuse::first_start, and lists it unless one with its failure is listed.
+/// Few users rank such a failure among their bugs, and it would hide the others.
+void list_first_start_failure(explore_outcome&, const schedule&, const trial_report&);
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that
 /// showed new behaviour. Workloads follow the application's model. Faults follow the plan: fault

@@ -30,6 +30,10 @@ bool adapter_server::receive(context& self, const envelope& message) {
             answer(self, op_error{request.serial, false, name_ + " is not running"});
             return true;
         }
+        // Separate processes could overlap on Linux, unlike the requests to one adapter.
+        if (current_ && workload_.place == operation_place::shell &&
+            !excuses_.grant(excuse::serial_commands, name_))
+            throw bound_reached{"commands of two clients would have overlapped"};
         waiting_.push_back(std::move(request));
     } else if (*message.type != message_type_of<next_request>) {
         return false;
@@ -68,7 +72,7 @@ void adapter_server::on_line(context& self, output_stream stream, std::string_vi
     } else if (current_) {
         answer(self, op_reply{*current_, std::string(line)});
     } else {
-        self.note(adapter_mistake{unrequested_line(name_, line)});
+        strays_.add(self, name_, line);
     }
 }
 

@@ -6,7 +6,10 @@
 #include <string>
 #include <string_view>
 
+#include <partita/schedules/excuses.hpp>
+
 #include "cluster_workload.hpp"
+#include "stray_lines.hpp"
 
 namespace partita::detail {
 
@@ -20,9 +23,13 @@ class adapter_server {
    public:
     using input_writer = std::function<void(context&, std::string_view bytes)>;
 
-    /// The workload must outlive this. `name` is that of the server.
-    adapter_server(const cluster_workload& workload, std::string name, input_writer write)
-        : workload_(workload), name_(std::move(name)), write_(std::move(write)) {}
+    /// The workload and the log must outlive this. `name` is that of the server.
+    adapter_server(const cluster_workload& workload, std::string name, excuse_log& excuses,
+                   input_writer write)
+        : workload_(workload),
+          name_(std::move(name)),
+          excuses_(excuses),
+          write_(std::move(write)) {}
 
     /// Returns false for a message that is not for it.
     [[nodiscard]] bool receive(context&, const envelope&);
@@ -40,6 +47,8 @@ class adapter_server {
 
     const cluster_workload& workload_;
     std::string name_;
+    excuse_log& excuses_;
+    stray_lines strays_;
     input_writer write_;
     bool is_up_ = false;
     std::deque<op_request> waiting_;

@@ -8,6 +8,8 @@
 
 #include "adapter_server.hpp"
 #include "cluster_actor.hpp"
+#include "disk_errors.hpp"
+#include "noted_failures.hpp"
 
 namespace partita::detail {
 namespace {
@@ -177,7 +179,7 @@ void workload_clients::on_output(context& self, job_id job, std::string_view lin
     client* const caller = owners_.at(job);
     if (caller == nullptr || line.find_first_not_of(" \t") == line.npos) return;
     if (!caller->open || caller->open->job != job) {
-        self.note(adapter_mistake{unrequested_line(workload_.host.name, line)});
+        strays_.add(self, workload_.host.name, line);
         is_stopped_ = true;
     } else if (caller->open->is_command) {
         caller->open->output.append(line).push_back('\n');
@@ -190,8 +192,13 @@ void workload_clients::on_output(context& self, job_id job, std::string_view lin
 void workload_clients::on_exit(context& self, job_id job, const program_end& end) {
     client* const caller = owners_.extract(job).mapped();
     if (caller == nullptr) return;
-    if (caller->adapter == job) caller->adapter = 0;
-    if (!caller->open || caller->open->job != job) return;
+    const bool is_in_call = caller->open && caller->open->job == job;
+    if (caller->adapter == job) {
+        caller->adapter = 0;
+        if (has_crashed(end) || (is_in_call && !resources_.excuses.grant(excuse::adapter_exit)))
+            fail_adapter(self, end);
+    }
+    if (!is_in_call) return;
     if (!caller->open->is_command) {
         complete(self, *caller, error_answer("the adapter " + end.description));
     } else if (end.status != 0) {
@@ -199,6 +206,12 @@ void workload_clients::on_exit(context& self, job_id job, const program_end& end
     } else {
         on_reply(self, *caller, std::exchange(caller->open->output, {}));
     }
+}
+
+void workload_clients::fail_adapter(context& self, const program_end& end) {
+    const std::string subject = "the adapter of a client";
+    self.note(program_exit{true, subject + " " + end.description});
+    attach_failure(self, end, workload_.host.name, subject);
 }
 
 void workload_clients::on_timeout(context& self, client& caller) {
@@ -242,7 +255,9 @@ void workload_clients::on_reply(context& self, client& caller, std::string_view 
     });
     if (status) return complete(self, caller, *answer);
     const std::string description = reply_text + ": " + status.error().message;
-    if (answer && !is_flag) {
+    // After a fault, an answer that cannot be read shows a damaged store. Flags that contradict
+    // each other show only that they cannot be told apart.
+    if (!answer || !is_flag) {
         self.note(unexpected_result{description});
     } else {
         self.note(adapter_mistake{description});
@@ -282,6 +297,8 @@ void workload_clients::complete(context& self, client& caller, const operation_a
             operation_error{"`" + call_text(request) + "`: " + answer.reason, is_silent_adapter});
     }
     if (outcome == response_kind::unknown) ++caller.unknown_outcomes;
+    if (outcome == response_kind::ok && workloads::is_update(request))
+        resources_.has_acknowledged = true;
     ended_.push_back({.request = request,
                       .outcome = outcome,
                       .value = value,
@@ -318,7 +335,8 @@ duration workload_clients::continue_final_calls(context& self, client& caller,
     // an error.
     const bool may_be_refusal = request.operation->reply == workloads::reply_form::flag;
     if (is_stopped_ ||
-        (may_be_refusal && (round == refused_rounds_max || time_left <= duration{0})))
+        (may_be_refusal && (round == refused_rounds_max || time_left <= duration{0}) &&
+         resources_.excuses.grant(excuse::final_refusal, "`" + request.operation->function + "`")))
         return duration{0};
     if (time_left <= duration{0}) {
         if (phase.is_first_read) {
@@ -332,7 +350,8 @@ duration workload_clients::continue_final_calls(context& self, client& caller,
         return duration{0};
     }
     // It may keep a connection that a fault has broken.
-    if (const job_id adapter = std::exchange(caller.adapter, 0)) {
+    if (caller.adapter != 0 && resources_.excuses.grant(excuse::adapter_restart)) {
+        const job_id adapter = std::exchange(caller.adapter, 0);
         owners_.at(adapter) = nullptr;
         jobs_.kill(self, adapter);
     }

@@ -10,10 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include <partita/trials/supervision.hpp>
 #include <partita/workloads/review.hpp>
 
 #include "cluster_workload.hpp"
 #include "operation_texts.hpp"
+#include "stray_lines.hpp"
 
 namespace partita::detail {
 
@@ -32,9 +34,10 @@ class workload_clients {
         std::function<void(context&, std::string_view line)> print;
     };
 
-    /// The workload must outlive this.
-    workload_clients(const cluster_workload& workload, machine jobs)
-        : workload_(workload), jobs_(std::move(jobs)) {}
+    /// The workload and the resources must outlive this.
+    workload_clients(const cluster_workload& workload, supervised_resources& resources,
+                     machine jobs)
+        : workload_(workload), resources_(resources), jobs_(std::move(jobs)) {}
 
     /// Returns false for a message that is not for them.
     [[nodiscard]] bool receive(context&, const envelope&);
@@ -81,6 +84,7 @@ class workload_clients {
     void hand_over(context&, client&);
 
     [[nodiscard]] client* caller_of(std::uint64_t serial);
+    void fail_adapter(context&, const program_end&);
     void on_timeout(context&, client&);
     void on_reply(context&, client&, std::string_view text);
     /// The error says what was expected. `description` is that of the reply.
@@ -97,6 +101,8 @@ class workload_clients {
     [[nodiscard]] std::int64_t process_of(const client&) const;
 
     const cluster_workload& workload_;
+    supervised_resources& resources_;
+    stray_lines strays_;
     machine jobs_;
     std::map<std::uint32_t, client> clients_;
     std::map<job_id, client*> owners_;      // of all jobs that have not ended; null: abandoned

@@ -35,4 +35,11 @@ struct failure_after_gap {
 /// Appends a line to the explanation, which every command prints and every corpus stores.
 void add_warning(violation&, std::string_view text);
 
+/// Returns whether a result of application::excuse may take the place of the report's violation,
+/// and if so adds its excuse to the report.
+[[nodiscard]] bool grant_doubt(const violation& reason, refused_excuses, trial_report&);
+
+/// Gives the trial the failure that despite_gaps() has returned.
+void restore_failure(violation failure, trial_report&);
+
 }  // namespace partita

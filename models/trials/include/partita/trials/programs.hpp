@@ -33,4 +33,7 @@ enum class power_loss_role : std::uint8_t {
 /// Runs up to forty trials. Requires: the application runs programs, and `failing` is violated.
 [[nodiscard]] power_loss_role power_loss_in(const schedule& failing, runner&);
 
+/// Whether its programs always have one machine, so that no link can fail.
+[[nodiscard]] bool has_one_machine(const application&);
+
 }  // namespace partita

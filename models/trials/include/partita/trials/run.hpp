@@ -138,6 +138,10 @@ class local_runner final : public runner {
     std::unique_ptr<engine> engine_;
 };
 
+/// The first difference between the traces of two runs, or else between the lines that their
+/// programs have printed. Requires: both have full traces.
+[[nodiscard]] std::optional<divergence> difference_between(const outcome&, const outcome&);
+
 /// Runs a schedule repeatedly with different heap layouts and returns the first difference between
 /// the traces, or nullopt. Cannot detect a dependence on unspecified behaviour that is stable
 /// within one standard library.

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include <partita/runtime/trial_resources.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/application.hpp>
 
 /// How a simulated trial and the machines of a cluster follow each other; see docs/phases.md.
@@ -16,11 +17,18 @@ namespace partita::detail {
 inline constexpr std::string_view disk_exits_parameter = "disk-exits";
 /// With `on`, the first start of each server has sites, although it belongs to the set-up.
 inline constexpr std::string_view first_start_parameter = "first-start";
+/// With `off`, the files that the servers have written stay as they are after the set-up.
+inline constexpr std::string_view setup_sync_parameter = "setup-sync";
+/// `auto`, `off` or a duration; see delay_threshold_of(). No trial depends on it.
+inline constexpr std::string_view delay_max_parameter = "delay-max";
 /// Any value but 0 changes the random bytes that programs get after the set-up.
 inline constexpr std::string_view late_seed_parameter = "late-seed";
 
 /// Whether a step or a deviation makes a disk full or lets it fail.
 [[nodiscard]] bool injects_disk_errors(const schedule&);
+
+/// Whether a step or a deviation is a power loss.
+[[nodiscard]] bool injects_power_loss(const schedule&);
 
 struct machine_errand;
 
@@ -42,6 +50,9 @@ struct supervised_resources : trial_resources {
     std::uint64_t replies = 0;  ///< that clients have received
     /// When each machine has last received data. The trace of a search has no deliveries.
     std::map<node_id, time_point> last_data{};
+    /// Whether an update of a generated workload has succeeded, or another client has had a reply.
+    bool has_acknowledged = false;
+    excuse_log excuses{};
 };
 
 /// The command_definition::run of a command with command_effect::progress. A fiber sees only its

@@ -79,7 +79,10 @@ PARTITA_MESSAGE(reported_error, format, test, type, message, assertion, details,
 PARTITA_MESSAGE(program_failure, description, program, signal, exit_code, errors, lines,
                 omitted_digest, child_signals, defect)
 PARTITA_MESSAGE(failure_identity, text, statements, lines)
-PARTITA_MESSAGE(violation, property, kind, explanation, identity, failure, event)
+PARTITA_MESSAGE(granted_excuse, id, subject)
+PARTITA_MESSAGE(excused_trials, id, subjects, trials, example)
+PARTITA_MESSAGE(excuse_counts, entries)
+PARTITA_MESSAGE(violation, property, kind, explanation, identity, failure, event, excuse)
 PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
 PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, first, last, has_more)
 PARTITA_MESSAGE(output_mark, node, wording, time)
@@ -89,7 +92,8 @@ PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic, request_names, child
 PARTITA_MESSAGE(entered_code, file, addresses)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
                 crashed_after, waited_for, operations, places, timeline, initiator, acting_kinds,
-                has_met_workload, later_effects, code, unshared, start_work, wakeups)
+                has_met_workload, later_effects, code, unshared, start_work, wakeups,
+                has_acknowledged)
 PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)
@@ -98,7 +102,7 @@ PARTITA_MESSAGE(assertion_status, name, location, is_always, must_be_reached, is
                 was_true, score, time)
 PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost, sites, occurred,
                 tally, virtual_time, overlapping, vain, waits, contested, commuting, unobservable,
-                named_holds, amendments, work, assertions)
+                named_holds, amendments, work, assertions, excuses, output_hash, is_timed_out)
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)

@@ -239,7 +239,8 @@ class process_actor : public behaviour {
     /// Kills all processes of a job. on_job_exit() follows, unless the job has ended already.
     void kill_job(context&, job_id);
     /// Makes all changes to files durable. This is not a site.
-    void sync_disk(context&);
+    /// Returns whether any of them was not durable yet.
+    bool sync_disk(context&);
     /// Changes the random bytes that the programs of a booted machine get from now on.
     void reseed(std::uint64_t);
     /// Appends to the program's standard input. Has no effect unless the program is running.

@@ -1,0 +1,187 @@
+#include <partita/schedules/excuses.hpp>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+
+#include <partita/text/list.hpp>
+
+namespace partita {
+namespace {
+
+constexpr std::array all_excuses{
+    excuse_row{excuse::disk_exit, "disk-exit", "{} exited or aborted after a disk error",
+               "--set disk-exits=fail"},
+    excuse_row{excuse::forced_restart, "forced-restart", "Partita restarted {} after a disk error",
+               "--set disk-exits=fail"},
+    excuse_row{excuse::disk_log, "disk-log", "{} printed a forbidden line after a disk error",
+               "--set disk-exits=fail"},
+    excuse_row{excuse::disk_refusal, "disk-refusal", "a client failed while {} had a disk error",
+               "--set disk-exits=fail"},
+    excuse_row{excuse::setup_sync, "setup-sync", "Partita synced the first files of {}",
+               "--set setup-sync=off"},
+    excuse_row{excuse::child_loss, "child-loss", "{} exited after a fault had killed a child", ""},
+    excuse_row{excuse::policy_exit, "policy-exit", "{} failed and restarted under a restart policy",
+               ""},
+    excuse_row{excuse::child_crash, "child-crash", "a child process of {} crashed",
+               "--set children=on"},
+    excuse_row{excuse::ended_children, "ended-children",
+               "Partita ended the processes that {} left running", ""},
+    excuse_row{excuse::command_exit, "command-exit", "the command failed after a fault", ""},
+    excuse_row{excuse::adapter_exit, "adapter-exit",
+               "a client's adapter exited during an operation", ""},
+    excuse_row{excuse::adapter_restart, "adapter-restart",
+               "Partita restarted a client's adapter for the final calls", ""},
+    excuse_row{excuse::final_refusal, "final-refusal", "each attempt of the final {} failed", ""},
+    excuse_row{excuse::serial_commands, "serial-commands", "the commands on {} ran one at a time",
+               ""},
+    excuse_row{excuse::gap, "gap", "a failure followed a call that is not simulated", ""},
+    excuse_row{excuse::loop_pause, "loop-pause",
+               "a failure followed a pause that Partita put into a loop", ""},
+    excuse_row{excuse::real_time, "real-time", "a program computed for longer than --watchdog", ""},
+    excuse_row{excuse::first_start, "first-start",
+               "a server did not survive a fault in its first start", "--first-start"},
+    excuse_row{excuse::sensitive_to_time, "sensitive-to-time", "a failure needed a long delay",
+               "--delay-max off"},
+    excuse_row{excuse::known_failure, "known-failure",
+               "a failure had the cause of a stored counterexample", "without --skip-known"},
+    excuse_row{excuse::drawn_wait, "drawn-wait",
+               "a long wait that the search had drawn reached a bound", ""},
+    excuse_row{excuse::no_success, "no-success",
+               "too few operations succeeded for the check to fail", ""},
+    excuse_row{excuse::overlap, "overlap", "commands failed when they overlapped", ""},
+    excuse_row{excuse::survey, "survey", "a program failed only with the breakpoints of a survey",
+               ""},
+    excuse_row{excuse::determinism, "determinism", "determinism was not checked in a new process",
+               ""},
+    excuse_row{excuse::first_id, "first-id", "the nodes of Maelstrom were renumbered from n0",
+               "--first-id 1"},
+    excuse_row{excuse::clock_offset, "clock-offset", "the clocks of the nodes were set apart",
+               "--set clocks=equal"},
+    excuse_row{excuse::known_neighbour, "known-neighbour",
+               "a neighbour had the failure of another counterexample", ""},
+    excuse_row{excuse::other_neighbour, "other-neighbour", "a neighbour violated another property",
+               ""},
+    excuse_row{excuse::overlapping_neighbour, "overlapping-neighbour",
+               "a neighbour failed only because its faults overlapped", ""},
+    excuse_row{excuse::baseline, "baseline", "a failure was in the baseline", "without --baseline"},
+};
+
+constexpr bool has_order_of_enumerators() {
+    for (std::size_t index = 0; index < all_excuses.size(); ++index) {
+        if (static_cast<std::size_t>(all_excuses.at(index).id) != index) return false;
+    }
+    return all_excuses.back().id == excuse::baseline;
+}
+static_assert(has_order_of_enumerators());
+static_assert(all_excuses.size() <= 64, "refused_excuses has one bit for each");
+
+constexpr std::string_view subject_mark = "{}";
+
+/// Creates it if need be.
+excused_trials& entry_for(std::vector<excused_trials>& entries, excuse id, const schedule& input) {
+    const auto place = std::ranges::lower_bound(entries, id, {}, &excused_trials::id);
+    if (place != entries.end() && place->id == id) return *place;
+    return *entries.insert(place, {.id = id, .example = input});
+}
+
+void add_subject(excused_trials& entry, const std::string& subject) {
+    constexpr std::size_t subjects_max = 4;
+    std::vector<std::string>& subjects = entry.subjects;
+    const auto place = std::ranges::lower_bound(subjects, subject);
+    if (subject.empty() || (place != subjects.end() && *place == subject)) return;
+    subjects.insert(place, subject);
+    subjects.resize(std::min(subjects.size(), subjects_max));
+}
+
+}  // namespace
+
+std::span<const excuse_row> excuse_table() { return all_excuses; }
+
+const excuse_row& excuse_row_of(excuse id) { return all_excuses.at(static_cast<std::size_t>(id)); }
+
+std::string_view to_text(excuse id) { return excuse_row_of(id).name; }
+
+result<excuse> parse_excuse(std::string_view name) {
+    std::vector<std::string> names;
+    for (const excuse_row& each : all_excuses) {
+        if (each.name == name) return each.id;
+        if (each.own_option.empty()) names.emplace_back(each.name);
+    }
+    return fail_unknown("unknown excuse '" + std::string(name) + "'", names);
+}
+
+std::string option_against(excuse id) {
+    const excuse_row& row = excuse_row_of(id);
+    if (!row.own_option.empty()) return std::string(row.own_option);
+    return "--set " + std::string(no_excuse_parameter) + "=" + std::string(row.name);
+}
+
+result<refused_excuses> refused_excuses::parse(std::string_view value) {
+    refused_excuses refused;
+    if (value == "none") return refused;
+    for (std::size_t start = 0; start <= value.size();) {
+        const std::size_t end = std::min(value.find(',', start), value.size());
+        const result<excuse> id = parse_excuse(value.substr(start, end - start));
+        if (!id) return tl::unexpected(id.error());
+        if (!excuse_row_of(*id).own_option.empty()) {
+            return fail(error_code::bad_input,
+                        "the excuse " + std::string(to_text(*id)) +
+                            " has an option of its own: " + option_against(*id));
+        }
+        refused.bits_ |= bit_of(*id);
+        start = end + 1;
+    }
+    return refused;
+}
+
+refused_excuses refused_excuses::in(const application_reference& reference) {
+    const auto value = reference.parameters.find(std::string(no_excuse_parameter));
+    return value == reference.parameters.end() ? refused_excuses{} : parse(value->second).value();
+}
+
+bool excuse_log::grant(excuse id, std::string_view subject) {
+    if (refused_.contains(id)) return false;
+    granted_excuse entry{id, std::string(subject)};
+    if (std::ranges::count(granted_, entry) == 0) granted_.push_back(std::move(entry));
+    return true;
+}
+
+std::string sentence_of(const excused_trials& entry) {
+    std::string text(excuse_row_of(entry.id).sentence);
+    if (const std::size_t mark = text.find(subject_mark); mark != std::string::npos)
+        text.replace(mark, subject_mark.size(), joined(entry.subjects));
+    return text;
+}
+
+void excuse_counts::add_trial(std::span<const granted_excuse> granted, const schedule& input) {
+    for (auto it = granted.begin(); it != granted.end(); ++it) {
+        excused_trials& entry = entry_for(entries, it->id, input);
+        // One excuse can have several subjects in a trial.
+        if (std::ranges::find(granted, it->id, &granted_excuse::id) == it) ++entry.trials;
+        add_subject(entry, it->subject);
+    }
+}
+
+bool excuse_counts::grant(excuse id, const schedule& input, std::uint64_t trials) {
+    if (refused_excuses::in(input.application).contains(id)) return false;
+    entry_for(entries, id, input).trials += trials;
+    return true;
+}
+
+void excuse_counts::add(const excused_trials& other) {
+    excused_trials& entry = entry_for(entries, other.id, other.example);
+    entry.trials += other.trials;
+    for (const std::string& each : other.subjects) add_subject(entry, each);
+}
+
+void excuse_counts::add(const excuse_counts& other) {
+    for (const excused_trials& each : other.entries) add(each);
+}
+
+std::uint64_t excuse_counts::trials_of(excuse id) const {
+    const auto entry = std::ranges::find(entries, id, &excused_trials::id);
+    return entry == entries.end() ? 0 : entry->trials;
+}
+
+}  // namespace partita
