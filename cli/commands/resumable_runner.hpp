@@ -2,11 +2,13 @@
 
 #include <chrono>
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include <models/replaying/input_files.hpp>
 #include <partita/workers/isolation.hpp>
+#include <partita/workers/resume_file.hpp>
 
 namespace partita::cli {
 
@@ -51,9 +53,8 @@ class resumable_runner final : public runner {
     std::string file_;
     std::filesystem::path project_;
     input_recorder inputs_;
-    int descriptor_ = -1;        ///< -1 after a write error
-    std::int64_t position_ = 0;  ///< end of the last block read or written
-    bool is_at_end_ = false;     ///< of the file
+    std::unique_ptr<resume_file> blocks_;  ///< null after a write error
+    bool is_at_end_ = false;               ///< of the file
     std::vector<std::byte> block_;
     std::size_t taken_ = 0;  ///< bytes of `block_` consumed
     payload unwritten_;

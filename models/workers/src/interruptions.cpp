@@ -1,6 +1,9 @@
 #include <partita/workers/interruptions.hpp>
 
+#include <atomic>
+#include <chrono>
 #include <ctime>
+#include <string_view>
 
 #include <sys/mman.h>
 #include <unistd.h>
@@ -17,6 +20,29 @@ volatile sig_atomic_t* shared_signal = nullptr;
 volatile pid_t signal_owner = 0;
 constexpr int handled_signals[2] = {SIGINT, SIGTERM};
 
+// The limits of CI systems allow a few seconds after SIGTERM. Trials get the first part of them, and
+// the report the second.
+constexpr std::chrono::seconds work_time_max(2);
+constexpr unsigned end_seconds_max = 4;
+
+std::atomic<std::chrono::steady_clock::time_point> first_signal_time;
+
+/// Files are replaced atomically, the corpus has transactions, and workers die with their parent.
+void end_at_once(int) {
+    constexpr int inconclusive_exit_code = 4;
+    constexpr std::string_view text = "interrupted\n";
+    [[maybe_unused]] const ssize_t count = ::write(STDERR_FILENO, text.data(), text.size());
+    ::_exit(inconclusive_exit_code);
+}
+
+void begin_to_end() {
+    first_signal_time = std::chrono::steady_clock::now();
+    // The parent of a task decides how long that may go on.
+    if (signal_owner != ::getpid()) return;
+    ::signal(SIGALRM, &end_at_once);
+    ::alarm(end_seconds_max);
+}
+
 /// timeout(1) and similar tools signal the process and then its group. Count that once.
 void record_signal(int number) {
     const std::time_t now = ::time(nullptr);
@@ -24,7 +50,10 @@ void record_signal(int number) {
         ::signal(number, SIG_DFL);
         ::raise(number);
     }
-    if (last_signal == 0) last_time = now;
+    if (last_signal == 0) {
+        last_time = now;
+        begin_to_end();
+    }
     last_signal = number;
     if (shared_signal != nullptr && signal_owner == ::getpid()) *shared_signal = number;
 }
@@ -53,12 +82,18 @@ interruptions::interruptions() {
 }
 
 interruptions::~interruptions() {
+    if (last_signal != 0) ::alarm(0);
     for (int index = 0; index < 2; ++index)
         sigaction(handled_signals[index], &before_[index], nullptr);
 }
 
 int interruptions::came() {
     return is_worker_process && shared_signal != nullptr ? *shared_signal : last_signal;
+}
+
+bool interruptions::is_overdue() {
+    return !is_worker_process && last_signal != 0 &&
+           std::chrono::steady_clock::now() - first_signal_time.load() >= work_time_max;
 }
 
 void interruptions::obey() {

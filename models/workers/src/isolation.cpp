@@ -98,7 +98,7 @@ std::optional<worker_end> try_once(const application& application, const schedul
         [&](pipe_end& pipe, heartbeat& pulse) {
             serve_one(application, schedule, nullptr, log, pipe, pulse);
         },
-        options.watchdog);
+        options.watchdog, options.deadline);
     worker_end end;
     try {
         while (const auto frame = talk.next()) {
@@ -155,7 +155,7 @@ std::optional<std::size_t> try_together(const application& application,
             for (const schedule& each : schedules)
                 serve_one(application, each, &space, log, pipe, pulse);
         },
-        options.watchdog);
+        options.watchdog, options.deadline);
     std::size_t count = 0;
     outcome result;
     try {

@@ -1,4 +1,3 @@
-#include <poll.h>
 
 #include <algorithm>
 #include <bit>
@@ -14,6 +13,7 @@
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/isolation.hpp>
+#include <partita/workers/process_pool.hpp>
 #include <partita/workers/twin.hpp>
 #include <partita/workers/worker.hpp>
 
@@ -46,7 +46,9 @@ struct process_runner::pool {
         : application_(application),
           options_(options),
           plan_(plan),
-          local_(application, std::move(plan)) {
+          local_(application, std::move(plan)),
+          workers_(options.watchdog),
+          deadline_(options.deadline) {
         if (options.jobs < 1 || options.jobs > jobs_max) {
             throw std::invalid_argument("jobs: expected 1 to 256");
         }
@@ -69,10 +71,11 @@ struct process_runner::pool {
                 if (std::chrono::steady_clock::now() >= deadline_) throw interrupted("out of time");
                 dispatch();
                 if (!any_outstanding()) break;  // dispatch has stopped at a leak
-                wait();
+                workers_.wait();
             }
         } catch (...) {
             // Discard the outstanding trials of the aborted batch.
+            workers_.clear();
             for (worker_slot& each : slots_) each = {};
             first_number_ += requests.size();
             throw;
@@ -88,9 +91,10 @@ struct process_runner::pool {
     isolation_options options_;
     fault_plan plan_;
     local_runner local_;  ///< runs trials in the workers; in the parent it only stores labels
+    process_pool workers_;
     std::optional<nondeterminism> leak_;
     std::uint64_t casualties_ = 0;
-    std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::time_point::max();
+    std::chrono::steady_clock::time_point deadline_;
     std::vector<sampled_trial> sample_;
     std::time_t first_sample_time_ = 0;  ///< when the first sample was taken
 
@@ -107,13 +111,9 @@ struct process_runner::pool {
         std::vector<std::byte> bytes;
     };
 
-    /// A worker, if started, and the state of the exchange with it.
     struct worker_slot {
-        std::unique_ptr<worker> process;
-        std::deque<range> outstanding;  ///< unreported trials, in the order sent
-        payload outgoing;
-        std::size_t written = 0;  ///< of `outgoing`
-        frame_buffer incoming;
+        process_pool::member* process = nullptr;  ///< null until it is needed
+        std::deque<range> outstanding;            ///< unreported trials, in the order sent
     };
 
     void diagnose_leak() {
@@ -154,10 +154,16 @@ struct process_runner::pool {
     [[nodiscard]] bool start(worker_slot& slot) {
         if (slot.process != nullptr) return true;
         try {
-            slot.process = std::make_unique<worker>([this](pipe_end& pipe, heartbeat& pulse) {
+            const auto serve = [this](pipe_end& pipe, heartbeat& pulse) {
                 (void)local_.words().take_fresh();  // the parent has them
                 serve_trials(local_, pipe, pulse);
-            });
+            };
+            slot.process = &workers_.start(
+                serve, worker_role::trials,
+                {.on_frame = [this, &slot](frame_reader it) { take_reply(slot, it); },
+                 .on_end = [this, &slot](
+                               const worker_end& end,
+                               const heartbeat& pulse) { handle_end(slot, end, pulse); }});
             return true;
         } catch (const std::system_error&) {
             if (!any_outstanding()) throw;
@@ -192,7 +198,7 @@ struct process_runner::pool {
 
     void assign(worker_slot& slot) {
         const range chunk = take_chunk();
-        if (slot.outstanding.empty()) slot.process->expect();
+        slot.process->set_awaited(true);
         slot.outstanding.push_back(chunk);
         payload trials;
         const schedule* last_base = nullptr;
@@ -204,66 +210,15 @@ struct process_runner::pool {
             order_.decisions.assign(each.decisions.begin(), each.decisions.end());
             encode(trials, order_);
         }
-        put_frame(slot.outgoing,
-                  work_order{first_number_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
-                             options_.sentinel_every,
-                             detail::system_of(application_).budgets.shares_worker},
-                  encoded_values{trials.bytes()});
-        flush(slot);
-    }
-
-    void flush(worker_slot& slot) {
-        const std::span<const std::byte> all = slot.outgoing.bytes();
-        std::size_t written = 0;
-        // read() detects a dead worker.
-        if (slot.process->pipe().write_some(all.subspan(slot.written), written) ==
-            pipe_end::passage::closed) {
-            return;
-        }
-        slot.written += written;
-        if (slot.written < all.size()) return;
-        slot.outgoing.clear();
-        slot.written = 0;
+        const bool spares_first =
+            detail::system_of(application_).budgets.shares_worker && !options_.repeats_first;
+        slot.process->send(
+            work_order{first_number_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
+                       options_.sentinel_every, spares_first},
+            encoded_values{trials.bytes()});
     }
 
     // ---- replies ----
-
-    void wait() {
-        std::vector<pollfd> descriptors;
-        std::vector<worker_slot*> waiting;
-        for (worker_slot& each : slots_) {
-            if (each.outstanding.empty()) continue;
-            const short events = each.outgoing.size() == 0 ? POLLIN : POLLIN | POLLOUT;
-            descriptors.push_back({each.process->pipe().descriptor(), events, 0});
-            waiting.push_back(&each);
-        }
-        if (poll(descriptors.data(), descriptors.size(), worker::slice_ms(options_.watchdog)) < 0)
-            return;
-        for (std::size_t index = 0; index < descriptors.size(); ++index) {
-            worker_slot& each = *waiting[index];
-            if ((descriptors[index].revents & POLLOUT) != 0) flush(each);
-            if ((descriptors[index].revents & (POLLIN | POLLHUP | POLLERR)) != 0) read(each);
-            if (each.process != nullptr && !each.outstanding.empty() &&
-                each.process->overdue(options_.watchdog)) {
-                handle_end(each, each.process->kill_for("hang"));
-            }
-        }
-    }
-
-    void read(worker_slot& slot) {
-        const auto status = slot.process->pipe().read_some(slot.incoming.incoming());
-        if (status == pipe_end::passage::closed) return handle_end(slot, slot.process->collect());
-        try {
-            take_frames(slot);
-        } catch (const garbled_frame& garbled) {
-            slot.incoming.clear();
-            handle_end(slot, slot.process->kill_for(garbled.what()));
-        }
-    }
-
-    void take_frames(worker_slot& slot) {
-        while (const auto frame = slot.incoming.next()) take_reply(slot, frame_reader(*frame));
-    }
 
     void take_reply(worker_slot& slot, frame_reader reply) {
         auto done = reply.take<work_done>();
@@ -277,6 +232,7 @@ struct process_runner::pool {
         const std::size_t first = std::exchange(front.first, front.first + done.count);
         front.count -= done.count;
         if (front.count == 0) slot.outstanding.pop_front();
+        slot.process->set_awaited(!slot.outstanding.empty());
         const double each_ns = static_cast<double>(done.elapsed_ns) / done.count;
         trial_ns_ = trial_ns_ > 0 ? (3 * trial_ns_ + each_ns) / 4 : each_ns;
         idle_deaths_ = 0;
@@ -336,22 +292,13 @@ struct process_runner::pool {
         // A full sample has the first trials and the latest.
         if (sample_.size() == detail::system_of(application_).budgets.twin_samples_max)
             sample_.pop_back();
-        sample_.push_back({local_.describe(requests_[delivered_]), report_.trace_hash});
+        sample_.push_back(
+            {local_.describe(requests_[delivered_]), report_.trace_hash, report_.output_hash});
     }
 
     // ---- when a worker ends ----
 
-    void handle_end(worker_slot& slot, const worker_end& end) {
-        // Its last frames may still be in the pipe.
-        try {
-            while (slot.process->pipe().read_some(slot.incoming.incoming()) ==
-                   pipe_end::passage::some) {
-            }
-            take_frames(slot);
-        } catch (const garbled_frame&) {
-            // The remaining trials count as unreported.
-        }
-        const heartbeat& pulse = slot.process->pulse();
+    void handle_end(worker_slot& slot, const worker_end& end, const heartbeat& pulse) {
         const std::uint64_t trial = pulse.trial.load();
         const std::uint64_t trace_hash = pulse.trace_hash.load();
         const bool busy = pulse.busy.load();
@@ -485,10 +432,14 @@ std::size_t process_runner::batch_size() const {
 
 const std::optional<nondeterminism>& process_runner::leak() const { return pool_->leak_; }
 
-void process_runner::compare_with_twin() {
-    if (pool_->leak_) return;
-    pool_->leak_ = engine::compare_with_twin(pool_->application_, pool_->sample_,
-                                             pool_->first_sample_time_, pool_->options_);
+bool process_runner::compare_with_twin(std::size_t trials_max) {
+    if (pool_->leak_) return true;
+    std::vector<sampled_trial> sample = pool_->sample_;
+    sample.resize(std::min(sample.size(), trials_max));
+    bool is_complete = false;
+    pool_->leak_ = engine::compare_with_twin(pool_->application_, sample, pool_->first_sample_time_,
+                                             pool_->options_, &is_complete);
+    return is_complete;
 }
 
 void process_runner::set_deadline(std::chrono::steady_clock::time_point time) {

@@ -12,8 +12,11 @@
 #include <system_error>
 #include <thread>
 
+#include <partita/runtime/progress.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/one_property.hpp>
+#include <partita/trials/violation_kinds.hpp>
+#include <partita/workers/interruptions.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/own_program.hpp>
 #include <partita/workers/worker.hpp>
@@ -37,15 +40,18 @@ struct twin_question {
     std::optional<application_file> file{};  ///< of the application, so that it is not read again
     /// If it is the only one. A trial ends when its verdict is known, so this affects the trace.
     std::optional<std::string> property{};
+    std::int64_t watchdog_ms = 0;
 };
 struct twin_answer {
     std::uint64_t trace_hash = 0;
+    std::uint64_t output_hash = 0;
     std::vector<std::uint64_t> lines{};  ///< digests of all events, when a line was wanted
     std::string line{};
+    bool is_timed_out = false;  ///< so that the hashes say nothing
 };
 
-PARTITA_MESSAGE(twin_question, schedule, event, file, property)
-PARTITA_MESSAGE(twin_answer, trace_hash, lines, line)
+PARTITA_MESSAGE(twin_question, schedule, event, file, property, watchdog_ms)
+PARTITA_MESSAGE(twin_answer, trace_hash, output_hash, lines, line, is_timed_out)
 
 bool can_start_twin = false;
 
@@ -71,7 +77,9 @@ twin_question question_about(const application& app, const schedule& trial, std:
 
 twin_answer answer_to(const application& application, const twin_question& question) {
     const outcome result = run(application, question.schedule, {.record_sites = false});
-    twin_answer answer{result.trace_hash, {}, {}};
+    twin_answer answer{.trace_hash = result.trace_hash,
+                       .output_hash = result.output_hash,
+                       .is_timed_out = result.is_timed_out};
     if (question.event == 0) return answer;
     const auto events = result.trace.events();
     for (const traced_event& each : events)
@@ -79,6 +87,17 @@ twin_answer answer_to(const application& application, const twin_question& quest
     if (question.event <= events.size())
         answer.line = result.trace.line(events[question.event - 1]);
     return answer;
+}
+
+/// The watchdog of the worker bounds the time without progress, and not that of the trial.
+twin_answer watched_answer_to(const application& application, const twin_question& question) {
+    program_hang_time = std::chrono::milliseconds(question.watchdog_ms);
+    const auto answer = call_in_worker<twin_answer>(
+        [&] { return answer_to(application, question); }, program_hang_time);
+    if (answer) return *answer;
+    // The first run has not ended its process, so a crash is a difference.
+    const violation end = violation_of(answer.error(), program_hang_time);
+    return {.is_timed_out = kind_of(end) == violation_kind::hang || answer.error().from_outside};
 }
 
 /// The list that execve takes, which ends with null.
@@ -118,22 +137,28 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
 /// A worker that executes the program again.
 class twin_process {
    public:
-    explicit twin_process(std::chrono::milliseconds timeout) : timeout_(timeout) {}
+    explicit twin_process(std::chrono::milliseconds watchdog) : watchdog_(watchdog) {}
 
-    /// Returns nullopt if the twin has exited or times out.
-    [[nodiscard]] std::optional<twin_answer> ask(const twin_question& question) {
+    /// Returns nullopt if the twin has exited, or has no result. Throws interrupted after a signal.
+    [[nodiscard]] std::optional<twin_answer> ask(twin_question question) {
+        question.watchdog_ms = watchdog_.count();
         const pipe_end& pipe = process_.pipe();
         if (!pipe.write_all(frame_of(question).bytes())) return std::nullopt;
         for (;;) {
-            if (const auto frame = frames_.next()) return frame_reader(*frame).take<twin_answer>();
+            if (const auto frame = frames_.next()) {
+                auto answer = frame_reader(*frame).take<twin_answer>();
+                return answer.is_timed_out ? std::nullopt : std::optional(std::move(answer));
+            }
+            if (interruptions::came() != 0) throw interrupted();
             pollfd ready{pipe.descriptor(), POLLIN, 0};
-            if (::poll(&ready, 1, static_cast<int>(timeout_.count())) <= 0) return std::nullopt;
-            if (!pipe.read_more(frames_.incoming())) return std::nullopt;
+            if (::poll(&ready, 1, worker::slice_ms(watchdog_)) > 0 &&
+                !pipe.read_more(frames_.incoming()))
+                return std::nullopt;
         }
     }
 
    private:
-    std::chrono::milliseconds timeout_;
+    std::chrono::milliseconds watchdog_;
     worker process_{[](pipe_end& pipe, heartbeat&) { become_twin(pipe); }};
     frame_buffer frames_;
 };
@@ -148,6 +173,8 @@ divergence divergence_of(const application& application, sampled_trial trial, tw
     // Details such as system calls differ before any message does.
     if (!application.detail_parameter.empty())
         trial.schedule.application.parameters[application.detail_parameter] = "on";
+    if (!application.log_parameter.empty())
+        trial.schedule.application.parameters[application.log_parameter] = "on";
     const outcome local = run_isolated(application, trial.schedule, options);
     const auto events = local.trace.events();
     wait_beyond(std::time(nullptr));  // the clock may be the cause
@@ -172,26 +199,29 @@ divergence divergence_of(const application& application, sampled_trial trial, tw
 std::optional<nondeterminism> compare_with_twin(const application& application,
                                                 const std::vector<sampled_trial>& trials,
                                                 std::time_t start_time,
-                                                const isolation_options& options) {
+                                                const isolation_options& options,
+                                                bool* is_complete) {
+    if (is_complete != nullptr) *is_complete = trials.empty();
     if (!can_start_twin || trials.empty()) return std::nullopt;
     std::optional<twin_process> twin;
     try {
         twin.emplace(options.watchdog);
-    } catch (const std::system_error& error) {
-        // A limit on processes must not discard a finished search.
-        std::fprintf(stderr, "partita: determinism was not checked in a new process: %s\n",
-                     error.what());
-        return std::nullopt;
+    } catch (const std::system_error&) {
+        return std::nullopt;  // a limit on processes must not discard a finished search
     }
     wait_beyond(start_time);
+    std::optional<nondeterminism> leak;
     for (const sampled_trial& each : trials) {
         const auto answer = twin->ask(question_about(application, each.schedule, 0));
         if (!answer) return std::nullopt;
-        if (answer->trace_hash == each.trace_hash) continue;
-        return nondeterminism{each.schedule,
-                              divergence_of(application, each, *twin, answer->trace_hash, options)};
+        if (answer->trace_hash == each.trace_hash && answer->output_hash == each.output_hash)
+            continue;
+        leak = {each.schedule,
+                divergence_of(application, each, *twin, answer->trace_hash, options)};
+        break;
     }
-    return std::nullopt;
+    if (is_complete != nullptr) *is_complete = true;
+    return leak;
 }
 
 bool serve_as_twin(int argc, char** argv, const std::vector<application>& applications) {
@@ -217,7 +247,8 @@ bool serve_as_twin(int argc, char** argv, const std::vector<application>& applic
                                           : *described;
                 if (!loaded) return true;
             }
-            if (!parent.write_all(frame_of(answer_to(*loaded, request)).bytes())) return true;
+            if (!parent.write_all(frame_of(watched_answer_to(*loaded, request)).bytes()))
+                return true;
         }
     }
     return true;

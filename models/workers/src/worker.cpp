@@ -23,9 +23,11 @@
 
 #include <partita/runtime/worker_process.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/runner.hpp>
 #include <partita/sim/progress.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/workers/interruptions.hpp>
 
 namespace partita::engine {
 namespace {
@@ -81,18 +83,22 @@ void exit_immediately(int status, void*) {
     _exit(status);
 }
 
-[[noreturn]] void run_child(const worker::life& body, pipe_end pipe, heartbeat& pulse,
-                            pid_t parent) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) _exit(0);  // the parent died before prctl
+void prepare_for_trials(heartbeat& pulse) {
     reset_signals();
     dump_no_core();
-    close_ends_of_parent();
-    redirect_output();
     progress_counter = &pulse.beats;
     is_worker_process = true;
     own_pulse = &pulse;
     detail::defect_handler = [] { own_pulse->has_defect = true; };
+}
+
+[[noreturn]] void run_child(const worker::life& body, worker_role role, pipe_end pipe,
+                            heartbeat& pulse, pid_t parent) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) _exit(0);  // the parent died before prctl
+    if (role == worker_role::trials) prepare_for_trials(pulse);
+    close_ends_of_parent();
+    redirect_output();
     on_exit(&exit_immediately, nullptr);
     try {
         body(pipe, pulse);
@@ -123,7 +129,7 @@ worker_end end_of(int status) {
 
 }  // namespace
 
-worker::worker(const life& body) {
+worker::worker(const life& body, worker_role role) {
     pipe_pair ends = make_pipe();
     pulse_ = map_heartbeat();
     // Otherwise buffered output would be written twice.
@@ -131,7 +137,7 @@ worker::worker(const life& body) {
     std::fflush(nullptr);
     const pid_t parent = getpid();
     process_ = fork();
-    if (process_ == 0) run_child(body, std::move(ends.workers), *pulse_, parent);
+    if (process_ == 0) run_child(body, role, std::move(ends.workers), *pulse_, parent);
     if (process_ < 0) {
         const int code = errno;
         munmap(pulse_, sizeof(heartbeat));
@@ -211,6 +217,8 @@ std::optional<std::span<const std::byte>> worker_talk::next() {
 }
 
 void worker_talk::wait() {
+    if (interruptions::is_overdue()) throw interrupted();
+    if (std::chrono::steady_clock::now() >= deadline_) throw interrupted("out of time");
     pollfd place{worker_.pipe().descriptor(), POLLIN, 0};
     const int ready = poll(&place, 1, worker::slice_ms(watchdog_));
     if (ready > 0 && worker_.pipe().read_some(incoming_.incoming()) == pipe_end::passage::closed) {

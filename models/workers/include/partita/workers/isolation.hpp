@@ -25,6 +25,10 @@ struct isolation_options {
     /// Every Nth trial of a search runs twice with different heap layouts, and the trace hashes are
     /// compared. 0 disables this.
     std::uint32_t sentinel_every = 64;
+    /// Where trials are slow, the first one is otherwise left to process_runner::compare_with_twin().
+    bool repeats_first = false;
+    /// From this time on, trials are abandoned, and the functions below throw interrupted.
+    std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
 };
 
 /// A schedule whose two runs differed, and where their traces diverge.
@@ -54,7 +58,8 @@ class process_runner final : public runner {
     /// The first nondeterministic trial detected, if any.
     [[nodiscard]] const std::optional<nondeterminism>& leak() const;
     /// Repeats a sample of the trials in a twin process (see twin.hpp). A difference sets leak().
-    void compare_with_twin();
+    /// Returns false if the check could not be made.
+    bool compare_with_twin(std::size_t trials_max = SIZE_MAX);
     /// How many trials ended their worker.
     [[nodiscard]] std::uint64_t casualties() const;
     /// The vocabulary of all sites reached so far. Its fresh() has all labels.
@@ -67,7 +72,7 @@ class process_runner final : public runner {
 
 /// One trial in a worker process of its own. When the worker dies or hangs, the outcome is violated
 /// ("no failures" / "signal SIGSEGV", "signal SIGABRT", "hang", "exit 3") and its trace holds all
-/// events up to the end (the worker streams them).
+/// events up to the end (the worker streams them). Throws interrupted soon after a signal.
 [[nodiscard]] outcome run_isolated(const application&, const schedule&, const isolation_options&);
 
 /// Calls `done` with the outcome of each schedule, as from run_isolated(), until it returns false.

@@ -45,6 +45,11 @@ struct worker_end {
     bool is_defect = false;     ///< of Partita, which the worker has described on standard error
 };
 
+enum class worker_role : std::uint8_t {
+    trials,  ///< runs code that may crash or hang, and leaves signals to its parent
+    task,    ///< does a part of its parent's work, with workers and signals of its own
+};
+
 /// A forked process that runs a function on its end of a pipe. It ends when the function returns,
 /// the parent exits or the application terminates it. Its stdout goes to stderr, its stdin is
 /// empty, and it dumps no core. The owner must poll overdue() while waiting.
@@ -53,7 +58,7 @@ class worker {
     using life = std::function<void(pipe_end&, heartbeat&)>;
 
     /// Throws std::system_error if no process or descriptor is available.
-    explicit worker(const life&);
+    explicit worker(const life&, worker_role = worker_role::trials);
     /// Kills the process if it still runs, and reaps it.
     ~worker();
     worker(const worker&) = delete;
@@ -88,11 +93,13 @@ class worker {
 /// Runs one worker and reads its frames until it ends.
 class worker_talk {
    public:
-    worker_talk(const worker::life& body, std::chrono::milliseconds watchdog)
-        : worker_(body), watchdog_(watchdog) {}
+    worker_talk(const worker::life& body, std::chrono::milliseconds watchdog,
+                std::chrono::steady_clock::time_point deadline =
+                    std::chrono::steady_clock::time_point::max())
+        : worker_(body), watchdog_(watchdog), deadline_(deadline) {}
 
     /// Returns the next frame, valid until the next call. Returns nullopt once the worker has ended
-    /// and all its frames have been read.
+    /// and all its frames have been read. Throws interrupted at the deadline, and soon after a signal.
     [[nodiscard]] std::optional<std::span<const std::byte>> next();
     /// Requires: next() returned nullopt.
     [[nodiscard]] const worker_end& end() const { return *end_; }
@@ -103,6 +110,7 @@ class worker_talk {
 
     worker worker_;
     std::chrono::milliseconds watchdog_;
+    std::chrono::steady_clock::time_point deadline_;
     frame_buffer incoming_;
     std::optional<worker_end> end_;
 };

@@ -1,0 +1,72 @@
+#include <partita/workers/task_pool.hpp>
+
+#include <signal.h>
+
+#include <exception>
+#include <utility>
+
+#include <partita/schedules/runner.hpp>
+#include <partita/workers/interruptions.hpp>
+
+namespace partita::engine {
+namespace {
+
+void run_task(const task& work, const pipe_end& pipe) {
+    try {
+        work.body(task_output(pipe));
+        (void)pipe.write_all(frame_of(task_output::tag::end).bytes());
+    } catch (const interrupted&) {
+        // Its parent knows why.
+    } catch (const std::exception& error) {
+        (void)pipe.write_all(frame_of(task_output::tag::error, std::string(error.what())).bytes());
+    }
+}
+
+}  // namespace
+
+void task_pool::start(const task& work) {
+    // It joins the list only once its process exists.
+    std::list<running_task> started;
+    const auto own = started.insert(started.end(), {.deadline = work.deadline});
+    const auto on_frame = [own, on_values = work.on_values](frame_reader frame) {
+        const auto tag = frame.take<task_output::tag>();
+        if (tag == task_output::tag::value) on_values(frame);
+        if (tag == task_output::tag::error) frame.take(own->end.error);
+        if (tag == task_output::tag::end) own->end.is_complete = true;
+    };
+    const auto on_end = [this, own, done = work.on_end](const worker_end& how, const heartbeat&) {
+        task_end end = std::move(own->end);
+        end.time = clock::now() - own->start;
+        if (!end.is_complete && end.error.empty() && !own->stop_time && interruptions::came() == 0)
+            end.error = "its process ended with " + how.kind;
+        running_.erase(own);
+        done(end);
+    };
+    own->process = &workers_.start([&work](pipe_end& pipe, heartbeat&) { run_task(work, pipe); },
+                                   worker_role::task, {on_frame, on_end});
+    own->process->set_awaited(true);
+    running_.splice(running_.end(), started);
+}
+
+void task_pool::stop_if_due(running_task& each) {
+    // A late task may still store what it has found.
+    constexpr std::chrono::seconds stop_time_max(20);
+    const clock::time_point now = clock::now();
+    const int signal = interruptions::came();
+    if (each.stop_time) {
+        if (now > *each.stop_time + stop_time_max || interruptions::is_overdue())
+            each.process->signal(SIGKILL);
+    } else if (signal != 0 || now >= each.deadline) {
+        // A terminal has sent its signal to the task too, which ignores a quick repetition.
+        each.process->signal(signal != 0 ? signal : SIGTERM);
+        each.stop_time = now;
+        each.end.is_late = signal == 0;
+    }
+}
+
+void task_pool::wait() {
+    for (running_task& each : running_) stop_if_due(each);
+    workers_.wait();
+}
+
+}  // namespace partita::engine
