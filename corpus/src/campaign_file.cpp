@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <memory>
+#include <sstream>
 
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
@@ -53,6 +56,18 @@ constexpr const char* tables = R"(
 
 // ---- writing -----------------------------------------------------------------------------------
 
+// Only results with an excuse have this table. Its `subjects` are separated by line breaks.
+constexpr const char* excuse_rows = R"(
+    CREATE TABLE IF NOT EXISTS campaign_excuses (
+        unit INTEGER NOT NULL,
+        name TEXT NOT NULL,
+        subjects TEXT NOT NULL,
+        trials INTEGER NOT NULL,
+        schedule TEXT NOT NULL,
+        PRIMARY KEY (unit, name)
+    ) STRICT, WITHOUT ROWID;
+)";
+
 void insert_all(const store::database& file, const campaign_results& results) {
     file.execute(tables);
     const auto insert = [&](const std::string& clause, const store::query_parameters& values) {
@@ -71,6 +86,12 @@ void insert_all(const store::database& file, const campaign_results& results) {
                 to_hex(unit.digest), to_text(unit.end), unit.note});
         for (const std::string& id : unit.found)
             insert("campaign_found VALUES (?, ?)", {unit.number, id});
+        if (!unit.excuses.entries.empty()) file.execute(excuse_rows);
+        for (const excused_trials& each : unit.excuses.entries) {
+            insert("campaign_excuses VALUES (?, ?, ?, ?, ?)",
+                   {unit.number, to_text(each.id), joined(each.subjects, "\n"), each.trials,
+                    to_json(each.example)});
+        }
     }
     for (const counterexample& finding : results.found) {
         store::check_storable(finding, file);
@@ -142,6 +163,24 @@ bool has_table(const store::database& file, const std::string& name) {
                         name + "'") != 0;
 }
 
+/// Requires: the units have been read and checked.
+void read_excuses(const store::database& file, campaign_results& results) {
+    if (!has_table(file, "campaign_excuses")) return;
+    store::cursor row(file, "SELECT unit, name, subjects, trials, schedule FROM campaign_excuses");
+    while (row.next()) {
+        const auto unit =
+            std::ranges::lower_bound(results.units, row.number(0), {}, &campaign_unit::number);
+        const result<excuse> id = parse_excuse(row.text(1));
+        result<schedule> example = parse_schedule_json(row.text(4), "an excuse");
+        if (unit == results.units.end() || unit->number != row.number(0) || !id || !example)
+            file.refuse(error_code::bad_input, "damaged: an excuse cannot be read");
+        excused_trials entry{.id = *id, .trials = row.number(3), .example = std::move(*example)};
+        std::istringstream subjects(row.text(2));
+        for (std::string each; std::getline(subjects, each);) entry.subjects.push_back(each);
+        unit->excuses.add(entry);
+    }
+}
+
 campaign_results read_all(const store::database& file) {
     if (!has_table(file, "campaign"))
         file.refuse(error_code::bad_input, "a corpus without campaign results (use corpus merge)");
@@ -167,6 +206,7 @@ campaign_results read_all(const store::database& file) {
     if (file.integer("SELECT count(*) FROM campaign") != 1)
         file.refuse(error_code::bad_input, "damaged: no campaign");
     check_units(file, results);
+    read_excuses(file, results);
     store::cursor link(file, "SELECT unit, counterexample FROM campaign_found ORDER BY 1, 2");
     while (link.next()) link_finding(file, link.number(0), link.text(1), results);
     return results;

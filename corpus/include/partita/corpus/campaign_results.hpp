@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <partita/corpus/counterexample.hpp>
+#include <partita/schedules/excuses.hpp>
 
 /// Campaign results, as values and as files. A campaign is a list of searches, split into units of
 /// work that do not depend on the number of shards. Each unit is one deterministic command that can
@@ -49,6 +50,7 @@ struct campaign_unit {
     unit_end end = unit_end::complete;
     std::string note;                ///< why it is incomplete, or else its bounds
     std::vector<std::string> found;  ///< the ids of its counterexamples, in order
+    excuse_counts excuses{};
     bool operator==(const campaign_unit&) const = default;
 };
 

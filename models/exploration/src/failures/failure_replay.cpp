@@ -6,6 +6,7 @@
 
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/neighbourhood.hpp>
+#include <partita/trials/reducer.hpp>
 #include <partita/trials/requests.hpp>
 
 #include "metered_runner.hpp"
@@ -68,7 +69,8 @@ class failure_search {
         }
         replay_outcome result = failing_form() != nullptr ? reproduction() : without_failure();
         result.trials = trials_.trials();
-        return {std::move(result), std::move(assertions_)};
+        return {std::move(result), std::move(assertions_), std::move(excuses_),
+                std::move(other_failures_)};
     }
 
    private:
@@ -79,10 +81,16 @@ class failure_search {
 
     void observe(const schedule& input, const trial_report& report) {
         count_assertions(assertions_, report);
-        // A failure that needs a former default is no failure of today's model.
-        if (is_as_stored_ && !other_failure_ && report.verdict == verdict::violated &&
-            report.violation && !same_failure(*report.violation, stored_.violation))
-            other_failure_.emplace(with_named_events(input, report), *report.violation);
+        if (!report.excuses.empty())
+            excuses_.add_trial(report.excuses, with_named_events(input, report));
+        // A failure that needs a former default is no failure of today's model, and a limit of
+        // real time is none at all.
+        if (!is_as_stored_ || report.verdict != verdict::violated || !report.violation ||
+            report.is_timed_out || same_failure(*report.violation, stored_.violation))
+            return;
+        const auto is_alike = [&](const auto& it) { return fails_alike(report, it.second); };
+        if (std::ranges::none_of(other_failures_, is_alike))
+            other_failures_.emplace_back(with_named_events(input, report), report);
     }
 
     [[nodiscard]] outcome run_traced(const schedule& input) {
@@ -198,9 +206,9 @@ class failure_search {
             if (result.fit == replay_fit::stale) leave_out_unmet(result);
             return result;
         }
-        if (other_failure_) {
-            result.nearby_failing = other_failure_->first;
-            result.nearby_violation = other_failure_->second;
+        if (!other_failures_.empty()) {
+            result.nearby_failing = other_failures_.front().first;
+            result.nearby_violation = other_failures_.front().second.violation;
         }
         if (result.report.verdict == verdict::holds && result.neighbours != 0 &&
             result.undecided == result.neighbours) {
@@ -222,7 +230,8 @@ class failure_search {
     std::vector<form> forms_;
     bool is_as_stored_ = true;  // the trials are those of the first form
     assertion_counts assertions_;
-    std::optional<std::pair<schedule, violation>> other_failure_;
+    excuse_counts excuses_;
+    std::vector<std::pair<schedule, trial_report>> other_failures_;
 };
 
 }  // namespace

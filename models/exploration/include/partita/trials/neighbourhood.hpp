@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <partita/schedules/replay.hpp>
@@ -37,6 +38,9 @@ struct failure_replay_options {
 struct failure_replay {
     replay_outcome result;
     assertion_counts assertions;  ///< of all its trials
+    excuse_counts excuses{};      ///< the same
+    /// The neighbours that were violated in another way than the stored one: one for each failure.
+    std::vector<std::pair<schedule, trial_report>> other_failures{};
 };
 
 /// Runs a stored failure again. If it no longer occurs, repairs the schedule with replay(), and
