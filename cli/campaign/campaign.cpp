@@ -8,8 +8,9 @@
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/searches/exploration.hpp>
-#include <cli/searches/sensitivity.hpp>
+#include <cli/searches/crash_test_options.hpp>
+#include <cli/searches/program_target.hpp>
+#include <cli/searches/search_options.hpp>
 #include <models/replaying/files.hpp>
 #include <models/replaying/input_files.hpp>
 #include <models/replaying/stored_inputs.hpp>
@@ -34,12 +35,13 @@ struct line_arguments {
     std::string seeds = "1";
     std::uint64_t trials = 10'000;
     std::uint64_t commands = 0;
-    std::optional<duration> delay_max;
     bool judges_first_start = false;
+    bool keeps_going = false;
     std::uint64_t parts = 1;
     std::string from;
     suite_options suite;
     std::uint64_t test_trials = 200;
+    crash_test_options crash;
 };
 
 struct seed_range {
@@ -64,7 +66,7 @@ random_search read_explore(const session& invocation, const line_arguments& args
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     subject target = subject_of(invocation, args.trial);
     const fault_plan plan = random_plan_of(args.plan, target);
-    check_delay_max(target.app, args.delay_max);
+
     check_first_start(target.app, target.base, args.judges_first_start);
     const auto [first, last] = parse_seeds(args.seeds);
     std::vector<fault_kind> named = named_kinds(args.plan, target);
@@ -75,8 +77,8 @@ random_search read_explore(const session& invocation, const line_arguments& args
             .trials = args.trials,
             .commands = args.commands,
             .named = std::move(named),
-            .delay_max = args.delay_max,
-            .judges_first_start = args.judges_first_start};
+            .judges_first_start = args.judges_first_start,
+            .keeps_going = args.keeps_going};
 }
 
 exhaustive_search read_exhaust(const session& invocation, const line_arguments& args) {
@@ -111,7 +113,18 @@ suite_search read_test(const session& invocation, const line_arguments& args) {
             .tests = invocation.list_suite(args.suite).tests,
             .first_seed = first,
             .seeds = last - first + 1,
-            .trials = args.test_trials};
+            .trials = args.test_trials,
+            .keeps_going = args.keeps_going};
+}
+
+crash_state_search read_crash_test(const session& invocation, const line_arguments& args) {
+    // A campaign has no budget of time.
+    constexpr std::uint64_t usual_states_max = 100'000;
+    if (invocation.make_crash_source == nullptr)
+        throw failure("crash-test: only the program partita has crash tests");
+    crash_options states = args.crash.states;
+    if (states.trials_max == UINT64_MAX) states.trials_max = usual_states_max;
+    return {crash_subject(invocation, args.crash), states};
 }
 
 void declare_all(declaration& parser, line_arguments& args) {
@@ -122,7 +135,8 @@ void declare_all(declaration& parser, line_arguments& args) {
     random.word({"--seeds,--seed", "FIRST..LAST", ""}, args.seeds);
     random.number({"--trials", "N", ""}, any, args.trials);
     random.number({"--commands", "N", ""}, {1, 10'000}, args.commands);
-    declare_delay_max(random, args.delay_max);
+    declare_delay_max(random, args.trial.delay_max);
+    random.toggle("--keep-going", "", args.keeps_going);
     declare_first_start(random, args.judges_first_start);
     declaration exhaustive = parser.sub("exhaust", "");
     declare(exhaustive, args.trial);
@@ -133,6 +147,10 @@ void declare_all(declaration& parser, line_arguments& args) {
     declare(tests, args.suite);
     tests.word({"--seeds,--seed", "FIRST..LAST", ""}, args.seeds);
     tests.number({"--trials", "N", ""}, any, args.test_trials);
+    tests.toggle("--keep-going", "", args.keeps_going);
+
+    declaration crashes = parser.sub("crash-test", "");
+    declare(crashes, args.crash);
 }
 
 /// Parses the words like a command line.
@@ -142,13 +160,14 @@ std::string parse_words(std::vector<std::string> words, line_arguments& args) {
     root.require_subcommand(1);
     declaration parser(root);
     declare_all(parser, args);
-    if (words.front() == "test") words = with_suite_command(std::move(words));
+
     std::ranges::reverse(words);  // CLI11 expects reverse order
     try {
         root.parse(std::move(words));
     } catch (const CLI::ParseError& error) {
         if (root.get_subcommands().empty())
-            throw failure("expected explore, exhaust, test or regress, followed by arguments");
+            throw failure(
+                "expected explore, exhaust, test, crash-test or regress, followed by arguments");
         throw failure(root.get_subcommands().front()->get_name() + ": " + error.what());
     }
     return root.get_subcommands().front()->get_name();
@@ -156,7 +175,7 @@ std::string parse_words(std::vector<std::string> words, line_arguments& args) {
 
 campaign_line read_line(const session& invocation, const word_line& line) {
     line_arguments args;
-    const std::string verb = parse_words(line.words, args);
+    const std::string verb = parse_words(with_program_target(invocation, line.words), args);
     campaign_line entry{line.number, line.words, regression_search{}, 0};
     if (verb == "explore") {
         random_search search = read_explore(invocation, args);
@@ -165,6 +184,9 @@ campaign_line read_line(const session& invocation, const word_line& line) {
     } else if (verb == "exhaust") {
         entry.units = args.parts;
         entry.search = read_exhaust(invocation, args);
+    } else if (verb == "crash-test") {
+        entry.units = 1;
+        entry.search = read_crash_test(invocation, args);
     } else if (verb == "test") {
         suite_search search = read_test(invocation, args);
         entry.units = search.tests.size() * search.seeds;
@@ -204,6 +226,8 @@ std::string date_of(const schedule& base) {
 std::string external_input(const session& invocation, const campaign_line& line,
                            system_identities& systems) {
     if (const auto* const search = std::get_if<exhaustive_search>(&line.search))
+        return to_json(search->target.base) + systems.of(search->target.app, search->target.base);
+    if (const auto* const search = std::get_if<crash_state_search>(&line.search))
         return to_json(search->target.base) + systems.of(search->target.app, search->target.base);
     if (const auto* const search = std::get_if<random_search>(&line.search))
         return (search->target.has_schedule ? to_json(search->target.base)

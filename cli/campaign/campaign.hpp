@@ -14,7 +14,7 @@
 #include <cli/options/plan_options.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/session.hpp>
-#include <cli/searches/test_suite.hpp>
+#include <cli/searches/suite_options.hpp>
 #include <models/replaying/schedule_source.hpp>
 #include <partita/faults/plan.hpp>
 
@@ -23,6 +23,7 @@
 ///
 ///     explore kv --seeds 1..100 --trials 100
 ///     exhaust skeen-3pc --nodes 4 --parts 16
+///     crash-test --check ./verify -- ./save
 ///     regress regressions
 ///     test --trials 200 -- go test ./...
 namespace partita::cli {
@@ -36,8 +37,14 @@ struct random_search {
     std::uint64_t trials = 10'000;  ///< per seed
     std::uint64_t commands = 0;
     std::vector<fault_kind> named{};  ///< see named_kinds()
-    std::optional<duration> delay_max{};
     bool judges_first_start = false;
+    bool keeps_going = false;
+};
+
+/// `crash-test`: one unit.
+struct crash_state_search {
+    subject target;
+    crash_options states;
 };
 
 /// `exhaust`: one unit per part; see search_part.
@@ -55,6 +62,7 @@ struct suite_search {
     std::uint64_t first_seed = 1;
     std::uint64_t seeds = 1;
     std::uint64_t trials = 0;  ///< per unit
+    bool keeps_going = false;
 };
 
 /// `regress`: one unit per counterexample.
@@ -66,7 +74,9 @@ struct regression_search {
 struct campaign_line {
     std::size_t number = 0;  ///< in the file, from 1
     std::vector<std::string> words;
-    std::variant<random_search, exhaustive_search, regression_search, suite_search> search;
+    std::variant<random_search, exhaustive_search, regression_search, suite_search,
+                 crash_state_search>
+        search;
     std::uint64_t units = 0;
 };
 

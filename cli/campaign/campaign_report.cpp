@@ -6,10 +6,11 @@
 
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/searches/test_suite.hpp>
+#include <cli/searches/search_report.hpp>
 #include <models/replaying/application_files.hpp>
 #include <models/replaying/files.hpp>
 #include <models/replaying/schedule_source.hpp>
+#include <models/suites/test_suite.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
@@ -17,6 +18,7 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 namespace partita::cli {
 namespace {
@@ -67,8 +69,10 @@ struct campaign_summary {
     std::vector<std::string> missing;
     std::vector<search_sums> searches;
     std::vector<const counterexample*> found;
+    partita::verdict verdict;
+    std::vector<excuse_report> excuses;
 };
-PARTITA_MESSAGE(campaign_summary, campaign, missing, searches, found)
+PARTITA_MESSAGE(campaign_summary, campaign, missing, searches, found, verdict, excuses)
 
 std::vector<search_sums> sums_of(const campaign_results& all) {
     std::vector<search_sums> searches;
@@ -149,18 +153,36 @@ std::vector<const counterexample*> campaign_report::news() const {
     return found;
 }
 
-int exit_code_of(const campaign_report& report) {
-    const campaign_results& all = report.all;
-    const auto any = [&](unit_end end) {
-        return std::ranges::count(all.units, end, &campaign_unit::end) != 0;
-    };
-    if (any(unit_end::nondeterministic)) return exit_code::nondeterministic;
-    const auto found = report.news();
-    if (std::ranges::count(found, verdict::violated, &counterexample::verdict) != 0)
-        return exit_code::violated;
-    const bool open = !found.empty() || any(unit_end::cut_short) || !all.shards.empty();
-    return open ? exit_code::inconclusive : exit_code::holds;
+conclusion campaign_report::end() const {
+    search_facts facts;
+    for (const counterexample* const each : news()) {
+        if (each->verdict == verdict::violated) ++facts.failures;
+        if (each->verdict != verdict::violated) facts.doubt = each->violation;
+    }
+    // Earlier releases have called a unit with some inconclusive trials complete.
+    for (const campaign_unit& each : all.units) {
+        facts.add({.inconclusive = each.inconclusive,
+                   .is_nondeterministic = each.end == unit_end::nondeterministic});
+        if (each.end == unit_end::cut_short)
+            facts.lack = bound_violation("cut short", each.command);
+    }
+    if (!all.shards.empty()) facts.lack = bound_violation("shards are missing", "");
+    return conclude(facts);
 }
+
+excuse_counts campaign_report::excuses() const {
+    excuse_counts sum;
+    for (const campaign_unit& each : all.units) sum.add(each.excuses);
+    for (const counterexample& each : all.found) {
+        const auto [first, last] = baseline.equal_range(key_of(each.schedule, each.violation));
+        if (fails(each) &&
+            std::any_of(first, last, [&](const auto& it) { return is_known_as(each, it.second); }))
+            sum.add({.id = excuse::baseline, .trials = 1, .example = each.schedule});
+    }
+    return sum;
+}
+
+int exit_code_of(const campaign_report& report) { return exit_code_of(report.end()); }
 
 campaign_report read_report(const std::vector<std::string>& files) {
     campaign_report report;
@@ -190,8 +212,12 @@ std::string progress_in_words(const campaign_results& all) {
         if (sums.inconclusive != 0) counts += ", " + grouped(sums.inconclusive) + " inconclusive";
         if (!sums.bound.empty()) counts += "; " + sums.bound;
         text += sums.search + "\n" + hanging("", counts, 4) + legible_lines(sums.sensitive);
-        for (const campaign_unit& each : sums.open)
+        for (const campaign_unit& each :
+             std::span(sums.open).first(std::min(sums.open.size(), shown_max)))
             text += "    " + each.command + ": " + indented_lines(each.note) + "\n";
+        if (sums.open.size() > shown_max)
+            text +=
+                "    and " + grouped(sums.open.size() - shown_max) + " more, which --json has\n";
     }
     return text;
 }
@@ -199,8 +225,13 @@ std::string progress_in_words(const campaign_results& all) {
 std::string news_in_words(const session& invocation, const campaign_report& report) {
     const auto found = report.news();
     const std::string qualifier = report.baseline.empty() ? "" : "new ";
-    if (found.empty()) return "nothing " + qualifier + "found\n";
-    std::string text = "found " + grouped(found.size()) + " " + qualifier +
+    if (found.empty()) {
+        const bool holds = report.end().verdict == verdict::holds;
+        return format_excuses(with_documents(invocation, report.excuses())) + "nothing " +
+               qualifier + "found" + (holds ? "\n" : ", but the campaign is inconclusive\n");
+    }
+    std::string text = format_excuses(excuse_reports(report.excuses())) + "found " +
+                       grouped(found.size()) + " " + qualifier +
                        (found.size() == 1 ? "signature:\n" : "signatures:\n");
     for (const counterexample* each : std::span(found).first(std::min(found.size(), shown_max))) {
         const violation& problem = each->violation;
@@ -222,13 +253,50 @@ std::string news_in_words(const session& invocation, const campaign_report& repo
            ")\n";
 }
 
-std::string json_of(const campaign_report& report) {
+std::vector<junit_case> test_cases_of(const session& invocation, const campaign_report& report) {
+    using enum junit_case::result;
+    std::vector<junit_case> cases;
+    const auto add = [&](std::string name, junit_case::result outcome, std::string message,
+                         std::string details) {
+        cases.push_back({.name = std::move(name),
+                         .application = "campaign",
+                         .outcome = outcome,
+                         .message = std::move(message),
+                         .details = std::move(details)});
+    };
+    for (const counterexample* const each : report.news()) {
+        const violation& problem = each->violation;
+        const std::string& file = file_with(report, each->id);
+        const auto test = test_of(each->schedule);
+        add((test ? test->second : each->schedule.application.name) + " " +
+                shortest_id(file, each->id),
+            each->verdict == verdict::violated ? failed : skipped,
+            problem.property + ": " + problem.kind,
+            problem.explanation + "\n" + to_text(each->schedule) +
+                replay_line(invocation, shortest_id(file, each->id), file));
+    }
+    for (const search_sums& sums : sums_of(report.all)) {
+        for (const campaign_unit& each : sums.open)
+            add(each.command, each.end == unit_end::nondeterministic ? failed : skipped,
+                std::string(to_text(each.end)), each.note);
+        const bool is_decided =
+            sums.open.empty() && sums.inconclusive == 0 && sums.done == sums.units;
+        add(sums.search, is_decided ? passed : skipped, "inconclusive",
+            counted(sums.trials, "trial") + "\n");
+    }
+    cases.front().output = format_excuses(with_documents(invocation, report.excuses()));
+    return cases;
+}
+
+std::string json_of(const session& invocation, const campaign_report& report) {
     std::vector<std::string> missing;
     for (const campaign_shard& each : missing_shards(report.all)) missing.push_back(to_text(each));
     const campaign_summary summary{.campaign = report.all.campaign,
                                    .missing = missing,
                                    .searches = sums_of(report.all),
-                                   .found = report.news()};
+                                   .found = report.news(),
+                                   .verdict = report.end().verdict,
+                                   .excuses = with_documents(invocation, report.excuses())};
     return as_json(summary) + "\n";
 }
 

@@ -6,7 +6,9 @@
 #include <vector>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/junit.hpp>
 #include <cli/report/session.hpp>
+#include <models/searching/verdict.hpp>
 #include <partita/corpus/campaign_results.hpp>
 
 namespace partita::cli {
@@ -24,6 +26,12 @@ struct campaign_report {
 
     /// Returns one new counterexample per signature and bug: fewest faults first, then lowest id.
     [[nodiscard]] std::vector<const counterexample*> news() const;
+
+    /// As one search of all its units would have it. A failure in the baseline does not count.
+    [[nodiscard]] conclusion end() const;
+
+    /// Of all units, and of the baseline.
+    [[nodiscard]] excuse_counts excuses() const;
 };
 /// Returns 0 for no new failure, 1 for a new failure, 3 for nondeterminism, 4 if work remains.
 [[nodiscard]] int exit_code_of(const campaign_report&);
@@ -39,6 +47,9 @@ struct campaign_report {
 [[nodiscard]] std::string progress_in_words(const campaign_results&);
 /// Lists the new failures, then the command that replays the first.
 [[nodiscard]] std::string news_in_words(const session&, const campaign_report&);
-[[nodiscard]] std::string json_of(const campaign_report&);
+[[nodiscard]] std::string json_of(const session&, const campaign_report&);
+
+/// One for each new failure, each unit that is incomplete, and each search.
+[[nodiscard]] std::vector<junit_case> test_cases_of(const session&, const campaign_report&);
 
 }  // namespace partita::cli

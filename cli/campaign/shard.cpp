@@ -6,7 +6,6 @@
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/options/reproduction.hpp>
-#include <cli/report/certificate_text.hpp>
 #include <models/replaying/replaying.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -16,12 +15,11 @@
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/own_program.hpp>
 
-#include <cli/searches/coverage.hpp>
-#include <cli/searches/divergence.hpp>
-#include <cli/searches/exploration.hpp>
-#include <cli/searches/findings.hpp>
-#include <cli/searches/test_search.hpp>
+#include <models/exhausting/exhaustion.hpp>
 #include <models/replaying/input_files.hpp>
+#include <models/searching/exploration.hpp>
+#include <models/searching/findings.hpp>
+#include <models/suites/test_search.hpp>
 
 namespace partita::cli {
 namespace {
@@ -29,32 +27,10 @@ namespace {
 /// Limits the counterexamples stored per part of an exhaustive search. All are counted.
 constexpr std::size_t findings_max = 100;
 
-struct unit_outcome {
-    campaign_unit unit;
-    std::vector<counterexample> found;
-};
-
 /// Omits the date so that results are reproducible.
-counterexample undated(counterexample finding) {
+sent_finding undated(counterexample finding) {
     finding.provenance.found_at.clear();
-    return finding;
-}
-
-void record_nondeterminism(const std::optional<nondeterminism>& leak, unit_outcome& result) {
-    if (!leak) return;
-    result.unit.end = unit_end::nondeterministic;
-    result.unit.note = in_words(*leak);
-    result.found.clear();
-}
-
-void record_empty_search(const violation& reason, unit_outcome& result) {
-    result.unit.end = unit_end::cut_short;
-    result.unit.note = "proves nothing: " + reason.kind + ": " + reason.explanation;
-}
-
-void record_reached_bound(const violation& reason, unit_outcome& result) {
-    result.unit.end = unit_end::cut_short;
-    result.unit.note = "a trial is inconclusive: " + reason.kind + ": " + reason.explanation;
+    return {std::move(finding)};
 }
 
 /// Returns the command of a line with `added` in place of the named flags and their values.
@@ -76,7 +52,7 @@ std::string command_of(const campaign_line& line, const std::vector<std::string>
 
 /// The failures that do not fail a search, each with its replay.
 std::string listed_failures(const session& invocation, const subject& target,
-                            const exploration& summary, std::uint64_t seed) {
+                            const search_result& summary, std::uint64_t seed) {
     std::string text;
     const auto add = [&](const std::string& lead, const schedule& failing,
                          const trial_report& report) {
@@ -89,7 +65,7 @@ std::string listed_failures(const session& invocation, const subject& target,
         add("sensitive to time: " + origin + format_least_delay(delay_of(each.least.smallest)),
             each.least.smallest, each.least.report);
     }
-    for (const auto& [failing, report] : summary.outcome.first_start_failures)
+    for (const auto& [failing, report] : summary.first_start_failures)
         add("first start: " + origin + "fails only with --first-start", failing, report);
     return text;
 }
@@ -100,120 +76,115 @@ std::string listed_shortfalls(const std::vector<std::string>& shortfalls) {
     return text;
 }
 
+/// Gives the unit the verdict of its search. `first_reason` is that of its first inconclusive trial.
+void record_verdict(const search_facts& facts, const std::optional<violation>& first_reason,
+                    campaign_unit& unit) {
+    const conclusion end = conclude(facts);
+    if (end.verdict != verdict::inconclusive) return;
+    unit.end = end.is_nondeterministic ? unit_end::nondeterministic : unit_end::cut_short;
+    const std::optional<violation>& reason = end.reason ? end.reason : first_reason;
+    if (end.is_nondeterministic || !reason) return;
+    const bool has_no_verdict = end.reason || unit.inconclusive == unit.trials;
+    unit.note = (has_no_verdict ? "proves nothing: " : "a trial is inconclusive: ") + reason->kind +
+                ": " + reason->explanation + (unit.note.ends_with('\n') ? "\n" + unit.note : "");
+}
+
+/// `note` is for a search that has ended as it should.
+unit_outcome unit_of(const search_result& result, const findings& store, std::string command,
+                     std::string note) {
+    unit_outcome outcome;
+    campaign_unit& unit = outcome.unit;
+    const search_facts facts = facts_of(result);
+    unit.command = std::move(command);
+    unit.trials = result.trials;
+    unit.failing = facts.failures;
+    unit.inconclusive = facts.inconclusive;
+    unit.digest = result.digest;
+    unit.note = std::move(note) + listed_shortfalls(result.shortfalls);
+    unit.excuses = result.excuses;
+    const auto& first = result.first_inconclusive;
+    record_verdict(facts, first ? first->second.violation : std::nullopt, unit);
+    if (result.leak) {
+        unit.note = in_words(*result.leak);
+    } else {
+        for (const counterexample& each : store.all()) outcome.found.push_back(undated(each));
+    }
+    return outcome;
+}
+
+finding_options unsaved(std::string strategy, std::string seed, search_origin origin) {
+    return {.corpus_file = "",
+            .save = false,
+            .save_most = findings_max,
+            .strategy = std::move(strategy),
+            .seed = std::move(seed),
+            .origin = std::move(origin)};
+}
+
 // ---- the kinds of searches ---------------------------------------------------------------------
 
 unit_outcome run_unit(const session& invocation, const random_search& search,
-                      const unit_position& position, const isolation_options& isolation) {
+                      const unit_position& position, isolation_options isolation) {
     const std::uint64_t seed = search.first_seed + position.index;
-    const application& app = search.target.app;
-    explore_options options;
-    options.seed = seed;
-    options.trials_max = search.trials;
-    options.commands_max = search.commands;
-    options.judges_first_start = search.judges_first_start;
-    if (search.target.has_schedule) options.base = search.target.base;
-    options.has_usual_workload = search.target.has_usual_workload;
-    search_origin origin = origin_of(search.target, search.plan);
-    const exploration summary = explore_isolated({.app = app,
-                                                  .reference = search.target.base.application,
-                                                  .plan = search.plan,
-                                                  .options = options,
-                                                  .progress = progress_no_form,
-                                                  .compares = position.index == 0,
-                                                  .assertions = &origin.assertions,
-                                                  .delay_max = search.delay_max},
-                                                 isolation);
-    unit_outcome result;
-    result.unit.command =
-        command_of(*position.line, {"--seeds", "--seed"}, {"--seed", std::to_string(seed)});
-    result.unit.trials = summary.outcome.trials;
-    result.unit.inconclusive = summary.outcome.inconclusive;
-    result.unit.digest = summary.outcome.digest;
-    result.unit.failing = summary.outcome.found ? 1 : 0;
-    result.unit.note = listed_failures(invocation, search.target, summary, seed) +
-                       listed_shortfalls(summary.outcome.shortfalls);
-    if (const auto& shrunk = summary.smallest; !shrunk) {
-        // A campaign has no budget of time.
-        if (const auto reason = lack_of_faults(search.plan, search.named, summary.outcome, false))
-            record_empty_search(*reason, result);
-    } else if (shrunk->report.verdict == verdict::holds) {
-        record_empty_search(
-            {"bounds", "failure did not repeat", "its schedule holds when it runs again"}, result);
-    } else {
-        result.found = {undated(counterexample_of(app, shrunk->smallest, shrunk->report, "random",
-                                                  std::to_string(seed), origin))};
-    }
-    // The first trial has no fault of the search.
-    const auto& undecided = summary.outcome.first_inconclusive;
-    if (!summary.outcome.found && undecided && undecided->second.violation &&
-        (summary.outcome.inconclusive == summary.outcome.trials ||
-         (!app.bounds_are_findings && fault_count(undecided->first) == 0)))
-        record_empty_search(*undecided->second.violation, result);
-    else if (!summary.outcome.found && undecided && undecided->second.violation &&
-             app.bounds_are_findings && undecided->second.violation->property == "bounds")
-        record_reached_bound(*undecided->second.violation, result);
-    record_nondeterminism(leak_in(app, summary, isolation), result);
-    return result;
+    const subject& target = search.target;
+    const bool uses_twin = position.index == 0;  // a twin takes up to a second
+    isolation.repeats_first = !uses_twin;
+    findings store(target.app, isolation,
+                   unsaved("random", std::to_string(seed), origin_of(target, search.plan)));
+    const exploration result = search_at_random(
+        {.target = target,
+         .plan = search.plan,
+         .isolation = isolation,
+         .keeps_going = search.keeps_going,
+         .judges_first_start = search.judges_first_start,
+         .uses_twin = uses_twin,
+         .store = &store},
+        {.draws = {.seed = seed, .trials_max = search.trials, .commands_max = search.commands},
+         .named = search.named});
+    return unit_of(
+        result, store,
+        command_of(*position.line, {"--seeds", "--seed"}, {"--seed", std::to_string(seed)}),
+        listed_failures(invocation, target, result, seed));
 }
 
 unit_outcome run_unit(const session&, const exhaustive_search& search,
                       const unit_position& position, const isolation_options& isolation) {
-    const schedule& base = search.target.base;
+    const subject& target = search.target;
     const search_part part{static_cast<std::uint32_t>(position.index),
                            static_cast<std::uint32_t>(search.parts)};
-    const search_setup setup{search.target.app, plan_for_search(search.plan), isolation, base};
-    process_runner trials(setup.app, setup.plan, isolation);
-    findings store(search.target.app, isolation,
-                   {.corpus_file = "",
-                    .save = false,
-                    .save_most = findings_max,
-                    .strategy = "dynamic",
-                    .seed = "",
-                    .origin = {.property = search.target.property}});
-    unit_outcome result;
+    findings store(target.app, isolation, unsaved("dynamic", "", {.property = target.property}));
+    // The first part has all schedules with one fault; the others have no trial then.
+    exhaustion result =
+        search_exhaustively({.target = target,
+                             .plan = search.plan,
+                             .isolation = isolation,
+                             .uses_twin = position.index == 0,
+                             .store = &store},
+                            {.bounds = {.decisions_max = decisions_most(search.plan), .part = part},
+                             .offered = plan_for_search(search.plan),
+                             .expects_faults = search.expects_faults,
+                             .stores_at_end = true});
+    if (!result.defect) result.bugs.clear();  // the certificate has counted them
+
     std::vector<std::string> part_flag;
     if (part.count != 1)
         part_flag = {"--part", to_text(campaign_shard{position.index + 1, search.parts})};
-    result.unit.command = command_of(*position.line, {"--parts"}, part_flag);
-    divergence_cause cause;
-    certificate found;
-    try {
-        found = exhaust_dynamic(trials, base,
-                                {.decisions_max = decisions_most(search.plan), .part = part});
-        // Which findings of a part are minimal is known only when it ends.
-        for (const failing_trial& each : found.minimal_failing) {
-            store.add(each, [&](const decision_set& set) { return trials.describe({&base, set}); });
-            if (!store.leak()) continue;
-            cause = cause_of(setup, each, *store.leak());
-            break;
-        }
-        result.unit.trials = found.trials;
-        result.unit.failing = found.failing;
-        result.unit.inconclusive = found.inconclusive;
-        result.unit.digest = found.digest;
-        result.unit.note = "bound: " + in_words(search.plan);
-        if (position.index == 0) trials.compare_with_twin();
-    } catch (const trial_diverged& problem) {
-        cause = cause_of(setup, trials, problem);
-    }
-    // The first part has all schedules with one fault; the others have no trial then.
-    if (found.failing == 0 && search.expects_faults && has_no_fault(found))
-        record_empty_search({"bounds", "no fault acted", "no site offers one of its kinds"},
-                            result);
-    if (found.failing == 0 && found.first_inconclusive && found.inconclusive == found.trials)
-        record_empty_search(*found.first_inconclusive, result);
-    if (found.lost != 0) {
-        result.unit.end = unit_end::cut_short;
-        result.unit.note =
-            "nothing tried beyond " + counted(found.lost, "trial") + " that ended their worker";
-    }
-    if (cause.defect) {
-        result.unit.end = unit_end::cut_short;
-        result.unit.note = in_words(*cause.defect);
-    }
-    for (const counterexample& each : store.all()) result.found.push_back(undated(each));
-    for (const auto& each : {cause.leak, trials.leak()}) record_nondeterminism(each, result);
-    return result;
+    unit_outcome outcome =
+        unit_of(result, store, command_of(*position.line, {"--parts"}, part_flag),
+                "bound: " + in_words(search.plan));
+    if (result.defect) outcome.unit.note = in_words(*result.defect);
+    return outcome;
+}
+
+unit_outcome run_unit(const session& invocation, const crash_state_search& crashes,
+                      const unit_position& position, const isolation_options& isolation) {
+    const subject& target = crashes.target;
+    findings store(target.app, isolation,
+                   unsaved(crash_strategy, "", {.inputs = crashes.states.inputs()}));
+    const search_result result =
+        search({.target = target, .isolation = isolation, .keeps_going = true, .store = &store},
+               *invocation.make_crash_source(crashes.states));
+    return unit_of(result, store, shell_line(position.line->words), "");
 }
 
 unit_outcome run_unit(const session& invocation, const regression_search& search,
@@ -227,12 +198,11 @@ unit_outcome run_unit(const session& invocation, const regression_search& search
     result.unit.trials = 1 + trial.outcome.neighbours;
     result.unit.failing = trial.reproduces() ? 1 : 0;
     result.unit.digest = report.trace_hash;
-    if (trial.is_stale()) {
-        result.unit.end = unit_end::cut_short;
-        result.unit.note = "stale: " + joined(trial.outcome.edits);
-    }
+    result.unit.excuses = trial.excuses;
+    record_verdict(facts_of(trial), report.violation, result.unit);
+    if (trial.is_stale()) result.unit.note = "stale: " + joined(trial.outcome.edits);
     if (input.finding) {
-        result.found.push_back(*input.finding);
+        result.found.push_back({*input.finding});
     }
     // A baseline that knows the stored failure must not excuse another one.
     if (trial.reproduces() && (!input.finding || trial.fails_differently)) {
@@ -243,20 +213,23 @@ unit_outcome run_unit(const session& invocation, const regression_search& search
     return result;
 }
 
-/// A test that cannot run is only listed, so that a gate depends on new failures alone.
 unit_outcome run_unit(const session& invocation, const suite_search& suite,
                       const unit_position& position, const isolation_options& isolation) {
     const listed_test& test = suite.tests[position.index % suite.tests.size()];
     const std::uint64_t seed = suite.first_seed + position.index / suite.tests.size();
-    const test_search search(invocation, test, suite.options, isolation);
+    const suite_context context = context_of(invocation, suite.options);
+    const test_search search(context, test, isolation);
     unit_outcome result;
+    search_facts facts;
     result.unit.command = "test " + shell_line({test.name});
     const auto add = [&](const test_findings& findings) {
         result.unit.trials += findings.trials;
         result.unit.inconclusive += findings.inconclusive;
         result.unit.digest = mix_bits(result.unit.digest ^ findings.digest);
         result.unit.note += listed_shortfalls(findings.shortfalls);
+        result.unit.excuses.add(findings.excuses);
         for (const test_failure& each : findings.failures) {
+            facts.add(facts_of(each));
             if (each.status <= test_status::flaky) {
                 ++result.unit.failing;
                 result.found.push_back(undated(search.counterexample_for(each, seed)));
@@ -273,40 +246,67 @@ unit_outcome run_unit(const session& invocation, const suite_search& suite,
     };
     const test_findings first = search.run_once(true);
     add(first);
-    if (first.is_skipped || !first.failures.empty()) return result;
-    const std::uint64_t trials =
-        first.wakeups == 0 && !suite.options.plan.kinds && !test.is_body_guessed
-            ? std::min(suite.trials, trials_without_threads)
-            : suite.trials;
-    add(search.search({.seed = seed, .trials_max = trials, .virtual_time = first.virtual_time}));
-    if (test.is_body_guessed && result.found.empty())
-        add(search.search({.seed = seed,
-                           .trials_max = trials,
-                           .virtual_time = first.virtual_time,
-                           .ignores_body = true}));
+    if (!first.is_skipped && first.failures.empty()) {
+        const bool is_sequential =
+            first.wakeups == 0 && !suite.options.plan.kinds && !test.is_body_guessed;
+        test_search_limits limits{.seed = seed,
+                                  .trials_max = is_sequential
+                                                    ? std::min(suite.trials, trials_without_threads)
+                                                    : suite.trials,
+                                  .keeps_going = suite.keeps_going,
+                                  .virtual_time = first.virtual_time};
+        add(search.search(limits));
+        limits.ignores_body = true;
+        limits.is_first = false;
+        if (test.is_body_guessed && result.found.empty()) add(search.search(limits));
+    }
+    // The note has the reason already.
+    const std::string note = result.unit.note;
+    record_verdict(facts, std::nullopt, result.unit);
+    result.unit.note = note;
     return result;
 }
 
 }  // namespace
 
-campaign_results run_shard(const session& invocation, const campaign& campaign,
-                           const campaign_shard& shard, const isolation_options& isolation) {
+campaign_results empty_results(const campaign& campaign, const campaign_shard& shard) {
     campaign_results all{campaign.digest, program_identity(), searches_of(campaign), {}, {}, {}};
     if (shard.count > 1) all.shards = {shard};
     for (const auto& [machine, digests] : campaign.images)
         all.inputs["image of " + machine] = digests;
+    return all;
+}
+
+void add_outcome(campaign_results& all, unit_outcome outcome) {
+    for (const auto& [path, digest] : outcome.inputs) {
+        if (all.inputs.try_emplace(path, digest).first->second != digest)
+            throw failure(escaped(path) + " has changed while the campaign ran");
+    }
+    add_unit(all, std::move(outcome.unit), {outcome.found.begin(), outcome.found.end()});
+}
+
+void run_units(const session& invocation, const campaign& campaign,
+               std::span<const std::uint64_t> numbers, const isolation_options& isolation,
+               const std::function<void(unit_outcome)>& on_unit) {
     const working_directory within(campaign.directory);
     input_recorder inputs(campaign.directory);
-    for (const std::uint64_t number : units_of(shard, campaign.units)) {
+    for (const std::uint64_t number : numbers) {
         const unit_position position = unit_at(campaign, number);
         unit_outcome result = std::visit(
             [&](const auto& search) { return run_unit(invocation, search, position, isolation); },
             position.line->search);
         if (interruptions::came() != 0) throw interrupted{};
-        all.inputs.merge(inputs.take_new());
+        result.inputs = inputs.take_new();
         result.unit.number = number;
-        add_unit(all, std::move(result.unit), result.found);
+        on_unit(std::move(result));
     }
+}
+
+campaign_results run_shard(const session& invocation, const campaign& campaign,
+                           const campaign_shard& shard, const isolation_options& isolation) {
+    campaign_results all = empty_results(campaign, shard);
+    run_units(invocation, campaign, units_of(shard, campaign.units), isolation,
+              [&](unit_outcome it) { add_outcome(all, std::move(it)); });
     return all;
 }
 

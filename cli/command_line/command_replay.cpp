@@ -6,11 +6,11 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/searches/power_loss.hpp>
 #include <cli/why/page.hpp>
 #include <models/explaining/disks/call_text.hpp>
 #include <models/explaining/disks/recorded_trial.hpp>
 #include <models/replaying/replaying.hpp>
+#include <models/searching/power_loss.hpp>
 #include <models/wording/outcome_text.hpp>
 #include "debugging.hpp"
 #include "stored_commands.hpp"
@@ -55,6 +55,8 @@ struct replay_report : replay_fields {
     std::optional<std::vector<std::string>> notices =
         only_if(!answer.replay.notices.empty(), answer.replay.notices);
     bool fails_differently = answer.replay.fails_differently;
+    std::optional<std::vector<excuse_report>> excuses =
+        only_if(!answer.replay.excuses.entries.empty(), excuse_reports(answer.replay.excuses));
     flattened<power_loss_report> power_loss = answer.power_loss;
     std::optional<disk_events> events =
         answer.trial ? std::optional(disk_events(answer.trial->trace, answer.disks)) : std::nullopt;
@@ -63,7 +65,8 @@ struct replay_report : replay_fields {
 PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
                         trace_hash, stored_trace_hash, same_trace, neighbours, undecided,
                         overlapping, trials, schedule, nondeterminism, not_controlled, notices,
-                        trace, fails_differently, nearby_violation, nearby_failing, power_loss)
+                        trace, fails_differently, nearby_violation, nearby_failing, power_loss,
+                        excuses)
 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
     const traced_replay& answer = report.answer;

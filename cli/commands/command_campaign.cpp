@@ -1,6 +1,3 @@
-#include <fcntl.h>
-#include <sys/file.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -11,11 +8,13 @@
 #include <cli/campaign/campaign.hpp>
 #include <cli/campaign/campaign_report.hpp>
 #include <cli/campaign/engines.hpp>
-#include <cli/campaign/processes.hpp>
+#include <cli/campaign/local_run.hpp>
 #include <cli/campaign/shard.hpp>
+#include <cli/campaign/working_directory.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/why/page.hpp>
 #include <models/replaying/files.hpp>
 #include <models/replaying/input_files.hpp>
 #include <partita/text/list.hpp>
@@ -35,6 +34,9 @@ struct campaign_arguments {
     std::optional<std::uint64_t> shards;
     std::optional<std::string> out;
     std::vector<std::string> baselines;
+    std::optional<std::chrono::nanoseconds> budget;
+    std::optional<std::string> junit;
+    std::optional<std::string> html;
     worker_options workers;
     bool partial = false;
     bool json = false;
@@ -142,78 +144,62 @@ int run_one_shard(const session& invocation, const campaign_arguments& args) {
 
 // ---- all on this machine -----------------------------------------------------------------------
 
-/// Runs the shards in parallel and returns their files. Reuses files from an interrupted run.
-std::vector<std::string> run_all_shards(const session& invocation, const campaign& work,
-                                        const campaign_arguments& args, std::uint64_t count,
-                                        const fs::path& directory) {
-    std::vector<std::string> files;
-    for (std::uint64_t number = 1; number <= count; ++number)
-        files.push_back((directory / default_name(args.file, {number, count})).string());
-    isolation_options isolation = isolation_of(args.workers);
-    isolation.jobs = 1;
-    const interruptions signal_guard;
-    const std::uint64_t failed =
-        run_in_processes(count, args.workers.jobs, [&](std::uint64_t index) {
-            const campaign_shard shard{index + 1, count};
-            if (is_done(files[index], work, shard)) return;
-            write_results(files[index], run_shard(invocation, work, shard, isolation));
-            if (errors_on_terminal()) complain("shard " + to_text(shard) + " is done");
-        });
-    if (failed != 0) {
-        throw failure(counted(failed, "shard") + " failed; run the same command to resume from " +
-                      directory.string());
-    }
-    return files;
+void write_first_page(const session& invocation, const campaign_report& report,
+                      const campaign_arguments& args) {
+    const auto found = report.news();
+    if (found.empty()) return complain(*args.html + ": not written: nothing was found");
+    const std::string file = fs::absolute(*args.html);
+    const working_directory within(report.directory.empty() ? "." : report.directory);
+    const stored_schedule input = as_stored(*found.front(), "-", "");
+    const isolation_options isolation = isolation_of(args.workers);
+    const replayed replay = replay_stored(invocation, input, isolation);
+    write_page(file,
+               diagnose(replayed_subject(invocation, input, replay, corpus_usual, isolation)));
 }
 
-/// An exclusive lock on a directory, released even if the process is killed.
-class directory_lock {
-   public:
-    explicit directory_lock(const fs::path& directory) {
-        fs::create_directories(directory);
-        descriptor_ = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        if (descriptor_ >= 0 && ::flock(descriptor_, LOCK_EX | LOCK_NB) != 0 &&
-            errno == EWOULDBLOCK) {
-            ::close(descriptor_);
-            throw failure(directory.string() + ": in use by another run of this campaign");
-        }
-    }
-    ~directory_lock() {
-        if (descriptor_ >= 0) ::close(descriptor_);
-    }
-    directory_lock(const directory_lock&) = delete;
-    directory_lock& operator=(const directory_lock&) = delete;
-
-   private:
-    int descriptor_ = -1;
-};
-
-int print_results(const session& invocation, const campaign_report& report, bool json) {
-    print(json ? json_of(report)
-               : progress_in_words(report.all) + news_in_words(invocation, report));
+int print_results(const session& invocation, const campaign_report& report,
+                  const campaign_arguments& args) {
+    print(args.json ? json_of(invocation, report)
+                    : progress_in_words(report.all) + news_in_words(invocation, report));
+    if (args.junit)
+        write_file(*args.junit,
+                   junit_report(test_cases_of(invocation, report), "partita campaign"));
+    if (args.html) write_first_page(invocation, report, args);
     return exit_code_of(report);
+}
+
+/// Writes the results to `file`. `progress` remains unless they are complete.
+void run_all_units(const session& invocation, const campaign& work, const campaign_arguments& args,
+                   const fs::path& file, const fs::path& progress) {
+    std::error_code ignored;
+    fs::create_directories(file.parent_path(), ignored);
+    check_writable(file);
+    const auto units = resume_file::open(progress, work.digest + program_identity(),
+                                         resume_file::foreign::replace);
+    if (!units) throw failure(progress.string() + ": " + units.error().message);
+    const std::uint64_t shards = std::clamp<std::uint64_t>(
+        args.shards.value_or(args.workers.jobs), 1, std::max<std::uint64_t>(1, work.units));
+    const interruptions signal_guard;
+    const local_results all = run_locally(
+        invocation, work,
+        {.shards = shards, .isolation = isolation_of(args.workers), .budget = args.budget},
+        **units);
+    write_results(file, all.results);
+    if (all.is_complete) (*units)->remove();
 }
 
 int run_campaign(const session& invocation, const campaign_arguments& args) {
     const campaign work = read_campaign(invocation, args.file);
     const fs::path file = result_path(args, {1, 1});
-    if (!is_done(file, work, {1, 1})) {
-        const std::uint64_t count = std::clamp<std::uint64_t>(
-            args.shards.value_or(args.workers.jobs), 1, std::max<std::uint64_t>(1, work.units));
-        std::error_code ignored;
-        fs::create_directories(file.parent_path(), ignored);
-        check_writable(file);
-        const fs::path directory = file.string() + ".shards";
-        const directory_lock lock(directory);
-        const auto shards = run_all_shards(invocation, work, args, count, directory);
-        write_results(file, read_report(shards).all);
-        fs::remove_all(directory);
+    const fs::path progress = file.string() + ".progress";
+    if (!is_done(file, work, {1, 1}) || fs::exists(progress)) {
+        run_all_units(invocation, work, args, file, progress);
     } else if (!args.json) {
         print(file.string() + " is up to date\n");
     }
     campaign_report report = read_report({file.string()});
     report.directory = fs::path(args.file).parent_path();
-    return print_results(invocation, report, args.json);
+    return print_results(invocation, report, args);
 }
 
 // ---- shard results -----------------------------------------------------------------------------
@@ -227,19 +213,19 @@ int merge_shards(const session& invocation, const campaign_arguments& args) {
                       " (use --partial to merge anyway)");
     }
     write_results(*args.out, read.all);
-    (void)print_results(invocation, read_report({*args.out}), args.json);
+    (void)print_results(invocation, read_report({*args.out}), args);
     return exit_code::holds;
 }
 
 int show_campaign(const session& invocation, const campaign_arguments& args) {
-    (void)print_results(invocation, read_report(args.results), args.json);
+    (void)print_results(invocation, read_report(args.results), args);
     return exit_code::holds;
 }
 
 int gate(const session& invocation, const campaign_arguments& args) {
     campaign_report read = read_report(args.results);
     for (const std::string& each : args.baselines) read.baseline.merge(failures_in(each));
-    return print_results(invocation, read, args.json);
+    return print_results(invocation, read, args);
 }
 
 }  // namespace
@@ -251,6 +237,11 @@ void add_campaign(declaration& parser, session& invocation) {
     group.needs_sub();
     const auto args = std::make_shared<campaign_arguments>();
 
+    const auto declare_files = [&](declaration& parent) {
+        parent.output({"--junit", "FILE", "Also write a JUnit report"}, args->junit, "<");
+        parent.output({"--html", "FILE", "Also write a page that explains the first new failure"},
+                      args->html, "<");
+    };
     declaration command =
         group.sub("run", "Run a whole campaign on this machine", "nightly.campaign");
     command.runs(invocation, run_campaign, args);
@@ -261,6 +252,10 @@ void add_campaign(declaration& parser, session& invocation) {
     command.word(
         {"--out", "FILE|DIR", "Output file or directory (default: the campaign's name with .db)"},
         args->out);
+    command.duration(
+        {"--budget", "DURATION", "Stop after this real time; the same command continues"},
+        {1ms, 24h * 365}, args->budget);
+    declare_files(command);
     declare(command, args->workers, true);
     command.toggle("--json", "Print JSON", args->json);
 
@@ -292,6 +287,7 @@ void add_campaign(declaration& parser, session& invocation) {
 
     command = group.sub("gate", "Fail if there is a new finding", "nightly.db --baseline known.db");
     reads_results(gate);
+    declare_files(command);
     command.words({"--baseline", "FILE|DIR", "Known failures: a corpus or exported files"},
                   args->baselines);
 }

@@ -12,10 +12,11 @@
 #include <cli/report/certificate_text.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/searches/divergence.hpp>
 #include <cli/searches/extension.hpp>
-#include <cli/searches/findings.hpp>
-#include <cli/searches/power_loss.hpp>
+#include <cli/searches/search_report.hpp>
+#include <models/exhausting/divergence.hpp>
+#include <models/searching/findings.hpp>
+#include <models/searching/power_loss.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -94,7 +95,21 @@ std::vector<std::vector<std::string>> deviation_lines(const std::vector<schedule
     return lines;
 }
 
-struct exhaust_report : search_result {
+std::vector<nullable<violation>> violations_in(const certificate& found) {
+    std::vector<nullable<violation>> all;
+    for (const failing_trial& each : found.minimal_failing) all.push_back({each.report.violation});
+    return all;
+}
+
+std::vector<occurrence_report> occurrences_in(const application& app, const exhaustion& result) {
+    const auto& counts = result.found.occurred;
+    return occurrences_of(app, {counts.begin(), counts.begin() + std::ssize(app.occurrences)},
+                          result.assertions);
+}
+
+struct exhaust_report : exhaustive_counts {
+    const search_report& common;
+    std::vector<occurrence_report> sometimes;
     const exhaust_arguments& args;
     const certificate_frame& frame;
     bounds_report bounds;
@@ -110,54 +125,70 @@ struct exhaust_report : search_result {
     std::optional<violation> first_inconclusive = found.first_inconclusive;
     bool interrupted = interruptions::came() != 0;
     std::uint64_t jobs = args.workers.jobs;
-    std::optional<cli::nondeterminism> nondeterminism = leak;
+    std::optional<cli::nondeterminism> nondeterminism = common.result.leak;
+    std::vector<nullable<violation>> violations = violations_in(found);
+    double seconds = search_seconds;
+    partita::verdict verdict = common.end.verdict;
+    std::vector<excuse_report> excuses = common.excuses();
 };
 PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part, worklist,
                         minimal_failing, violations, power_loss, sometimes, counterexamples,
                         interrupted, jobs, seconds, trials_per_second, nondeterminism,
-                        not_controlled, first_inconclusive, defect, notes)
+                        not_controlled, first_inconclusive, defect, notes, verdict, excuses)
 
-std::string text_of(const search_result& result, const certificate_frame& frame,
-                    const findings& store) {
+/// A paragraph for each of the first findings. Counts the rest of `total`.
+std::string format_findings(const application& app, const findings& store, std::size_t total) {
+    constexpr std::size_t listed_max = 20;
+    const std::size_t listed = std::min(store.all().size(), listed_max);
+    std::string text;
+    for (const counterexample& each : std::span(store.all()).first(listed)) {
+        text += hanging("  " + store.name_of(each.id).value_or("(not saved)"),
+                        each.violation.kind + ": " + each.violation.explanation, 8);
+        for (const deviation& line : each.schedule.deviations)
+            text += "        " + to_text(with_host_names(app.host_names, line)) + "\n";
+    }
+    total = std::max(total, store.all().size());
+    if (total == listed) return text;
+    return text + (listed == 0 ? "  " + grouped(total) + " not listed\n"
+                               : "  and " + grouped(total - listed) + " more\n");
+}
+
+std::string text_of(const application& app, const exhaustion& result,
+                    const certificate_frame& frame, const search_report& common) {
+    const findings& store = common.store;
     std::string text = headline(result.found, frame);
     if (const auto& first = result.found.first_inconclusive)
         text += format_first_inconclusive(first);
     if (!result.minimal.empty())
-        text += "minimal counterexamples:\n" + store.format(result.minimal.size()) +
+        text += "minimal counterexamples:\n" + format_findings(app, store, result.minimal.size()) +
                 format_power_loss(result.power_loss, "the first ");
     else if (frame.is_part && result.found.failing != 0)
         text += "this part found no minimal counterexample; see the other parts\n";
-    text += "\n" + format_certificate(result.found, frame);
+    text += "\n" + common.excuses_text() + format_certificate(result.found, frame);
     if (result.variants) {
         text += "corrected " + passed_and_failed(result.variants->corrected) + "; original " +
                 passed_and_failed(result.variants->original) + "\n";
     }
-    return text + format_occurrences(result.sometimes, result.found.trials);
+    return text + format_occurrences(occurrences_in(app, result), result.found.trials);
 }
 
 /// Returns the command that replays the first counterexample; empty if there is none.
-std::string closing_line(const session& invocation, const subject& target,
-                         const search_result& result, const findings& store) {
+std::string closing_line(const session& invocation, const subject& target, const exhaustion& result,
+                         const findings& store) {
     if (store.all().empty() && result.minimal.empty()) return "";
     const schedule& first = store.all().empty() ? result.minimal[0] : store.all()[0].schedule;
-    return store.replay_of_first(invocation).value_or(run_line(invocation, target, first));
+    const auto name = store.all().empty() ? std::nullopt : store.name_of(store.all()[0].id);
+    return name ? replay_line(invocation, *name, store.corpus_file())
+                : run_line(invocation, target, first);
 }
 
 /// Says whether the first counterexample needs a stricter model.
-std::string model_line(const subject& target, const search_result& result,
+std::string model_line(const subject& target, const exhaustion& result,
                        const exhaust_arguments& args) {
     if (result.minimal.empty() || interruptions::came() != 0) return "";
     return format_model_need(target.app, result.minimal.front(),
                              result.found.minimal_failing.front().report,
                              isolation_of(args.workers));
-}
-
-int exit_code_for(const search_result& result, const certificate_frame& frame) {
-    if (result.leak) return exit_code::nondeterministic;
-    if (interruptions::came() != 0 || result.defect) return exit_code::inconclusive;
-    const verdict overall = verdict_of(result.found, frame);
-    if (overall == verdict::violated) return exit_code::violated;
-    return overall == verdict::holds ? exit_code::holds : exit_code::inconclusive;
 }
 
 std::string workload_of(const subject& target) {
@@ -200,7 +231,7 @@ std::vector<std::string> assumptions_of(const exhaust_arguments& args, const sub
 }
 
 certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
-                           const search_result& result, const fault_plan& plan,
+                           const exhaustion& result, const fault_plan& plan,
                            const trial_frame& trials) {
     const fault_plan bounds = bounds_of(args, plan, result.found);
     const std::string together =
@@ -254,18 +285,22 @@ int exhaust(const session& invocation, exhaust_arguments args) {
             if (plan.reverses(each)) plan.sized(each, plan.size_of(each));
     }
     check(args, plan);
+    check_files(args);
     findings store(target.app, isolation_of(args.workers),
                    {args.corpus,
                     !args.no_save,
                     args.save_most,
                     args.space,
                     {},
-                    invocation.extension,
+                    screen_of(invocation.extension),
                     {.property = target.property}});
-    if (invocation.extension != nullptr)
-        (void)invocation.extension->prepare(target, isolation_of(args.workers));
+    const auto setup = invocation.extension != nullptr
+                           ? invocation.extension->prepare(target, isolation_of(args.workers))
+                           : search_extension::preparation{};
     const interruptions signal_guard;
-    search_result result = search_exhaustively(args, target, plan, store);
+    exhaustion result = exhaust_with(args, target, plan, expects_faults, store);
+    for (const excuse each : setup.excuses) result.excuses.grant(each, target.base, result.trials);
+    const search_report common{invocation, args, target, result, store};
     // The file has reports that another run would contradict.
     if (result.leak && args.resume) std::filesystem::remove(*args.resume);
     const trial_frame scope = frame_of(target, args.plan, workload_of(target));
@@ -273,6 +308,8 @@ int exhaust(const session& invocation, exhaust_arguments args) {
     frame.expects_faults = expects_faults;
     if (args.json) {
         print_json(exhaust_report{result,
+                                  common,
+                                  occurrences_in(target.app, result),
                                   args,
                                   frame,
                                   {scope, plan},
@@ -282,16 +319,15 @@ int exhaust(const session& invocation, exhaust_arguments args) {
     } else if (result.leak) {
         print(target.note + format_nondeterminism(invocation, *result.leak, args.trial.property));
     } else if (result.defect) {
-        const std::string earlier = store.format(0);
+        const std::string earlier = format_findings(target.app, store, 0);
         print(target.note + in_words(*result.defect) +
               (earlier.empty() ? "" : "counterexamples until then:\n" + earlier));
     } else {
-        print(target.note + text_of(result, frame, store) +
+        print(target.note + text_of(target.app, result, frame, common) +
               format_uncontrolled(target.app, target.base) + model_line(target, result, args) +
               closing_line(invocation, target, result, store));
     }
-    store.warn_if_unsaved();
-    return exit_code_for(result, frame);
+    return common.finish("exhaust");
 }
 
 }  // namespace
@@ -332,13 +368,10 @@ void add_exhaust(declaration& parser, session& invocation) {
     command.word({"--resume", "FILE",
                   "With --space dynamic: save progress in FILE and resume from it if it exists"},
                  args.resume);
-    command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
+
     command.number({"--save-most", "N", "Save at most N counterexamples (default: 100)"},
                    {0, 1'000'000}, args.save_most);
-    declare(command, args.workers, true);
-    declare_progress(command, args.progress);
-    declare_corpus(command, args.corpus);
-    command.toggle("--json", "Print JSON", args.json);
+    declare_results(command, args);
 }
 
 }  // namespace partita::cli

@@ -11,12 +11,14 @@
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/search_report.hpp>
 #include <cli/why/page.hpp>
 #include <models/replaying/files.hpp>
 #include <models/replaying/replaying.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
 #include "other_programs.hpp"
@@ -28,6 +30,7 @@ namespace {
 struct regress_arguments {
     std::optional<std::string> target;
     std::vector<std::string> programs;
+    std::vector<std::string> set;
     std::optional<std::string> directory;
     std::optional<std::string> corpus;
     std::optional<std::string> junit;
@@ -63,6 +66,9 @@ std::string line_of(const regression& regression) {
 
 struct regression_report : replay_fields {
     const regression& entry;
+    const session& invocation;
+    std::optional<std::vector<excuse_report>> excuses = only_if(
+        !entry.replay.excuses.entries.empty(), with_documents(invocation, entry.replay.excuses));
     std::optional<std::string> program = only_if(!entry.program.empty(), entry.program);
     const std::string* id = entry.input.finding ? &entry.input.finding->id : nullptr;
     std::string name = entry.input.name;
@@ -72,7 +78,7 @@ struct regression_report : replay_fields {
 };
 PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
                         trace_changed, neighbours, undecided, overlapping, verdict, violation,
-                        status, fails_differently, nearby_violation, nearby_failing)
+                        status, fails_differently, nearby_violation, nearby_failing, excuses)
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
@@ -90,6 +96,7 @@ junit_case test_case_of(const session& invocation, const regression& regression,
     entry.name = test_name_of(regression);
     entry.application = regression.input.schedule.application.name;
     entry.seconds = regression.seconds;
+    entry.output = format_excuses(with_documents(invocation, regression.replay.excuses));
     if (regression.replay.is_stale()) {
         entry.outcome = junit_case::result::skipped;
         entry.message = "stale: " + joined(regression.replay.outcome.edits);
@@ -193,16 +200,24 @@ std::vector<regression> replay_all_in(const session& invocation,
 
 int entry_code(const regression& entry) { return exit_code_of(entry.replay); }
 
-int exit_code_for(const std::vector<regression>& all) {
-    for (const int code : {exit_code::violated, exit_code::inconclusive}) {
-        if (std::ranges::count(all, code, entry_code) != 0) return code;
-    }
-    return exit_code::holds;
+/// `unreplayed` counts the entries that are damaged.
+conclusion conclusion_of(const std::vector<regression>& all, std::size_t unreplayed = 0) {
+    search_facts facts{.inconclusive = unreplayed};
+    for (const regression& each : all) facts.add(facts_of(each.replay));
+    return conclude(facts);
 }
 
 void print_text(const session& invocation, const std::vector<regression>& all,
                 const std::string& corpus_file) {
-    for (const regression& each : all) print(line_of(each));
+    excuse_counts excuses;
+    for (const regression& each : all) {
+        print(line_of(each));
+        excuses.add(each.replay.excuses);
+    }
+    const verdict result = conclusion_of(all).verdict;
+    // Regress creates nothing, so its replays are here-documents.
+    print(format_excuses(result == verdict::holds ? with_documents(invocation, excuses)
+                                                  : excuse_reports(excuses)));
     const auto others =
         std::ranges::count_if(all, &replayed::fails_differently, &regression::replay);
     const auto same = std::ranges::count(all, exit_code::violated, entry_code) - others;
@@ -215,7 +230,7 @@ void print_text(const session& invocation, const std::vector<regression>& all,
           " fixed, " + std::to_string(stale) + " stale\n");
     if (stale != 0)
         print("if a stale one is fixed, remove it, or edit its file and delete the # lines\n");
-    if (const int code = exit_code_for(all); code != exit_code::holds)
+    if (const int code = exit_code_of(result); code != exit_code::holds)
         print(replay_line(invocation, *std::ranges::find(all, code, entry_code), corpus_file));
 }
 
@@ -236,7 +251,21 @@ std::size_t update(corpus& store, const std::vector<regression>& all) {
     return updated;
 }
 
+void apply_settings(const std::vector<std::string>& assignments, schedule& input) {
+    for (const std::string& each : assignments) {
+        const std::size_t sign = each.find('=');
+        if (sign == 0 || sign == std::string::npos)
+            throw failure("--set " + each + ": expected NAME=VALUE");
+        const std::string name = each.substr(0, sign);
+        if (name == no_excuse_parameter)
+            (void)value_or_throw(refused_excuses::parse(each.substr(sign + 1)));
+        input.application.parameters[name] = each.substr(sign + 1);
+    }
+}
+
 int regress(const session& invocation, const regress_arguments& args) {
+    if (!args.set.empty() && !args.programs.empty())
+        throw failure("--set, --programs: expected one of the two");
     if (args.directory && args.corpus) throw failure("--from, --corpus: expected one of the two");
     if (args.directory && args.target) throw failure("--from, ID: expected one of the two");
     if (args.neighbours_max && !args.programs.empty())
@@ -265,6 +294,7 @@ int regress(const session& invocation, const regress_arguments& args) {
         for (const auto& file : schedule_files_in(*args.directory))
             all.push_back({read_schedule(file)});
     }
+    for (regression& each : all) apply_settings(args.set, each.input.schedule);
     const interruptions signal_guard;
     const std::vector<regression> skipped = uses_programs
                                                 ? replay_all_in(invocation, args.programs, all)
@@ -273,12 +303,13 @@ int regress(const session& invocation, const regress_arguments& args) {
     if (args.json) {
         std::vector<regression_report> reports;
         reports.reserve(all.size());
-        for (const regression& each : all) reports.push_back({{each.replay.outcome}, each});
+        for (const regression& each : all)
+            reports.push_back({{each.replay.outcome}, each, invocation});
         print_json(reports);
     } else {
         print_text(invocation, all, corpus_file);
     }
-    if (store && !uses_programs) {
+    if (store && !uses_programs && args.set.empty()) {
         store.reset();
         try {
             corpus writable = value_or_throw(corpus::open(corpus_file, corpus::access::write));
@@ -295,8 +326,7 @@ int regress(const session& invocation, const regress_arguments& args) {
                                 : counted(skipped.size(), "counterexample") + " not replayed"));
         return exit_code::inconclusive;
     }
-    const int code = exit_code_for(all);
-    return damaged != 0 && code == exit_code::holds ? exit_code::inconclusive : code;
+    return exit_code_of(conclusion_of(all, damaged));
 }
 
 }  // namespace
@@ -312,6 +342,9 @@ void add_regress(declaration& parser, session& invocation) {
     command.path({"--from", "DIR", "Exported files instead of a corpus"}, args.directory);
     command.word({"--corpus", "FILE", "The store of counterexamples (default: partita.db)"},
                  args.corpus);
+    command.words({"--set", "NAME=VALUE",
+                   "A parameter for each replay, such as one that turns an excuse off"},
+                  args.set);
     command.output({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
     command.number({"--neighbours", "N", "Nearby times and events to try if a trace has changed"},
                    {1, UINT32_MAX}, args.neighbours_max);

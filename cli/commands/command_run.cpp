@@ -43,7 +43,7 @@ struct run_report : outcome_fields {
 };
 PARTITA_PARTIAL_MESSAGE(run_report, application, verdict, violation, trace_hash, history,
                         operations, events, virtual_time_ns, not_met, schedule, as_expected,
-                        nondeterminism, not_controlled, hint, notes, trace)
+                        nondeterminism, not_controlled, hint, notes, trace, excuses)
 
 /// The outcome of a trial without its trace.
 struct untraced_outcome {

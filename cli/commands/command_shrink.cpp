@@ -5,10 +5,10 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/searches/assertion_counter.hpp>
-#include <cli/searches/findings.hpp>
-#include <cli/searches/power_loss.hpp>
 #include <models/replaying/replaying.hpp>
+#include <models/searching/findings.hpp>
+#include <models/searching/judged_runner.hpp>
+#include <models/searching/reducing.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -48,6 +48,7 @@ struct shrink_report : shrink_outcome {
     std::vector<std::string> edits;
     flattened<power_loss_report> power_loss;
     std::optional<std::string> id{};  ///< if saved
+    std::optional<std::uint64_t> delay_min_us{};
     schedule after = smallest;
     std::size_t faults_before = fault_count(before);
     std::size_t faults_after = fault_count(after);
@@ -56,7 +57,7 @@ struct shrink_report : shrink_outcome {
     std::string trace_hash = to_hex(report.trace_hash);
 };
 PARTITA_PARTIAL_MESSAGE(shrink_report, before, after, faults_before, faults_after, trials, minimal,
-                        verdict, violation, trace_hash, edits, power_loss, id)
+                        verdict, violation, trace_hash, edits, power_loss, id, delay_min_us)
 
 /// A search checks all properties in their order unless the user has selected one, and its shrink
 /// must end at the same schedule here. If another property now hides the failure, the application
@@ -86,27 +87,35 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     search_origin origin = input.finding ? origin_of(*input.finding) : search_origin{};
     if (!input.finding) origin.fixed_parameters = parameters_in(before.application);
     const application& app = application_to_shrink(input, origin, baseline, isolation);
-    findings store(app, isolation, {args.corpus, args.save, 1, "shrink", {}, nullptr, origin});
+    findings store(app, isolation, {args.corpus, args.save, 1, "shrink", {}, {}, origin});
     process_runner trials(app, {}, isolation);
-    assertion_counter counter(trials, &store.assertions());
-    const auto [result, by_packets] = shrink_failure(app, baseline.outcome.replayed, counter,
-                                                     {.plan = origin.plan,
-                                                      .fixed_parameters = *origin.fixed_parameters,
-                                                      .trials_max = args.trials,
-                                                      .traced = traced_in_worker(app, isolation)});
-    const auto power_loss = power_loss_of(app, by_packets, result.report.verdict, trials);
-    shrink_report report{result, before, baseline.outcome.edits, power_loss};
+    judged_runner judged(app, trials, store.assertions());
+    const schedule& failing = baseline.outcome.replayed;
+    const traced_trial traced = traced_in_worker(app, isolation);
+    const reduced_failure reduced = reduce_failure(
+        app, {.smallest = failing, .report = baseline.outcome.report, .minimal = false}, judged,
+        delay_screen(app, {failing.application, {}, {}}, traced),
+        {.shrink = {.plan = origin.plan,
+                    .fixed_parameters = *origin.fixed_parameters,
+                    .trials_max = args.trials,
+                    .traced = traced}});
+    const shrink_outcome& result = reduced.shrunk;
+    shrink_report report{result, before, baseline.outcome.edits, reduced.power_loss};
+    if (reduced.delay_min) report.delay_min_us = microseconds_in(*reduced.delay_min);
     std::string name;
     if (args.save) {
         const counterexample& saved = store.add(result.smallest, result.report);
         store.warn_if_unsaved();
-        name = store.name_of(saved).value_or("");
+        name = store.name_of(saved.id).value_or("");
         if (!name.empty()) report.id = saved.id;
     }
     if (args.json) {
         print_json(report);
     } else {
-        print(text_of(before, baseline, result) + format_power_loss(report.power_loss));
+        print(
+            text_of(before, baseline, result) +
+            (reduced.delay_min > duration{0} ? format_least_delay(*reduced.delay_min) + "\n" : "") +
+            format_power_loss(report.power_loss));
         if (interruptions::came() == 0)
             print(format_model_need(app, result.smallest, result.report, isolation));
         print(name.empty() ? "replay: " + run_document(invocation,

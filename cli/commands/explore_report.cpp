@@ -1,13 +1,11 @@
 #include "explore_report.hpp"
 
-#include <cli/searches/findings.hpp>
+#include <models/searching/findings.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/system_kind.hpp>
 
 namespace partita::cli::explored {
-
-namespace {
 
 std::optional<violation> missed_condition(const application& app, const explore_outcome& outcome) {
     const auto goals = occurrences_of(app, outcome.occurred, outcome.assertions);
@@ -15,33 +13,6 @@ std::optional<violation> missed_condition(const application& app, const explore_
     if (missed == goals.end()) return std::nullopt;
     return violation{"bounds", "condition not met",
                      "no trial has met the condition '" + missed->name + "' (--all-occur)"};
-}
-
-}  // namespace
-
-std::optional<violation> reason_of(const subject& target, const fault_plan& plan,
-                                   const exploration& result, const explore_arguments& args) {
-    if (result.smallest && result.smallest->report.verdict == verdict::holds) {
-        return violation{"bounds", "failure did not repeat",
-                         "a trial failed, but its schedule holds when it runs again"};
-    }
-    const explore_outcome& outcome = result.outcome;
-    if (outcome.found || outcome.interrupted || outcome.inconclusive != 0) return std::nullopt;
-    if (auto lack =
-            lack_of_faults(plan, named_kinds(args.plan, target), outcome, result.is_out_of_time))
-        return lack;
-    return args.all_occur ? missed_condition(target.app, outcome) : std::nullopt;
-}
-
-verdict verdict_of(const exploration& result, bool has_reason) {
-    for (const bug_group& each : result.groups) {
-        if (each.shrunk.report.verdict == verdict::violated) return verdict::violated;
-    }
-    if (has_reason) return verdict::inconclusive;
-    if (result.smallest) return result.smallest->report.verdict;
-    if (result.outcome.report) return result.outcome.report->verdict;
-    const bool open = result.outcome.inconclusive != 0 || result.outcome.interrupted;
-    return open ? verdict::inconclusive : verdict::holds;
 }
 
 std::vector<sensitive_report> sensitive_reports(const exploration& result,
@@ -53,19 +24,19 @@ std::vector<sensitive_report> sensitive_reports(const exploration& result,
     return reports;
 }
 
-std::vector<first_start_report> first_start_reports(const explore_outcome& outcome,
+std::vector<first_start_report> first_start_reports(const exploration& result,
                                                     const session& invocation,
                                                     const subject& target) {
     std::vector<first_start_report> reports;
-    reports.reserve(outcome.first_start_failures.size());
-    for (const auto& each : outcome.first_start_failures)
+    reports.reserve(result.first_start_failures.size());
+    for (const auto& each : result.first_start_failures)
         reports.push_back({each, invocation, target});
     return reports;
 }
 
 std::uint64_t failures_in(const exploration& result) {
-    std::uint64_t count = result.groups.empty() && result.outcome.found ? 1 : 0;
-    for (const bug_group& each : result.groups) count += each.failures;
+    std::uint64_t count = 0;
+    for (const bug_group& each : result.bugs) count += each.failures;
     return count;
 }
 
@@ -122,7 +93,8 @@ std::string format_result(const explore_report& report) {
         }
         text += ":\n" + indented(report.target.app, finding->schedule) +
                 format_delay(finding->delay_min) + format_power_loss(report.power_loss);
-        if (report.args.no_shrink) return text;  // the rest takes further trials
+        if (report.args.no_shrink || report.interrupted)
+            return text;  // the rest takes further trials
         const application& app = report.target.app;
         const isolation_options isolation = isolation_of(report.args.workers);
         text += format_account(report, finding->schedule, text);
@@ -185,7 +157,7 @@ std::string format_first_start(const explore_report& report) {
 /// What has ended the search, unless that was --trials.
 std::string format_search_limit(const explore_report& report) {
     const explore_arguments& args = report.args;
-    if (report.result.outcome.found && !args.keeps_going) {
+    if (!report.result.bugs.empty() && !args.keeps_going) {
         return args.budget ? "until the first failure; --keep-going spends the rest of the budget "
                              "on other bugs"
                            : "until the first failure; --keep-going looks for other bugs";
@@ -226,7 +198,8 @@ std::vector<std::string> chosen_settings(const explore_report& report) {
 /// After a failure, what else the search has tried hardly matters.
 std::string format_summary(const explore_report& report) {
     const std::string searched =
-        fields("searched", {counts_of(report), format_search_limit(report)});
+        fields("searched", {counts_of(report), format_search_limit(report)}) +
+        report.common.excuses_text();
     const std::string remarks = format_uncontrolled(report.target.app, report.target.base);
     if (report.finding.group && !report.args.keeps_going) return searched + remarks;
     std::vector<occurrence_report> missed = report.sometimes;
@@ -245,7 +218,7 @@ std::string format_search(const explore_report& report) {
     const fault_plan searched = searched_part_of(report.bounds.plan, report.result.outcome);
     std::vector<std::string> fault_lines = random_bound_lines(
         searched, report.bounds.lengths,
-        only_if(is_judged_by_delay(report.target.app), delay_reached_in(report.trials)));
+        only_if(report.result.delay_max.has_value(), delay_reached_in(report.trials)));
     if (const std::size_t count = fault_count(report.target.base); count != 0)
         fault_lines.push_back("in addition, " + counted(count, "line") +
                               " of faults in every schedule, which these bounds do not count");
@@ -255,7 +228,7 @@ std::string format_search(const explore_report& report) {
                                report.result.outcome.has_other_worlds
                                    ? format_varied_parameters(report.target.base.application)
                                    : ""}) +
-           fields("settings", shared_settings(report.bounds)) +
+           report.common.excuses_text() + fields("settings", shared_settings(report.bounds)) +
            fields("limits", {format_limits(report.target.app.bounds)}) +
            fields("faults", fault_lines) + format_coverage(report.tested) +
            format_assertions(report.assertions) +
@@ -267,13 +240,15 @@ std::string format_search(const explore_report& report) {
 
 std::string format_report(const explore_report& report) {
     const extension_report extension = report.extension.group.value_or(extension_report{});
-    std::string text = format_result(report) + format_bugs(report) + format_sensitive(report) +
-                       format_first_start(report);
+    // The schedules of excused failures can be long, and must not push the excuses off the screen.
+    const std::string excused = format_sensitive(report) + format_first_start(report);
+    const bool has_finding = report.finding.group.has_value();
+    std::string text = format_result(report) + format_bugs(report) + (has_finding ? excused : "");
     if (report.unshared_setup)
         text += wrapped("note: trials repeat the set-up: " + *report.unshared_setup);
     for (const std::string& each : extension.notes) text += wrapped("note: " + each);
     return text + "\n" + format_search(report) + format_code(report.coverage) +
-           (extension.statistics ? extension.statistics->text : "");
+           (extension.statistics ? extension.statistics->text : "") + (has_finding ? "" : excused);
 }
 
 }  // namespace partita::cli::explored

@@ -14,9 +14,10 @@
 #include <cli/report/certificate_text.hpp>
 #include <cli/searches/code_report.hpp>
 #include <cli/searches/coverage.hpp>
-#include <cli/searches/exploration.hpp>
 #include <cli/searches/extension.hpp>
-#include <cli/searches/sensitivity.hpp>
+#include <cli/searches/search_report.hpp>
+#include <models/searching/exploration.hpp>
+#include <models/searching/sensitivity.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/delays.hpp>
@@ -26,33 +27,19 @@
 /// The result of `explore`, as JSON and as text.
 namespace partita::cli::explored {
 
-struct explore_arguments {
+struct explore_arguments : search_options {
     trial_options trial;
     plan_options plan;
-    worker_options workers;
     code_options code;
     std::optional<std::uint64_t> seed;
     explore_options options;
     std::optional<std::uint64_t> trials;
-    std::optional<std::chrono::nanoseconds> budget;
-    std::optional<duration> delay_max;
-    bool keeps_going = false;
-    bool skips_known = false;
     bool no_shrink = false;
-    bool no_save = false;
     bool all_occur = false;
-    std::string corpus;
-    std::string progress;
-    std::optional<std::string> html;
-    bool is_verbose = false;
-    bool json = false;
 };
 
-/// Why a search has no verdict although none of its trials is inconclusive.
-[[nodiscard]] std::optional<violation> reason_of(const subject&, const fault_plan&,
-                                                 const exploration&, const explore_arguments&);
-/// The verdict of the whole search.
-[[nodiscard]] verdict verdict_of(const exploration&, bool has_reason);
+/// For --all-occur: the first `sometimes` condition that no trial has met.
+[[nodiscard]] std::optional<violation> missed_condition(const application&, const explore_outcome&);
 
 struct inconclusive_report {
     const std::pair<partita::schedule, trial_report>& trial;
@@ -94,14 +81,15 @@ struct first_start_report {
 };
 PARTITA_PARTIAL_MESSAGE(first_start_report, verdict, violation, schedule, replay)
 
-[[nodiscard]] std::vector<first_start_report> first_start_reports(const explore_outcome& outcome,
+[[nodiscard]] std::vector<first_start_report> first_start_reports(const exploration& result,
                                                                   const session& invocation,
                                                                   const subject& target);
 
 struct finding_report {
-    const shrink_outcome& shrunk;
-    const partita::schedule& generated;
-    std::optional<duration> delay_min;
+    const bug_group& bug;
+    const shrink_outcome& shrunk = bug.shrunk;
+    const partita::schedule& generated = bug.generated;
+    std::optional<duration> delay_min = bug.delay_min;
     std::optional<std::uint64_t> delay_min_us =
         only_if(delay_min.has_value(), microseconds_in(delay_min.value_or(duration{0})));
     nullable<partita::violation> violation{shrunk.report.violation};
@@ -128,11 +116,13 @@ struct explore_report {
     const explore_arguments& args;
     const subject& target;
     const exploration& result;
+    const search_report& common;
     bounds_report bounds;
     std::vector<std::string> counterexamples;
-    std::optional<cli::nondeterminism> nondeterminism;
+
     flattened<extension_report> extension;
     std::optional<std::vector<group_report>> bugs;  ///< with --keep-going
+    std::optional<cli::nondeterminism> nondeterminism = result.leak;
     std::string application = target.app.name;
     std::uint64_t seed = *args.seed;
     std::uint64_t trials = result.outcome.trials;
@@ -143,18 +133,18 @@ struct explore_report {
         report_on<inconclusive_report>(result.outcome.first_inconclusive, invocation, target)};
     bool interrupted = interruptions::came() != 0;
     std::uint64_t failing = failures_in(result);
-    std::optional<std::uint64_t> known_failures = only_if(args.skips_known, result.known_failures);
-    std::optional<std::string> found_by =
-        only_if(result.outcome.found.has_value(), result.outcome.found_by);
+    std::optional<std::uint64_t> known_failures =
+        only_if(args.skips_known, result.excuses.trials_of(excuse::known_failure));
+    std::optional<std::string> found_by = only_if(!result.bugs.empty(), result.outcome.found_by);
     bool out_of_time = result.is_out_of_time;
     double shrink_seconds = result.shrink_seconds;
-    std::optional<violation> reason = reason_of(target, bounds.plan, result, args);
-    partita::verdict verdict = verdict_of(result, reason.has_value());
-    flattened<finding_report> finding{
-        result.smallest ? std::optional(finding_report{*result.smallest, *result.outcome.found,
-                                                       result.delay_min})
-                        : std::nullopt};
-    flattened<power_loss_report> power_loss = result.power_loss;
+    std::optional<violation> reason = common.end.reason;
+    partita::verdict verdict = common.end.verdict;
+    const bug_group* first = result.bugs.empty() ? nullptr : &result.bugs.front();
+    flattened<finding_report> finding{report_on<finding_report>(first)};
+    flattened<power_loss_report> power_loss{first != nullptr ? first->power_loss.group
+                                                             : std::nullopt};
+    std::vector<excuse_report> excuses = common.excuses();
     coverage_report tested = coverage_of(target, bounds.plan, result.outcome);
     std::vector<occurrence_report> sometimes =
         occurrences_of(target.app, result.outcome.occurred, result.outcome.assertions);
@@ -166,11 +156,11 @@ struct explore_report {
     std::optional<std::string> not_controlled = uncontrolled_in(target.app);
     std::optional<std::vector<std::string>> notes = remarks_in(target.app);
     std::optional<std::vector<sensitive_report>> sensitive_to_time =
-        only_if(is_judged_by_delay(target.app), sensitive_reports(result, invocation, target));
-    std::optional<std::uint64_t> delay_max_us =
-        only_if(sensitive_to_time.has_value(), microseconds_in(result.delay_max));
+        only_if(result.delay_max.has_value(), sensitive_reports(result, invocation, target));
+    std::optional<std::uint64_t> delay_max_us = only_if(
+        sensitive_to_time.has_value(), microseconds_in(result.delay_max.value_or(duration{0})));
     std::vector<first_start_report> first_start_failures =
-        first_start_reports(result.outcome, invocation, target);
+        first_start_reports(result, invocation, target);
     std::optional<std::string> unshared_setup =
         only_if(!result.outcome.unshared.empty(), result.outcome.unshared);
 };
@@ -179,7 +169,8 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         bounds, tested, sometimes, counterexamples, seconds, trials_per_second,
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
                         out_of_time, shrink_seconds, assertions, reason, sensitive_to_time,
-                        delay_max_us, first_start_failures, unshared_setup, coverage, notes)
+                        delay_max_us, first_start_failures, unshared_setup, coverage, notes,
+                        excuses)
 
 /// All but the last lines, which name the next commands. May run the counterexample again.
 [[nodiscard]] std::string format_report(const explore_report&);

@@ -1,20 +1,17 @@
 #include "parallel_replays.hpp"
 
-#include <poll.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include <cli/report/failure.hpp>
-#include <partita/workers/frame.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/messages.hpp>
-#include <partita/workers/worker.hpp>
+#include <partita/workers/task_pool.hpp>
 
 namespace partita::cli {
 namespace {
@@ -32,8 +29,11 @@ struct replay_answer {
     std::vector<std::string> notices;
     double seconds = 0;
     std::optional<std::string> property;
+    excuse_counts excuses;
+    std::uint64_t whole_trials = 0;
 };
-PARTITA_MESSAGE(replay_answer, error, outcome, note, fails_differently, notices, seconds, property)
+PARTITA_MESSAGE(replay_answer, error, outcome, note, fails_differently, notices, seconds, property,
+                excuses, whole_trials)
 
 /// Loads each application once, and refuses a bad file before any replay has taken time.
 void load_applications(const session& invocation, std::vector<stored_schedule>& inputs) {
@@ -58,10 +58,10 @@ replay_answer answer_for(const session& invocation, const stored_schedule& input
         answer.note = std::move(replay.note);
         answer.fails_differently = replay.fails_differently;
         answer.notices = std::move(replay.notices);
+        answer.excuses = std::move(replay.excuses);
+        answer.whole_trials = replay.whole_trials;
     } catch (const failure& error) {
         answer.error = error.what();
-    } catch (const interrupted&) {
-        answer.error = "interrupted";  // the signal came before the fork, so the parent has it too
     }
     answer.seconds =
         std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
@@ -75,69 +75,16 @@ replayed replay_from(const stored_schedule& input, const replay_answer& answer) 
     replay.note = answer.note;
     replay.fails_differently = answer.fails_differently;
     replay.notices = answer.notices;
+    replay.excuses = answer.excuses;
+    replay.whole_trials = answer.whole_trials;
     return replay;
 }
 
-using answer_function = std::function<replay_answer(std::size_t index)>;
-
-/// A process that answers one index at a time. It serves many, because a fork takes longer the more
-/// results its parent holds.
-class replay_worker {
-   public:
-    explicit replay_worker(const answer_function& answer)
-        : process_([&](pipe_end& pipe, heartbeat&) { serve(pipe, answer); }) {}
-
-    [[nodiscard]] std::optional<std::size_t> index() const { return index_; }
-    [[nodiscard]] int descriptor() const { return process_.pipe().descriptor(); }
-
-    void start(std::size_t index) {
-        index_ = index;
-        payload request;
-        put_frame(request, std::uint64_t{index});
-        (void)process_.pipe().write_all(request.bytes());  // receive() notices a closed pipe
-    }
-
-    /// Does not wait. Returns the answer once it is complete, or an error if the process has ended.
-    [[nodiscard]] std::optional<replay_answer> receive(const std::string& name) {
-        using enum pipe_end::passage;
-        auto status = some;
-        while (status == some) status = process_.pipe().read_some(incoming_.incoming());
-        const auto frame = incoming_.next();
-        if (!frame && status != closed) return std::nullopt;
-        index_.reset();
-        if (frame) return frame_reader(*frame).take<replay_answer>();
-        replay_answer answer;
-        answer.error = name + ": its replay has ended without a result";
-        return answer;
-    }
-
-   private:
-    static void serve(const pipe_end& pipe, const answer_function& answer) {
-        frame_buffer requests;
-        while (pipe.read_more(requests.incoming())) {
-            while (const auto frame = requests.next()) {
-                payload reply;
-                put_frame(reply, answer(frame_reader(*frame).take<std::uint64_t>()));
-                if (!pipe.write_all(reply.bytes())) return;
-            }
-        }
-    }
-
-    worker process_;
-    frame_buffer incoming_;
-    std::optional<std::size_t> index_;  // of the replay in progress
-};
-
-/// Waits briefly for an answer to an index below `end`. Returns false if none is expected.
-bool await_answer(const std::deque<replay_worker>& workers, std::size_t end) {
-    constexpr int wait_ms = 200;
-    std::vector<pollfd> pipes;
-    for (const replay_worker& each : workers) {
-        if (each.index().value_or(end) < end) pipes.push_back({each.descriptor(), POLLIN, 0});
-    }
-    if (pipes.empty()) return false;
-    (void)::poll(pipes.data(), pipes.size(), wait_ms);
-    return true;
+/// A fork takes longer the more results its parent holds, so one task has several replays. Towards
+/// the end it has fewer, so that all jobs finish together.
+std::size_t replays_per_task(std::size_t left, std::size_t jobs) {
+    constexpr std::size_t tasks_per_job = 16;
+    return std::max<std::size_t>(1, left / (tasks_per_job * jobs));
 }
 
 }  // namespace
@@ -150,32 +97,45 @@ void replay_in_parallel(const session& invocation, std::vector<stored_schedule> 
     load_applications(invocation, inputs);
     isolation_options share = isolation;
     share.jobs = std::max<std::size_t>(1, isolation.jobs / inputs.size());
-    const answer_function answer_at = [&](std::size_t index) {
-        return answer_for(invocation, inputs[index], share, neighbours_max);
-    };
-    std::deque<replay_worker> workers;
-    std::size_t next = 0;
     std::size_t end = inputs.size();  // or the index of the first error so far
     std::optional<std::string> error;
-    while (next < std::min(end, isolation.jobs)) workers.emplace_back(answer_at).start(next++);
-    for (bool is_stopped = false; !is_stopped && await_answer(workers, end);) {
-        // After a signal, one more round collects the answers that have arrived.
-        is_stopped = interruptions::came() != 0;
-        for (replay_worker& each : workers) {
-            const std::size_t index = each.index().value_or(end);
-            const auto answer = index < end ? each.receive(inputs[index].name) : std::nullopt;
-            if (!answer) continue;
-            if (answer->error) {
-                end = index;
-                error = answer->error;
-                continue;
-            }
-            if (next < end && !is_stopped) each.start(next++);
-            listener.on_replay(index, replay_from(inputs[index], *answer), answer->seconds);
+    std::set<std::size_t> awaited;
+    const auto fail_at = [&](std::size_t index, const std::string& text) {
+        if (index < end) error = text;
+        end = std::min(end, index);
+    };
+    const auto take = [&](frame_reader values) {
+        const auto index = values.take<std::uint64_t>();
+        const auto answer = values.take<replay_answer>();
+        awaited.erase(index);
+        if (answer.error) fail_at(index, *answer.error);
+        if (index < end)
+            listener.on_replay(index, replay_from(inputs[index], answer), answer.seconds);
+    };
+
+    task_pool pool;
+    for (std::size_t next = 0;;) {
+        const bool may_start = next < end && interruptions::came() == 0;
+        if (!may_start && (pool.size() == 0 || awaited.empty() || *awaited.begin() >= end)) break;
+        if (!may_start || pool.size() >= isolation.jobs) {
+            pool.wait();
+            listener.on_wait();
+            continue;
         }
-        listener.on_wait();
+        const std::size_t first =
+            std::exchange(next, next + replays_per_task(end - next, isolation.jobs));
+        for (std::size_t index = first; index < next; ++index) awaited.insert(index);
+        const auto replay_all = [&](const task_output& output) {
+            for (std::uint64_t index = first; index < next; ++index)
+                output.send(index, answer_for(invocation, inputs[index], share, neighbours_max));
+        };
+        const auto check_end = [&, first, last = next](const task_end&) {
+            const auto lost = awaited.lower_bound(first);
+            if (lost != awaited.end() && *lost < last && interruptions::came() == 0)
+                fail_at(*lost, inputs[*lost].name + ": its replay has ended without a result");
+        };
+        pool.start({.body = replay_all, .on_values = take, .on_end = check_end});
     }
-    // A signal to the process group also ends the workers.
     if (error && interruptions::came() == 0) throw failure(*error);
 }
 

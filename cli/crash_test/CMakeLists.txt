@@ -1,2 +1,2 @@
 partita_add_library(
-    crash_test INTERNAL COLD PRECOMPILED trials PUBLIC partita::searches partita::cluster_files)
+    crash_test INTERNAL COLD PRECOMPILED trials PUBLIC partita::searches partita::crash_states)

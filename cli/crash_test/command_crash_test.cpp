@@ -5,76 +5,27 @@
 
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
-#include <cli/options/variables.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/searches/findings.hpp>
+#include <cli/searches/crash_test_options.hpp>
+#include <cli/searches/search_report.hpp>
+#include <models/crash_states/crash_search.hpp>
+#include <models/searching/findings.hpp>
 #include <models/wording/json_report.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>
-#include <partita/text/quote.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 
 #include "command_crash_test.hpp"
-#include "crash_search.hpp"
 
 namespace partita::cli {
 namespace {
 
-constexpr std::uint64_t usual_states_per_point = 1'024;
-constexpr std::chrono::minutes usual_crash_budget{3};
-
-struct crash_arguments {
-    std::vector<std::string> command;  ///< only without `--`; see with_program_target()
-    std::optional<std::string> setup;
-    std::string check;
-    std::vector<std::string> variables;
-    std::vector<std::string> set;
-    bool crashes_recovery = false;
-    bool has_disk_errors = false;
-    std::uint64_t states_per_point = usual_states_per_point;
-    std::uint64_t trials = UINT64_MAX;
-    std::optional<std::chrono::nanoseconds> budget;
-    bool stops_at_first = false;
-    bool prints = false;
-    bool no_save = false;
-    worker_options workers;
-    std::string corpus;
-    std::string progress;
-    bool is_verbose = false;
-    bool json = false;
-};
-
-/// These parameters also have an option, and the last value would silently replace the others.
-void refuse_repeated_parameters(const std::vector<std::string>& assignments) {
-    for (const std::string name : {"command", "check", "setup", "env"}) {
-        const auto sets_it = [&](const std::string& it) { return it.starts_with(name + "="); };
-        if (std::ranges::count_if(assignments, sets_it) < 2) continue;
-        throw failure("--set " + name + ": expected either this or " +
-                      (name == "command" ? "a command after --" : "--" + name) + ", and only once");
-    }
-}
-
-subject crash_subject(const session& invocation, const crash_arguments& args) {
-    if (args.check.find_first_not_of(" \t\n") == std::string::npos)
-        throw failure("--check: expected a shell command");
-    if (!args.command.empty())
-        throw failure("found " + shown(args.command.front()) + ", expected -- before the command");
-    trial_options trial;
-    trial.target = "crash-test";
-    trial.set = {"check=" + args.check};
-    if (args.setup && !args.setup->empty()) trial.set.push_back("setup=" + *args.setup);
-    std::vector<std::string> assignments;
-    assignments.reserve(args.variables.size());
-    for (const std::string& each : args.variables) assignments.push_back(assignment_for(each));
-    if (!assignments.empty()) trial.set.push_back("env=" + shell_line(assignments));
-    trial.set.insert(trial.set.end(), args.set.begin(), args.set.end());
-    refuse_repeated_parameters(trial.set);
-    return subject_of(invocation, trial);
-}
+struct crash_arguments : search_options, crash_test_options {};
 
 // ---- the report --------------------------------------------------------------------------------
 
@@ -109,16 +60,16 @@ std::string states_text(const counts_report& counts) {
 }
 
 struct crash_failure_report {
-    const crash_failure& failure;
+    const bug_group& failure;
     bool has_tried_all_kills = false;
     nullable<std::string> id;  ///< in the corpus
     std::string replay;
     std::string explain{};  ///< a line, if it has an id
-    partita::verdict verdict = failure.report.verdict;
-    nullable<partita::violation> violation{failure.report.violation};
-    const partita::schedule& schedule = failure.schedule;
-    std::string trace_hash = to_hex(failure.report.trace_hash);
-    std::uint64_t states = failure.states;
+    partita::verdict verdict = failure.shrunk.report.verdict;
+    nullable<partita::violation> violation{failure.shrunk.report.violation};
+    const partita::schedule& schedule = failure.shrunk.smallest;
+    std::string trace_hash = to_hex(failure.shrunk.report.trace_hash);
+    std::uint64_t states = failure.failures;
     bool needs_disk_error = failure.has_disk_error;
     /// Null if a kill that has not been tried may be enough.
     nullable<bool> needs_power_loss{
@@ -128,20 +79,13 @@ PARTITA_PARTIAL_MESSAGE(crash_failure_report, id, verdict, violation, states, ne
                         needs_disk_error, schedule, trace_hash, replay)
 
 std::string need_of(const crash_failure_report& report) {
-    const crash_failure& failure = report.failure;
+    const bug_group& failure = report.failure;
     if (failure.has_disk_error)
         return failure.has_power_loss ? "needs a disk error and a power loss"
                                       : "a disk error is enough";
     if (!failure.has_power_loss) return "a kill is enough";
     return report.has_tried_all_kills ? "needs a power loss"
                                       : "may need a power loss; not all kills were tried";
-}
-
-state_counts all_counts(const crash_search_result& result) {
-    state_counts all = result.command;
-    all.add(result.disk_errors);
-    all.add(result.recovery);
-    return all;
 }
 
 struct bound_report {
@@ -152,7 +96,7 @@ PARTITA_PARTIAL_MESSAGE(bound_report, option, text)
 
 std::vector<bound_report> bounds_of(const crash_arguments& args,
                                     const crash_search_result& result) {
-    const state_counts all = all_counts(result);
+    const state_counts all = result.all();
     std::vector<bound_report> bounds;
     if (all.cut_points != 0) {
         bounds.push_back({"--states-per-point",
@@ -160,7 +104,7 @@ std::vector<bound_report> bounds_of(const crash_arguments& args,
                               counted(all.points, "crash point") +
                               ", only the usual patterns of lost and torn changes were listed, "
                               "because of the bound of " +
-                              counted(args.states_per_point, "state")});
+                              counted(args.states.states_per_point_max, "state")});
     }
     if (all.cut_kills != 0) {
         bounds.push_back({"--states-per-point", counted(all.cut_kills, "kill") +
@@ -175,14 +119,14 @@ std::vector<bound_report> bounds_of(const crash_arguments& args,
                  "the budget of " + to_text(args.budget.value_or(usual_crash_budget))});
     }
     if (result.stop == crash_stop::after_failure) {
-        bounds.push_back({"--budget", "without a budget, the search ends " +
+        bounds.push_back({"--budget", "without a budget or --keep-going, the search ends " +
                                           to_text(duration(time_after_failure)) +
                                           " after its first failure"});
     }
     if (result.stop == crash_stop::first_failure)
         bounds.push_back({"--stop-at-first", "the search ended at its first failure"});
     if (result.stop == crash_stop::trials)
-        bounds.push_back({"--trials", "at most " + counted(args.trials, "state")});
+        bounds.push_back({"--trials", "at most " + counted(args.states.trials_max, "state")});
     return bounds;
 }
 
@@ -197,8 +141,8 @@ std::vector<std::string> untried_kinds(const crash_arguments& args, const unlist
         unlisted.late_points
             ? "crashes at the later prints and changes of attributes or memory, which are too many"
             : "",
-        args.crashes_recovery ? "" : "crashes of the check (--crash-recovery)",
-        args.has_disk_errors ? "" : "operations that fail (--disk-errors)",
+        args.states.crashes_recovery ? "" : "crashes of the check (--crash-recovery)",
+        args.states.has_disk_errors ? "" : "operations that fail (--disk-errors)",
         disk == "ext4" ? "other file systems (--set disk=posix)" : "",
         "zeros at the end of a file, in place of appended data",
         "other orders of threads and processes"};
@@ -206,42 +150,37 @@ std::vector<std::string> untried_kinds(const crash_arguments& args, const unlist
     return kinds;
 }
 
-/// Why a search without a failure has no verdict.
-std::optional<violation> lack_of_states(const crash_search_result& result) {
-    if (result.undisturbed.violation) return result.undisturbed.violation;
-    if (!result.failures.empty() || result.leak) return std::nullopt;
-    if (result.stop == crash_stop::signal)
-        return violation{"bounds", "interrupted", "the results are partial"};
-    if (result.command.tried == 0)
-        return violation{"bounds", "no state was tried", "the budget is too small"};
-    if (result.changes_files || result.command.is_listing_cut) return std::nullopt;
-    return violation{"bounds", "no file changes",
-                     "the command changes no file, so no crash could fail the check"};
+/// A failure that could not be confirmed is listed with its own reason.
+std::optional<violation> reason_of(const crash_search_result& result, const conclusion& end) {
+    if (!result.bugs.empty() || end.is_nondeterministic) return std::nullopt;
+    if (result.facts.is_interrupted)
+        return bound_violation("interrupted", "the results are partial");
+    return end.reason;
 }
 
 struct crash_report {
     const crash_arguments& args;
     const crash_search_result& result;
     const subject& target;
+    const search_report& common;
     std::vector<crash_failure_report> failures;
     std::vector<std::string> counterexamples;
     std::string application = target.app.name;
-    nullable<violation> reason{lack_of_states(result)};
-    partita::verdict verdict = !failures.empty()                     ? failures.front().verdict
-                               : reason.value_or_null || result.leak ? verdict::inconclusive
-                                                                     : verdict::holds;
+    nullable<violation> reason{reason_of(result, common.end)};
+    partita::verdict verdict = common.end.verdict;
+    std::vector<excuse_report> excuses = common.excuses();
     std::string disk = target.config().value("disk");
-    counts_report states = report_of_counts(all_counts(result));
+    counts_report states = report_of_counts(result.all());
     counts_report command = report_of_counts(result.command);
     std::optional<counts_report> disk_errors =
-        only_if(args.has_disk_errors, report_of_counts(result.disk_errors));
+        only_if(args.states.has_disk_errors, report_of_counts(result.disk_errors));
     std::optional<counts_report> recovery =
-        only_if(args.crashes_recovery, report_of_counts(result.recovery));
+        only_if(args.states.crashes_recovery, report_of_counts(result.recovery));
     bool reads_input = result.reads_input;
     std::vector<bound_report> bounds = bounds_of(args, result);
     std::vector<std::string> not_tried = untried_kinds(args, result.unlisted, disk);
     std::uint64_t unlisted_failures = result.unlisted_failures;
-    bool interrupted = result.stop == crash_stop::signal;
+    bool interrupted = result.facts.is_interrupted;
     std::optional<cli::nondeterminism> nondeterminism = result.leak;
     const schedule& description = target.base;
     double seconds = result.seconds;
@@ -251,7 +190,7 @@ struct crash_report {
 PARTITA_PARTIAL_MESSAGE(crash_report, application, verdict, reason, disk, states, command,
                         disk_errors, recovery, reads_input, bounds, not_tried, failures,
                         unlisted_failures, counterexamples, interrupted, nondeterminism,
-                        description, seconds, listing_seconds, check_seconds)
+                        description, seconds, listing_seconds, check_seconds, excuses)
 
 std::string format_failure(const crash_report& report, std::size_t index) {
     constexpr std::size_t lines_max = 12;
@@ -285,6 +224,7 @@ std::string format_states(const crash_report& report) {
                    line(report.recovery, "further crashes of the check"),
                    "kills and power losses at " + counted(report.states.points, "crash point") +
                        " on " + report.disk + ", in " + rough_duration(report.seconds)}) +
+           report.common.excuses_text() +
            fields("output", {report.reads_input ? "the check reads what the command had printed"
                                                 : "the check does not read what the command had "
                                                   "printed, so only the files count"}) +
@@ -298,11 +238,13 @@ std::string format_report(const crash_report& report) {
         text = wrapped("verdict: holds in " + states_text(report.states));
     if (report.interrupted && !report.reason.value_or_null)
         text += "interrupted: the results are partial\n";
+    const bool is_short = report.verdict == verdict::violated && !report.args.is_verbose;
+    if (is_short) text += report.common.excuses_text();
     for (std::size_t index = 0; index < report.failures.size(); ++index)
         text += format_failure(report, index);
     if (report.unlisted_failures != 0)
         text += "\n" + counted(report.unlisted_failures, "further failure") + " not shown\n";
-    if (report.verdict == verdict::violated && !report.args.is_verbose) return text;
+    if (is_short) return text;
     return text + "\n" + format_states(report);
 }
 
@@ -312,30 +254,44 @@ std::string format_report(const crash_report& report) {
 void refuse_failure_without_crash(const trial_report& report) {
     if (!report.violation) return;
     const violation& problem = *report.violation;
-    if (problem.property == setup_property && problem.kind == setup_failed)
+    if (kind_of(problem) == violation_kind::setup && problem.kind == setup_failed)
         throw failure(legible_lines(problem.explanation));
     if (problem.property == crash_check_property || problem.property == "exits")
         throw failure("without a crash, " + legible_lines(problem.explanation));
 }
 
-std::vector<crash_failure_report> store_failures(const session& invocation, const subject& target,
-                                                 const crash_arguments& args,
-                                                 const crash_search_result& result,
-                                                 findings& store) {
+std::vector<crash_failure_report> failure_reports(const crash_search_result& result,
+                                                  const search_report& common) {
     std::vector<crash_failure_report> reports;
-    for (const crash_failure& each : result.failures) {
-        const auto id = each.report.verdict == verdict::violated
-                            ? store.name_of(store.add(each.schedule, each.report))
-                            : std::nullopt;
-        const schedule named = with_host_names(target.app.host_names, each.schedule);
+    for (const bug_group& each : result.bugs) {
+        const auto id = common.name_of(each);
         reports.push_back({each,
                            result.has_tried_all_kills,
                            {id},
-                           id ? replay_line(invocation, *id, args.corpus)
-                              : "replay: " + run_document(invocation, named, std::nullopt),
-                           id ? explain_line(invocation, *id, args.corpus) : ""});
+                           common.replay_of(each),
+                           id ? explain_line(common.invocation, *id, common.options.corpus) : ""});
     }
     return reports;
+}
+
+crash_search_result search(const session& invocation, const subject& target,
+                           const crash_arguments& args, findings& store) {
+    std::optional<known_bugs> known = skipped_bugs(invocation, target, args);
+    progress_bar bar(args.progress);
+    const auto show = [&](const progress& status) {
+        bar.show(status);
+        bar.log(grouped(status.trials) + " of " +
+                counted(status.trials_total.value_or(0), "state") + ", " + grouped(status.failing) +
+                " failing");
+    };
+    return search_crash_states({.target = target,
+                                .isolation = isolation_of(args.workers),
+                                .budget = args.budget.value_or(usual_crash_budget),
+                                .keeps_going = args.keeps_going || args.budget.has_value(),
+                                .known = known ? &*known : nullptr,
+                                .store = &store,
+                                .on_progress = show},
+                               args.states);
 }
 
 int run_crash_test(const session& invocation, const crash_arguments& args) {
@@ -344,79 +300,48 @@ int run_crash_test(const session& invocation, const crash_arguments& args) {
         print(args.json ? to_json(target.base) + "\n" : to_text(target.base));
         return exit_code::holds;
     }
-    const isolation_options isolation = isolation_of(args.workers);
-    findings store(
-        target.app, isolation,
-        {.corpus_file = args.corpus, .save = !args.no_save, .strategy = "crash-test", .seed = {}});
+    if (args.keeps_going && args.states.stops_at_first)
+        throw failure("--keep-going, --stop-at-first: expected one of the two");
+    check_files(args);
+    findings store(target.app, isolation_of(args.workers),
+                   {.corpus_file = args.corpus,
+                    .save = !args.no_save,
+                    .strategy = crash_strategy,
+                    .seed = {},
+                    .origin = {.inputs = args.states.inputs()}});
     const interruptions signal_guard;
-    const crash_search_result result =
-        search_crash_states(target.app, {.base = target.base,
-                                         .isolation = isolation,
-                                         .budget = args.budget.value_or(usual_crash_budget),
-                                         .ends_soon_after_failure = !args.budget,
-                                         .stops_at_first = args.stops_at_first,
-                                         .trials_max = args.trials,
-                                         .states_per_point_max = args.states_per_point,
-                                         .crashes_recovery = args.crashes_recovery,
-                                         .has_disk_errors = args.has_disk_errors,
-                                         .progress = args.progress});
+    const crash_search_result result = search(invocation, target, args, store);
     refuse_failure_without_crash(result.undisturbed);
-    std::vector<crash_failure_report> failures =
-        store_failures(invocation, target, args, result, store);
-    const crash_report report{args, result, target, std::move(failures), store.stored_ids()};
+    const search_report common{invocation, args, target, result, store};
+    const crash_report report{
+        args, result, target, common, failure_reports(result, common), store.stored_ids()};
     if (args.json) {
         print_json(report);
     } else {
         print(result.leak ? format_nondeterminism(invocation, *result.leak, std::nullopt)
                           : format_report(report));
     }
-    store.warn_if_unsaved();
-    if (result.leak) return exit_code::nondeterministic;
-    return report.interrupted ? exit_code::inconclusive : exit_code_of(report.verdict);
+    return common.finish("crash-test");
 }
 
 }  // namespace
 
 void add_crash_test(declaration& parser, session& invocation) {
+    invocation.run_whole_test = run_whole_crash_test;
+    invocation.make_crash_source = make_crash_source;
     declaration command =
         parser.sub("crash-test", "Check each state in which a crash can leave a command's files",
                    "--setup 'echo old > a' --check 'test -s a' -- sed -i s/old/new/ a");
     auto& args = command.runs<crash_arguments>(invocation, run_crash_test);
-    command.words({"COMMAND", "", "After --: the program and its arguments"}, args.command);
-    command.word({"--setup", "SHELL", "A shell command that runs first; its files are durable"},
-                 args.setup);
-    command.word({"--check", "SHELL",
-                  "A shell command that must exit with 0 in each state; it reads what COMMAND had "
-                  "printed until the crash",
-                  true},
-                 args.check);
-    command.words({"--env", "NAME[=VALUE]",
-                   "A variable for all three, by default with your value; schedules store it; may "
-                   "be repeated"},
-                  args.variables);
-    command.words({"--set", "NAME=VALUE", "A parameter, such as disk=posix; may be repeated"},
-                  args.set);
-    command.toggle("--crash-recovery", "Also crash the check in each state, and run it again",
-                   args.crashes_recovery);
-    command.toggle("--disk-errors",
-                   "Also make each disk operation fail once: full disk, I/O error, failed sync",
-                   args.has_disk_errors);
-    command.number({"--states-per-point", "N",
-                    "If one power loss can leave more states, try only patterns (default: 1024)"},
-                   {1, 1'000'000'000}, args.states_per_point);
-    command.number({"--trials", "N", "Stop after N states"}, {1, UINT64_MAX}, args.trials);
+    declare(command, static_cast<crash_test_options&>(args));
     command.duration({"--budget", "DURATION",
                       "Stop after this real time (default: 3m, or 20s after the first failure)"},
                      {1ms, 24h * 365}, args.budget);
-    command.toggle("--stop-at-first", "Stop at the first failing state", args.stops_at_first);
-    command.toggle("--print", "Only print the test as a schedule, which other commands accept",
-                   args.prints);
-    command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
-    declare(command, args.workers, true);
-    declare_progress(command, args.progress);
-    declare_corpus(command, args.corpus);
+    command.toggle("--stop-at-first", "Stop at the first failing state",
+                   args.states.stops_at_first);
+    declare_failures(command, args, "Use the whole budget after a failure too");
+    declare_results(command, args);
     command.toggle("--verbose", "Print the counts and bounds after a failure too", args.is_verbose);
-    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

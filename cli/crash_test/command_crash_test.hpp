@@ -5,6 +5,7 @@
 
 namespace partita::cli {
 
+/// Also lets replays and campaigns of the session run crash tests.
 void add_crash_test(declaration&, session&);
 
 }  // namespace partita::cli

@@ -4,7 +4,7 @@ list(FILTER sources EXCLUDE REGEX "/main.cpp$")
 add_library(partita_program_commands STATIC EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(
     partita_program_commands
-    PUBLIC partita::cli partita::compose partita::process_cluster partita::suites
+    PUBLIC partita::cli partita::compose partita::process_cluster partita::suite_command
            $<TARGET_NAME_IF_EXISTS:partita::libraft> partita::commands partita::crash_test
            partita::maelstrom partita::searches partita::debug partita::why)
 partita_set_build_options(partita_program_commands STRICT)

@@ -11,6 +11,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/search_options.hpp>
 #include <models/replaying/application_files.hpp>
 #include <models/replaying/input_files.hpp>
 #include <models/wording/json_report.hpp>
@@ -391,12 +392,10 @@ std::optional<int> examine_compose(const doctor_arguments& args,
                                    std::optional<compose_report>& keys) {
     const std::string& path = args.command.front();
     if (args.command.size() != 1 || !compose::is_compose_file(path)) {
-        if (!args.checks_only_keys && !args.prints_cluster) return std::nullopt;
-        throw failure(path + ": --keys and --print expect a Compose file");
+        if (!args.checks_only_keys) return std::nullopt;
+        throw failure(path + ": --keys expects a Compose file");
     }
     if (args.prints_cluster) {
-        if (args.json || args.checks_only_keys)
-            throw failure("--print: expected no --json or --keys");
         print(value_or_throw(compose::cluster_text_of(path).value()));
         return exit_code::holds;
     }
@@ -414,6 +413,17 @@ std::optional<int> examine_compose(const doctor_arguments& args,
     return ends ? std::optional<int>(exit_code::holds) : std::nullopt;
 }
 
+/// The same as `explore --print`.
+int print_description(const session& invocation, const doctor_arguments& args, bool is_cluster) {
+    trial_options trial;
+    trial.target = is_cluster ? args.command.front() : "program";
+    trial.set = args.set;
+    if (!is_cluster) trial.set.push_back("command=" + shell_line(args.command));
+    const subject target = subject_of(invocation, trial);
+    print(description_of(target, random_plan_of({}, target)));
+    return exit_code::holds;
+}
+
 int examine(const session& invocation, const doctor_arguments& args) {
     if (args.table) {
         if (!args.command.empty() || !args.set.empty() || !args.input.empty())
@@ -423,10 +433,13 @@ int examine(const session& invocation, const doctor_arguments& args) {
     }
     if (args.command.empty())
         throw failure("doctor: expected a program, a cluster file or --table");
+    if (args.prints_cluster && (args.json || args.checks_only_keys))
+        throw failure("--print: expected no --json or --keys");
     std::optional<compose_report> keys;
     if (const auto code = examine_compose(args, keys)) return *code;
     const bool is_cluster = args.command.size() == 1 &&
                             application_in_file(invocation, args.command.front()) != nullptr;
+    if (args.prints_cluster) return print_description(invocation, args, is_cluster);
     subject target = is_cluster ? cluster_subject(invocation, args) : program_subject(args);
     const auto run_once = [&] {
         return run_isolated(target.app, target.base, isolation_of(args.workers));
@@ -481,7 +494,9 @@ void add_doctor(declaration& parser, session& invocation) {
                    args.table);
     command.toggle("--keys", "Only say which keys of a Compose file are honoured; needs no image",
                    args.checks_only_keys);
-    command.toggle("--print", "Only print the cluster file of a Compose file", args.prints_cluster);
+    command.toggle("--print",
+                   "Only print the description, such as the cluster file of a Compose file",
+                   args.prints_cluster);
     declare(command, args.workers, false);
     command.toggle("--verbose", "Also list the calls, files and keys that work", args.is_verbose);
     command.toggle("--json", "Print JSON", args.json);

@@ -267,6 +267,10 @@ maelstrom_extension::options extension_options_of(const maelstrom_arguments& arg
     options.time_limit = time_limit_of(args);
     options.notes = args.notes;
     options.resumes = args.has("--resume");
+    options.may_offset_clocks =
+        !args.has("--set") ||
+        std::ranges::none_of(args.values.at("--set"),
+                             [](const std::string& it) { return it.starts_with("clocks="); });
     const double rate = rate_of(args);
     if (rate == 0)
         options.notes.emplace_back("--rate 0 sends no updates, so this checks little but start-up");
@@ -329,6 +333,7 @@ int run_maelstrom(const session& invocation, maelstrom_arguments args) {
         } catch (const needs_parameter& change) {
             if (creates_file) std::filesystem::remove(resumed);  // it has the abandoned search
             options.notes.push_back(change.note);
+            options.excuses.push_back(change.id);
             args.values["--set"].push_back(change.name + "=" + change.value);
         }
     }

@@ -1,14 +1,61 @@
+#include <random>
+
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/suites/listing.hpp>
+#include <cli/suites/suite_pages.hpp>
+#include <cli/suites/suite_progress_line.hpp>
 #include <cli/suites/suite_report.hpp>
 #include <models/replaying/files.hpp>
+#include <models/suites/runners/listing.hpp>
 #include <models/wording/outcome_text.hpp>
+#include <partita/processes/threads.hpp>
+#include <partita/text/legible.hpp>
 
 #include "program_commands.hpp"
 
 namespace partita::cli {
 namespace {
+
+/// The budget and the number of jobs may differ when a command continues.
+std::string identity_of(const suite_arguments& args) {
+    const suite_options& options = args.suite;
+    return as_json(options.set) + as_json(options.variables) +
+           as_json(std::vector<std::string>{options.plan.kinds.value_or(""),
+                                            options.delay_max.value_or(""), args.corpus}) +
+           as_json(std::vector<std::uint64_t>{args.seed.has_value(), args.seed.value_or(0),
+                                              args.runs_once, args.no_save, args.skips_known});
+}
+
+suite_results run_tests(const suite_context& context, const suite_arguments& args,
+                        test_suite suite) {
+    suite_progress_line line(args.progress);
+    return run_suite(
+        context, std::move(suite),
+        {.seed = args.seed ? *args.seed : std::random_device{}(),
+         .budget = args.budget,
+         .runs_once = args.runs_once,
+         .keeps_going = args.keeps_going,
+         .saves = !args.no_save,
+         .isolation = isolation_of(args.workers),
+         .identity = identity_of(args)},
+        {.on_start = [&](const suite_results& it) { line.begin(it); },
+         .on_wait = [&](const suite_results& it, duration time) { line.show(it, time); },
+         .on_record = [&](const listed_test& test,
+                          const test_record& record) { line.note(test, record); },
+         .prepare_executable = [](const std::string& it) { prepare_places(it); }});
+}
+
+void print_descriptions(const suite_context& context, const test_suite& suite, bool is_json) {
+    std::vector<schedule> schedules;
+    for (const listed_test& each : suite.tests) {
+        const subject target = context.subject_of(each, {});
+        schedules.push_back(target.base);
+        if (!is_json)
+            print((schedules.size() == 1 ? "" : "\n") +
+                  description_of(target, context.plan_of(target)));
+    }
+    if (is_json) print_json(schedules);
+}
 
 int test_suite_with(const session& invocation, const suite_arguments& args) {
     const suite_options& options = args.suite;
@@ -16,13 +63,23 @@ int test_suite_with(const session& invocation, const suite_arguments& args) {
         (args.seed || args.keeps_going || options.plan.kinds || options.delay_max))
         throw failure(
             "--once: has no faults, so expected no --seed, --keep-going, --kinds or --delay-max");
-    if (args.junit) check_distinct(*args.junit, args.corpus);
+    check_files(args);
     check_suite_options(invocation, options);
-    const suite_results results = run_suite(invocation, args, list_suite(options));
+    suite_context context = context_of(invocation, options);
+    context.corpus_file = args.corpus;
+    context.skips_known = args.skips_known;
+    test_suite suite = list_suite(options);
+    if (args.prints) {
+        print_descriptions(context, suite, args.json);
+        return exit_code::holds;
+    }
+    const interruptions signal_guard;
+    suite_results results = run_tests(context, args, std::move(suite));
+    write_pages(invocation, args, results);
     const suite_report report{invocation, args, results};
     print(args.json ? report.as_json_text() : report.as_text());
     if (args.junit) write_file(*args.junit, report.as_junit());
-    return exit_code_of(report.verdict());
+    return exit_code_of(report.end);
 }
 
 }  // namespace
@@ -40,15 +97,12 @@ void add_test(declaration& parser, session& invocation) {
                    args.runs_once);
     command.number({"--seed", "S", "Seed of the searches (default: random, and printed)"}, {},
                    args.seed);
-    command.toggle("--keep-going", "Search a flaky test for further failures", args.keeps_going);
-    command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
-    declare(command, args.workers, true);
+    declare_failures(command, args, "Search a flaky test for further failures");
+    declare_results(command, args);
     command.describe("--jobs", "Worker processes, 1 to 256 (default: one per processor)");
-    declare_progress(command, args.progress);
-    declare_corpus(command, args.corpus);
-    command.output({"--junit", "FILE", "Also write a JUnit report, and a page for each failure"},
-                   args.junit, "<");
-    command.toggle("--json", "Print JSON, and write a page for each failure", args.json);
+    command.describe("--junit", "Also write a JUnit report, and a page for each failure");
+    command.describe("--html", "Also write a page that explains the worst failure");
+    command.describe("--json", "Print JSON, and write a page for each failure");
 }
 
 }  // namespace partita::cli

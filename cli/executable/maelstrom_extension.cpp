@@ -122,7 +122,10 @@ search_extension::preparation maelstrom_extension::prepare(const subject& target
     using std::chrono::seconds;
     target_ = &target;
     isolation_ = isolation;
-    preparation setup{.budget = options_.time_limit, .overrun = overrun_max, .suspect = {}};
+    preparation setup{.budget = options_.time_limit,
+                      .overrun = overrun_max,
+                      .suspect = {},
+                      .excuses = options_.excuses};
     const bool has_load = options_.load != duration{0};
     if ((!has_load && !options_.resumes) || target.has_schedule) return setup;
     // Most wrong programs and unsuitable defaults show at once, which saves a load.
@@ -178,7 +181,8 @@ void maelstrom_extension::check_defaults(const schedule& input,
             "first-id", "0",
             reason +
                 ", so programs know the nodes as n0, n1, ..., as in Maelstrom with "
-                "--node-count (--first-id 0). Schedules still count from n1"};
+                "--node-count (--first-id 0). Schedules still count from n1",
+            excuse::first_id};
     };
     const auto is_open = [&](const char* name) {
         return !target_->base.application.parameters.contains(name);
@@ -198,11 +202,12 @@ void maelstrom_extension::check_defaults(const schedule& input,
             throw needs_parameter(change);
     }
     // Programs that seed their random numbers with the date would all draw the same ones.
-    if (is_open("clocks")) {
+    if (options_.may_offset_clocks && is_open("clocks")) {
         const needs_parameter change{
             "clocks", "offset",
             "a trial fails only if all clocks agree to the nanosecond, so they now "
-            "differ by microseconds, as those of real processes do (clocks=offset)"};
+            "differ by microseconds, as those of real processes do (clocks=offset)",
+            excuse::clock_offset};
         if (helps(change, input)) throw needs_parameter(change);
     }
 }

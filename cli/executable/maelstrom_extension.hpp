@@ -15,6 +15,7 @@ struct needs_parameter {
     std::string name;
     std::string value;
     std::string note;
+    excuse id{};
 };
 
 /// Adds the statistics of a load to a search, and keeps the defaults in which Partita differs from
@@ -31,6 +32,8 @@ class maelstrom_extension final : public search_extension {
         std::size_t load_clients = 1;
         std::optional<std::chrono::nanoseconds> time_limit;
         std::vector<std::string> notes;
+        std::vector<excuse> excuses{};
+        bool may_offset_clocks = false;  ///< the user has not set them
     };
     explicit maelstrom_extension(options config) : options_(std::move(config)) {}
 

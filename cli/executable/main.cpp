@@ -1,7 +1,7 @@
 #include <cli/crash_test/command_crash_test.hpp>
 #include <cli/full/full_parts.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/suites/listing.hpp>
+#include <models/suites/runners/listing.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/applications/maelstrom.hpp>
 #include <partita/applications/processes.hpp>
@@ -13,6 +13,7 @@
 
 #if __has_include(<partita/applications/libraft.hpp>)
 #include <partita/applications/libraft.hpp>
+#include <partita/text/legible.hpp>
 #endif
 
 int main(int argc, char** argv) {
@@ -31,8 +32,12 @@ int main(int argc, char** argv) {
     parts.commands.push_back(partita::cli::add_doctor);
     parts.commands.push_back(partita::cli::add_debug);
     parts.commands.push_back(partita::cli::add_images);
-    if (partita::cli::errors_on_terminal())
+    if (partita::cli::errors_on_terminal()) {
         partita::images::progress_listener = partita::cli::complain;
+        partita::engine::build_listener = [](const std::string& tool) {
+            partita::cli::complain("building with " + partita::legible(tool));
+        };
+    }
     parts.run_wrapper = partita::cli::make_program_wrapper;
     parts.list_suite = partita::cli::list_suite;
     parts.code_mapper = partita::detail::map_code;

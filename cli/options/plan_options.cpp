@@ -405,10 +405,4 @@ std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_length
     return lines;
 }
 
-std::vector<fault_kind> kinds_of(const fault_plan& plan) {
-    std::vector<fault_kind> kinds = all_fault_kinds();
-    std::erase_if(kinds, [&](fault_kind kind) { return !plan.allows(kind); });
-    return kinds;
-}
-
 }  // namespace partita::cli

@@ -8,6 +8,7 @@
 #include <partita/faults/plan.hpp>
 
 #include <cli/options/trial_options.hpp>
+#include <models/searching/acting_faults.hpp>
 
 namespace partita::cli {
 
@@ -112,7 +113,5 @@ PARTITA_PARTIAL_MESSAGE(bounds_report, kinds, nodes, commands, tolerance, member
 /// The same for a random search. `delay_reached` is set if it has raised the delay step by step.
 [[nodiscard]] std::vector<std::string> random_bound_lines(const fault_plan&, fault_lengths,
                                                           std::optional<duration> delay_reached);
-/// The kinds that a plan allows.
-[[nodiscard]] std::vector<fault_kind> kinds_of(const fault_plan&);
 
 }  // namespace partita::cli

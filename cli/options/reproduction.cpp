@@ -68,9 +68,7 @@ std::string run_line(const session& invocation, const subject& target, const sch
 
 std::string run_document(const session& invocation, const schedule& whole,
                          const std::optional<std::string>& property, const std::string& flag) {
-    std::vector<std::string> words{invocation.program, "run", "-", flag};
-    if (property) words.insert(words.end(), {"--property", *property});
-    return legible_command(words) + " <<'.'\n" + to_text(whole) + ".\n";
+    return document_for(invocation.program, whole, property, flag);
 }
 
 std::string format_nondeterminism(const session& invocation, const nondeterminism& leak,

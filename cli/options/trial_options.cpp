@@ -15,6 +15,8 @@
 #include <models/replaying/site_check.hpp>
 #include <models/replaying/stored_inputs.hpp>
 #include <models/wording/outcome_text.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/trials/delays.hpp>
 
 namespace partita::cli {
 namespace {
@@ -37,6 +39,7 @@ std::vector<setting> settings_in(const trial_options& options) {
     add("--variant", "variant", options.variant);
     add("--latency", "latency", options.latency);
     add("--world-seed", "seed", options.world_seed);
+    add("--delay-max", "delay-max", options.delay_max);
     for (const std::string& each : options.set) {
         const std::size_t sign = each.find('=');
         if (sign == 0 || sign == std::string::npos) {
@@ -130,8 +133,10 @@ std::vector<std::string> words_for(const trial_options& options,
                                    const std::optional<std::string>& file) {
     if (file && !can_be_read_again(*file)) return {};
     std::vector<std::string> words{options.target};
-    for (const setting& each : settings_in(options))
-        words.insert(words.end(), {each.flag, each.argument});
+    for (const setting& each : settings_in(options)) {
+        // `run` lacks this option, and no trial depends on it.
+        if (each.flag != "--delay-max") words.insert(words.end(), {each.flag, each.argument});
+    }
     if (file && *file != options.target) words.insert(words.end(), {"--schedule", *file});
     for (const std::string& each : options.lines) words.insert(words.end(), {"--with", each});
     if (options.property) words.insert(words.end(), {"--property", *options.property});
@@ -245,6 +250,16 @@ isolation_options isolation_of(const worker_options& options) {
         program_hang_time = isolation.watchdog;
     }
     return isolation;
+}
+
+void declare_delay_max(declaration& parser, std::optional<std::string>& target) {
+    parser.word({"--delay-max", "DURATION",
+                 "A failure of programs that needs a longer delay is only listed, as sensitive to "
+                 "time. auto: " +
+                     to_text(delay_max_usual) +
+                     ", plus two time slices of an interpreter (default: auto for a single "
+                     "program, otherwise off)"},
+                target);
 }
 
 void declare_all_events(declaration& parser, bool& target) {

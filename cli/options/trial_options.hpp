@@ -24,12 +24,16 @@ struct trial_options {
     std::optional<std::string> variant;
     std::optional<std::string> latency;
     std::optional<std::string> world_seed;
+    std::optional<std::string> delay_max;
     std::optional<std::string> file;
     std::vector<std::string> lines;
     std::optional<std::string> property;
     bool files = false;
 };
 void declare(declaration&, trial_options&);
+/// `--delay-max`, for the commands that search at random.
+void declare_delay_max(declaration&, std::optional<std::string>& target);
+
 /// Whether no option overrides the schedule file.
 [[nodiscard]] bool is_unaltered(const trial_options&);
 

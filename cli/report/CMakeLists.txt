@@ -1,3 +1,3 @@
 partita_add_library(
-    report INTERNAL COLD PRECOMPILED trials PUBLIC partita::replaying
+    report INTERNAL COLD PRECOMPILED trials PUBLIC partita::searching
     PRIVATE pugixml::pugixml)

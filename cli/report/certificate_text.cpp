@@ -119,29 +119,7 @@ std::string longest_trial(const certificate& result) {
            " of virtual time";
 }
 
-/// Returns `receive commit` for `n2 at receive n1 -> n2 commit #1` and `command` for `n1 at command
-/// #2`. Empty if the label is not a node event.
-std::string event_kind_of(const std::string& label) {
-    const site_parts site(label);
-    if (site.relation() != site_relation::at) return "";
-    return std::string(site.verb()) + (site.object().empty() ? "" : " " + std::string(site.type()));
-}
-
 }  // namespace
-
-std::vector<std::string> events_without_crash(const vocabulary& words,
-                                              const std::vector<decision>& tried) {
-    std::set<std::string> kinds;
-    for (const auto& [site, label] : words.fresh()) kinds.insert(event_kind_of(label));
-    kinds.erase("");
-    for (const decision& each : tried) {
-        std::vector<deviation> taken;
-        words.spell({&each, 1}, taken);
-        if (taken.front().action == "crash" || taken.front().action == "restart")
-            kinds.erase(event_kind_of(taken.front().site.text()));
-    }
-    return {kinds.begin(), kinds.end()};
-}
 
 std::string rounded_time(std::chrono::nanoseconds time) {
     constexpr std::chrono::seconds exact_max(1'000);
@@ -154,15 +132,8 @@ std::string passed_and_failed(const certificate& result) {
     return std::to_string(result.passed) + " passed, " + std::to_string(result.failed) + " failed";
 }
 
-bool has_no_fault(const certificate& result) {
-    return result.complete && result.by_decisions.size() == 1 && result.commuting == 0;
-}
-
 verdict verdict_of(const certificate& result, const certificate_frame& frame) {
-    if (result.failing != 0) return verdict::violated;
-    const bool is_open = result.stopped || result.inconclusive != 0 || result.lost != 0 ||
-                         (frame.expects_faults && has_no_fault(result));
-    return is_open ? verdict::inconclusive : verdict::holds;
+    return conclude(facts_of(result, frame.expects_faults)).verdict;
 }
 
 std::uint64_t schedules_covered(const certificate& result, const certificate_frame& frame) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include <models/searching/verdict.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/text/list.hpp>
@@ -34,11 +35,6 @@ struct certificate_frame {
     [[nodiscard]] bool is_by_deviations() const { return space == "dynamic" || space == "static"; }
 };
 
-/// Whether a search has ended with the undisturbed trial alone, because no site offered a fault
-/// that could act. Orders that --commuting has compared count as tried.
-[[nodiscard]] bool has_no_fault(const certificate&);
-/// A search that found no failure holds only if it ran to its end, decided every trial, and
-/// injected a fault if the user has asked for some.
 [[nodiscard]] verdict verdict_of(const certificate&, const certificate_frame&);
 
 /// The schedules whose verdict is known. A static search that has stopped early has more in its
@@ -80,11 +76,6 @@ PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, mini
                         deviations_next, virtual_time_max_ns, overlapping_max, never_crashed,
                         by_omissions, failing_by_omissions, minimal_by_omissions, assumptions,
                         schedules_total, nothing_to_explore)
-
-/// Returns the kinds of events (`receive commit`, `timer retry`) at which a search could have
-/// crashed a node, but never did.
-[[nodiscard]] std::vector<std::string> events_without_crash(const vocabulary&,
-                                                            const std::vector<decision>& tried);
 
 /// `violated: 4,096 schedules, 53 executions, 56 failing, 3 minimal`.
 [[nodiscard]] std::string headline(const certificate&, const certificate_frame&);

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <models/searching/verdict.hpp>
 #include <models/wording/failure.hpp>
 #include <partita/schedules/trial.hpp>
+#include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
 
@@ -18,6 +20,12 @@ enum exit_code : int {
 [[nodiscard]] inline int exit_code_of(verdict value) {
     if (value == verdict::holds) return exit_code::holds;
     return value == verdict::violated ? exit_code::violated : exit_code::inconclusive;
+}
+
+/// The exit code of every command that searches. A signal leaves even a failure incomplete.
+[[nodiscard]] inline int exit_code_of(const conclusion& end) {
+    if (end.is_nondeterministic) return exit_code::nondeterministic;
+    return interruptions::came() != 0 ? exit_code::inconclusive : exit_code_of(end.verdict);
 }
 
 }  // namespace partita::cli

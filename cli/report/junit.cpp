@@ -26,8 +26,8 @@ void add_case(pugi::xml_node suite, const junit_case& test) {
         set(reason, "message", test.message);
         if (failed) reason.text() = legible_lines(test.details).c_str();
     }
-    if (!failed && !test.details.empty())
-        element.append_child("system-out").text() = legible_lines(test.details).c_str();
+    const std::string output = (failed ? "" : test.details) + test.output;
+    if (!output.empty()) element.append_child("system-out").text() = legible_lines(output).c_str();
 }
 
 void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {

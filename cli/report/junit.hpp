@@ -14,6 +14,7 @@ struct junit_case {
     std::string message;  ///< why it failed or was skipped
     std::string details;
     double seconds = 0;
+    std::string output{};  ///< for any outcome
 };
 
 /// Returns a JUnit report, which is always well-formed XML 1.0. Control characters and invalid

@@ -51,6 +51,8 @@ std::string details_of(const replayed& replayed) {
         return text + "    fails differently: " + failure_in_words(*outcome.report.violation) +
                "\n";
     }
+    if (replayed.whole_trials != 0 && !replayed.reproduces())
+        text += "    ran the whole test: " + counted(replayed.whole_trials, "state") + "\n";
     text += neighbours_in_words(outcome);
     if (!outcome.nearby_violation) return text;
     text += "    a neighbour has another failure: " + failure_in_words(*outcome.nearby_violation) +
@@ -71,9 +73,7 @@ std::string replay_summary(const replayed& replayed) {
 }
 
 int exit_code_of(const replayed& result) {
-    if (result.fails_differently) return exit_code::violated;
-    return result.is_stale() ? exit_code::inconclusive
-                             : exit_code_of(result.outcome.report.verdict);
+    return exit_code_of(conclude(facts_of(result)).verdict);
 }
 
 }  // namespace partita::cli

@@ -6,7 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include <models/crash_states/crash_options.hpp>
 #include <models/replaying/catalog.hpp>
+#include <models/suites/test_suite.hpp>
 
 namespace CLI {
 class App;
@@ -19,8 +21,6 @@ class socket_node;
 namespace partita::cli {
 
 class search_extension;
-struct suite_options;
-struct test_suite;
 
 /// Makes the node join what a source finds, until the returned handle is destroyed.
 using discovery_starter = std::function<std::shared_ptr<void>(socket_node&)>;
@@ -37,7 +37,8 @@ struct session : catalog {
     discovery_parser discovery = nullptr;   ///< null: the program does not link it
     search_extension* extension = nullptr;  ///< of a command that delegates to a search
     /// Builds and lists a suite of tests. Null: the program does not link the runners.
-    test_suite (*list_suite)(const suite_options&) = nullptr;
+    test_suite (*list_suite)(const suite_source&) = nullptr;
+    crash_source_maker make_crash_source = nullptr;  ///< null: it links no crash tests
 };
 
 }  // namespace partita::cli

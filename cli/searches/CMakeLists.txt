@@ -1,1 +1,2 @@
-partita_add_library(searches INTERNAL COLD PRECOMPILED trials PUBLIC partita::options)
+# What the commands that search share: their options and their reports.
+partita_add_library(searches INTERNAL COLD PRECOMPILED trials PUBLIC partita::why)

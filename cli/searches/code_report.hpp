@@ -6,7 +6,7 @@
 #include <vector>
 
 #include <cli/options/declaration.hpp>
-#include <cli/searches/code_counter.hpp>
+#include <models/searching/code_counter.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/runtime/code_coverage.hpp>
 #include <partita/trials/application.hpp>

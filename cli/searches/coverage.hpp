@@ -50,10 +50,4 @@ PARTITA_PARTIAL_MESSAGE(coverage_report, commands, faults, behaviours, last_new_
 /// The plan without the kinds of which no fault has acted.
 [[nodiscard]] fault_plan searched_part_of(fault_plan, const explore_outcome&);
 
-/// For a search without a failure: the reason why it has tested too little to hold, if there is
-/// one. `named` are the kinds that the user has asked for.
-[[nodiscard]] std::optional<violation> lack_of_faults(const fault_plan&,
-                                                      const std::vector<fault_kind>& named,
-                                                      const explore_outcome&, bool is_out_of_time);
-
 }  // namespace partita::cli

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include <cli/options/trial_options.hpp>
-#include <cli/searches/exploration.hpp>
+#include <models/searching/exploration.hpp>
 
 namespace partita::cli {
 
@@ -29,9 +29,10 @@ class search_extension {
    public:
     /// What `explore` does differently.
     struct preparation {
-        std::optional<std::chrono::nanoseconds> budget;   ///< see exploration_request
-        std::optional<std::chrono::nanoseconds> overrun;  ///< see exploration_request
+        std::optional<std::chrono::nanoseconds> budget;   ///< see search_request
+        std::optional<std::chrono::nanoseconds> overrun;  ///< see search_request
         std::optional<schedule> suspect;                  ///< runs if no trial fails
+        std::vector<excuse> excuses{};                    ///< apply to all trials
     };
     /// Called before the search. May throw to abandon it.
     [[nodiscard]] virtual preparation prepare(const subject&, const isolation_options&) = 0;
@@ -43,5 +44,11 @@ class search_extension {
    protected:
     ~search_extension() = default;
 };
+
+/// For finding_options::screen. `extension` may be null.
+[[nodiscard]] inline std::function<void(const schedule&)> screen_of(search_extension* extension) {
+    if (extension == nullptr) return {};
+    return [extension](const schedule& it) { extension->screen(it); };
+}
 
 }  // namespace partita::cli

@@ -1,12 +1,2 @@
 partita_add_library(
-    suites INTERNAL COLD PRECOMPILED trials PART runners
-    PUBLIC partita::searches partita::why partita::processes
-    PRIVATE partita::images)
-
-# The plug-in for pytest becomes a string of C++.
-set(plugin ${CMAKE_CURRENT_SOURCE_DIR}/runners/partita_pytest.py)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${plugin})
-file(READ ${plugin} plugin_text)
-file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/generated/pytest_plugin.inc
-     CONTENT "R\"plugin(@plugin_text@)plugin\"\n" @ONLY)
-target_include_directories(partita_suites PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+    suite_command INTERNAL COLD PRECOMPILED trials PUBLIC partita::searches partita::test_runners)

@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include <cli/suites/suite_run.hpp>
+#include <models/suites/suite_run.hpp>
 
 namespace partita::cli {
 

@@ -7,7 +7,8 @@
 
 #include <cli/options/reproduction.hpp>
 #include <cli/report/junit.hpp>
-#include <cli/searches/sensitivity.hpp>
+#include <cli/searches/search_report.hpp>
+#include <models/searching/sensitivity.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
@@ -42,8 +43,10 @@ struct test_row {
     double seconds = 0;
     bool exhausted = false;
     std::vector<failure_row> failures{};
+    std::vector<excuse_report> excuses{};
 };
-PARTITA_PARTIAL_MESSAGE(test_row, name, runner, status, trials, seconds, exhausted, failures)
+PARTITA_PARTIAL_MESSAGE(test_row, name, runner, status, trials, seconds, exhausted, failures,
+                        excuses)
 
 std::optional<std::string> replay_command(const suite_report& report, const kept_failure& entry) {
     const schedule& input = entry.found.schedule;
@@ -101,7 +104,8 @@ std::vector<test_row> rows_of(const suite_report& report) {
                      .status = record.status(),
                      .trials = record.trials,
                      .seconds = std::chrono::duration<double>(record.time()).count(),
-                     .exhausted = is_exhausted(test, record)};
+                     .exhausted = is_exhausted(test, record),
+                     .excuses = with_documents(report.invocation, record.excuses)};
         const auto first = std::ssize(rows);
         if (record.failures.empty()) rows.push_back(row);
         for (const kept_failure& each : record.failures) {
@@ -132,10 +136,10 @@ struct suite_totals {
 };
 PARTITA_PARTIAL_MESSAGE(suite_totals, trials, inconclusive, fixed, stale, not_tried)
 
-bool has_had_faults(const suite_report& report) {
-    return std::ranges::any_of(report.results.progress.records, [](const test_record& it) {
-        return !it.kinds.empty() || !it.failures.empty();
-    });
+excuse_counts excuses_of(const suite_results& results) {
+    excuse_counts sum;
+    for (const test_record& each : results.progress.records) sum.add(each.excuses);
+    return sum;
 }
 
 /// Each once, with the tests whose searches had it.
@@ -165,7 +169,7 @@ std::vector<std::string> untried_in(const suite_report& report) {
     lines.emplace_back("other dates");
     if (!report.args.suite.plan.kinds) {
         lines.emplace_back("kills, freezes, resets and faults of the disk (--kinds)");
-    } else if (!has_had_faults(report)) {
+    } else if (!has_had_faults(report.results)) {
         lines.emplace_back("the faults of --kinds, which have found no place to act");
     }
     return lines;
@@ -242,23 +246,6 @@ std::string names_text(const std::string& label, std::vector<std::string> names)
 
 }  // namespace
 
-verdict suite_report::verdict() const {
-    test_status worst = test_status::skipped;
-    for (const test_record& each : results.progress.records) worst = std::min(worst, each.status());
-    if (worst <= test_status::flaky) return verdict::violated;
-    const auto is_open = [](const test_record& it) {
-        return it.status() == test_status::unsupported || it.status() == test_status::not_run ||
-               it.status() == test_status::not_searched;
-    };
-    // A search in which nothing was tried could not have failed.
-    const bool is_empty =
-        worst == test_status::skipped || (args.suite.plan.kinds && !has_had_faults(*this));
-    return results.is_interrupted || is_empty ||
-                   std::ranges::any_of(results.progress.records, is_open)
-               ? verdict::inconclusive
-               : verdict::holds;
-}
-
 std::string suite_report::as_text() const {
     constexpr std::size_t failures_max = 3;
     std::vector<test_row> rows = rows_of(*this);
@@ -292,6 +279,7 @@ std::string suite_report::as_text() const {
         text += names_text(std::string(to_text(each)) + reason, std::move(names));
     }
     if (const std::string stable = stable_text(*this); !stable.empty()) text += wrapped(stable);
+    text += excuses_text(invocation, excuses_of(results), end.verdict, args);
     std::vector<std::string> untried = totals.not_tried;
     if (totals.inconclusive != 0)
         untried.push_back("the end of " + counted(totals.inconclusive, "inconclusive trial"));
@@ -304,7 +292,7 @@ std::string suite_report::as_text() const {
     };
     return text +
            wrapped(
-               "verdict: " + std::string(to_text(verdict())) + ": " +
+               "verdict: " + std::string(to_text(end.verdict)) + ": " +
                joined_names(counts, count_text) +
                (args.runs_once ? "" : " (--seed " + std::to_string(results.progress.seed) + ")"));
 }
@@ -320,22 +308,24 @@ struct suite_json {
     flattened<suite_totals> totals;
     std::vector<std::string> notes;
     std::vector<test_row> tests;
+    std::vector<excuse_report> excuses;
 };
 PARTITA_PARTIAL_MESSAGE(suite_json, verdict, seed, interrupted, resumed, seconds, totals, notes,
-                        tests)
+                        tests, excuses)
 
 }  // namespace
 
 std::string suite_report::as_json_text() const {
     return as_json(
-               suite_json{.verdict = verdict(),
+               suite_json{.verdict = end.verdict,
                           .seed = results.progress.seed,
                           .interrupted = results.is_interrupted,
                           .resumed = results.has_resumed,
                           .seconds = std::chrono::duration<double>(results.progress.time).count(),
                           .totals = {totals_of(*this)},
                           .notes = results.suite.notes,
-                          .tests = rows_of(*this)}) +
+                          .tests = rows_of(*this),
+                          .excuses = with_documents(invocation, excuses_of(results))}) +
            "\n";
 }
 
@@ -346,6 +336,7 @@ std::string suite_report::as_junit() const {
         entry.name = row.name;
         entry.application = row.runner;
         entry.seconds = row.seconds;
+        entry.output = format_excuses(row.excuses);
         entry.message = status_text(*this, row.status);
         if (!row.failures.empty()) entry.message += ": " + row.failures.front().because;
         for (const failure_row& each : row.failures)

@@ -2,17 +2,25 @@
 
 #include <string>
 
-#include <cli/suites/suite_run.hpp>
+#include <cli/searches/search_options.hpp>
+#include <cli/searches/suite_options.hpp>
+#include <models/suites/suite_run.hpp>
 
 /// The result of `partita test` in its three forms.
 namespace partita::cli {
+
+struct suite_arguments : search_options {
+    suite_options suite;
+    std::optional<std::uint64_t> seed;
+    bool runs_once = false;
+};
 
 struct suite_report {
     const session& invocation;
     const suite_arguments& args;
     const suite_results& results;
+    conclusion end = conclude(facts_of(results, args.suite.plan.kinds.has_value()));
 
-    [[nodiscard]] partita::verdict verdict() const;
     [[nodiscard]] std::string as_text() const;
     [[nodiscard]] std::string as_json_text() const;
     [[nodiscard]] std::string as_junit() const;

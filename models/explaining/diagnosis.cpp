@@ -271,7 +271,7 @@ std::string needed_steps_summary(const diagnosis& why) {
 std::string replay_command(const why_subject& subject) {
     if (!subject.replay.empty()) return subject.replay + "\n";
     if (subject.words.empty())
-        return run_document({subject.program, {}, {}},
+        return document_for(subject.program,
                             with_host_names(subject.app.host_names, subject.schedule),
                             subject.property);
     return legible_command({subject.program}) + " " + legible_command(subject.words) + " --trace\n";

@@ -12,6 +12,7 @@
 #include <models/wording/failure.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/trials/system_kind.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::engine {
@@ -83,6 +84,18 @@ std::string short_id(const corpus& store, const std::string& id) {
         if (store.find(id.substr(0, digits))) return id.substr(0, digits);
     }
     return id;
+}
+
+void excuse_real_time(const application& app, const schedule& input, trial_report& report) {
+    if (!report.is_timed_out || report.verdict != verdict::violated ||
+        !partita::detail::system_of(app).budgets.shares_worker ||
+        refused_excuses::in(input.application).contains(excuse::real_time))
+        return;
+    report.verdict = verdict::inconclusive;
+    report.violation = bound_violation(
+        "limit of real time",
+        report.violation.value().explanation + "; if it only computes for long, raise --watchdog");
+    report.excuses.push_back({excuse::real_time});
 }
 
 bool may_kill_worker(const trial_report& report) { return may_end_process(report); }

@@ -48,4 +48,9 @@ namespace partita::engine {
 
 [[nodiscard]] std::string to_json(const nondeterminism&);
 
+/// A program may compute for longer than the watchdog allows, and how long that takes depends on
+/// the computer. So such a trial becomes inconclusive. The handler of an actor takes microseconds,
+/// so its hang remains a failure.
+void excuse_real_time(const application&, const schedule&, trial_report&);
+
 }  // namespace partita::engine

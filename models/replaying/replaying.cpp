@@ -4,6 +4,8 @@
 
 #include <models/replaying/counterexamples.hpp>
 #include <models/replaying/files.hpp>
+#include <models/replaying/fixes.hpp>
+#include <models/replaying/known_bugs.hpp>
 #include <models/replaying/lost_checks.hpp>
 #include <models/replaying/search_origin.hpp>
 #include <models/replaying/site_check.hpp>
@@ -88,9 +90,53 @@ replayed after_one_trial(const stored_schedule& input, const std::optional<std::
     return result;
 }
 
+struct replay_depth {
+    std::optional<std::size_t> neighbours_max{};
+    bool judges_fix = true;
+};
+
+/// Runs the replay from its first trial on, and then asks whether it shows a fix.
+assertion_counts search_for_failure(const catalog& systems, const stored_schedule& input,
+                                    const isolation_options& isolation, replay_depth depth,
+                                    replayed& result) {
+    const counterexample& finding = input.finding.value();
+    const application& app = result.app.value();
+    const trial_report first = result.outcome.report;
+    std::optional<whole_test> whole;
+    if (depth.judges_fix && systems.run_whole_test != nullptr && first.verdict != verdict::violated)
+        whole = systems.run_whole_test(*input.app, finding, input.schedule, isolation);
+    if (whole && (whole->is_complete || !whole->failures.empty())) depth.neighbours_max = 0;
+
+    process_runner trials(app, {}, isolation);
+    failure_replay replay =
+        replay_failure(app, failure_of(app, finding, input.schedule), trials,
+                       {depth.neighbours_max, traced_in_worker(app, isolation), first});
+    result.outcome = std::move(replay.result);
+    result.excuses = std::move(replay.excuses);
+    if (!fails_as_stored(result, finding))
+        excuse_real_time(app, result.outcome.replayed, result.outcome.report);
+    if (!depth.judges_fix || result.reproduces()) return std::move(replay.assertions);
+
+    std::optional<known_bugs> others;  // most replays need none
+    const auto has_entry = [&](const violation& problem) {
+        if (!others)
+            others.emplace(systems,
+                           entries_about(*input.app, input.schedule, entries_next_to(input)),
+                           isolation);
+        return others->has_entry_for(problem);
+    };
+    if (whole) {
+        result.whole_trials = whole->trials;
+        judge_whole_test(finding.violation, *whole, has_entry, result.outcome, result.excuses);
+    }
+    if (!result.reproduces())
+        judge_neighbours(finding.violation, replay.other_failures, has_entry, result.outcome,
+                         result.excuses);
+    return std::move(replay.assertions);
+}
+
 replayed replay_finding(const catalog& systems, stored_schedule& input,
-                        const isolation_options& isolation,
-                        std::optional<std::size_t> neighbours_max) {
+                        const isolation_options& isolation, const replay_depth& depth) {
     if (const auto found = resolve(systems, input); !found)
         return stale(input, found.error().message);
     const counterexample& finding = *input.finding;
@@ -112,12 +158,9 @@ replayed replay_finding(const catalog& systems, stored_schedule& input,
         !fails_as_stored(result, finding))
         return stale(input, first.violation->explanation);
     const application& app = *result.app;
-    process_runner trials(app, {}, isolation);
-    failure_replay replay =
-        replay_failure(app, failure_of(app, finding, input.schedule), trials,
-                       {neighbours_max, traced_in_worker(app, isolation), first});
-    result.outcome = std::move(replay.result);
-    judge_replay(systems, input, replay.assertions, isolation, result);
+    const assertion_counts assertions =
+        search_for_failure(systems, input, isolation, depth, result);
+    judge_replay(systems, input, assertions, isolation, result);
     if (result.outcome.trace_changed) {
         std::ranges::move(changed_inputs(app, finding, input.schedule),
                           std::back_inserter(result.notices));
@@ -132,6 +175,7 @@ replayed replay_plain(const catalog& systems, stored_schedule& input,
     replayed result = prepare_replay(app, input);
     process_runner trials(app, {}, isolation);
     result.outcome = replay(effective_schedule(app, input), {}, trials);
+    result.excuses.add_trial(result.outcome.report.excuses, result.outcome.replayed);
     result.note = note_on_steps(app, input);
     if (result.is_stale()) {
         const auto types = check_message_types(app, input.schedule, result.outcome.report, trials);
@@ -182,6 +226,8 @@ void judge_replay(const catalog& systems, const stored_schedule& input,
     auto reason = lost_property(systems, *input.app, *input.finding, input.schedule);
     if (!reason && !result.is_stale() && outcome.report.verdict == verdict::holds)
         reason = lost_assertion(*input.app, *input.finding, input.schedule, assertions, isolation);
+    if (!reason && outcome.report.verdict == verdict::holds)
+        reason = lost_features(*input.app, *input.finding, input.schedule);
     if (!reason) return;
     outcome.fit = replay_fit::stale;
     outcome.replayed = input.schedule;
@@ -194,8 +240,14 @@ void judge_replay(const catalog& systems, const stored_schedule& input,
 replayed replay_stored(const catalog& systems, stored_schedule input,
                        const isolation_options& isolation,
                        std::optional<std::size_t> neighbours_max) {
-    return input.finding ? replay_finding(systems, input, isolation, neighbours_max)
-                         : replay_plain(systems, input, isolation);
+    return input.finding
+               ? replay_finding(systems, input, isolation, {neighbours_max, neighbours_max != 0U})
+               : replay_plain(systems, input, isolation);
+}
+
+replayed replay_alone(const catalog& systems, stored_schedule input,
+                      const isolation_options& isolation) {
+    return replay_finding(systems, input, isolation, {.judges_fix = false});
 }
 
 counterexample_status status_of(const replayed& replayed) {

@@ -21,6 +21,8 @@ struct replayed {
     std::string note;                    ///< see note_on_steps()
     bool fails_differently = false;      ///< it fails with a different violation
     std::vector<std::string> notices{};  ///< see stored_schedule
+    excuse_counts excuses{};
+    std::uint64_t whole_trials = 0;  ///< of catalog::run_whole_test, if that has run
 
     /// Whether it is not stale and has any violation.
     [[nodiscard]] bool reproduces() const {
@@ -47,9 +49,12 @@ void judge_replay(const catalog&, const stored_schedule&, const assertion_counts
 /// Replays a schedule against all properties, or the one that the user had selected. If it names
 /// something the program lacks, a counterexample is stale; for any other file this throws failure.
 /// If the trace of a counterexample has changed and it no longer fails, searches its neighbourhood,
-/// by default within a budget of work.
+/// by default within a budget of work, and applies the rules of fixes.hpp.
 [[nodiscard]] replayed replay_stored(const catalog&, stored_schedule, const isolation_options&,
                                      std::optional<std::size_t> neighbours_max = {});
+
+/// The same without the rules of fixes.hpp, so only the stored failure counts.
+[[nodiscard]] replayed replay_alone(const catalog&, stored_schedule, const isolation_options&);
 
 /// The status that a replay gives a counterexample.
 [[nodiscard]] counterexample_status status_of(const replayed&);

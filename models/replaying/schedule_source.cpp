@@ -149,14 +149,18 @@ stored_schedule as_stored(const counterexample& finding, std::string name,
             .finding = finding,
             .story = {},
             .name = std::move(name),
-            .directory = corpus_file.parent_path()};
+            .directory = corpus_file.parent_path(),
+            .collection = corpus_file};
 }
 
 stored_schedule read_schedule(const fs::path& file) {
     stored_schedule read;
     read.text = read_text_file(file).text;
     read.name = file.string();
-    if (can_be_read_again(read.name)) read.directory = file.parent_path();
+    if (can_be_read_again(read.name)) {
+        read.directory = file.parent_path();
+        read.collection = read.directory.empty() ? "." : read.directory;
+    }
     if (is_json(read.text)) {
         if (is_recording(read.text))
             throw failure(

@@ -23,6 +23,7 @@ struct stored_schedule {
     std::filesystem::path directory{};      ///< of the file or corpus; paths are relative to it
     const application* app = nullptr;       ///< set by resolve(); the catalog owns it
     std::vector<std::string> notices{};     ///< set by resolve(): inputs that have changed
+    std::filesystem::path collection{};  ///< its corpus, or the directory of its file; may be empty
 };
 
 [[nodiscard]] stored_schedule as_stored(const counterexample&, std::string name,

@@ -56,6 +56,7 @@ search_origin origin_of(const subject& target, const fault_plan& plan) {
 }
 
 void store_origin(const search_origin& origin, counterexample& finding) {
+    finding.inputs.insert(origin.inputs.begin(), origin.inputs.end());
     if (origin.property) finding.inputs[selected_input] = *origin.property;
     if (origin.plan) finding.inputs[kinds_input] = encode_kinds(*origin.plan);
     if (!origin.fixed_parameters) return;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -17,8 +18,9 @@ struct search_origin {
     std::optional<std::string> property{};  ///< the only one that was checked; see --property
     /// The parameters that the user has set. Nullopt: all of the schedule.
     std::optional<parameter_names> fixed_parameters{};
-    std::optional<fault_plan> plan{};  ///< only its kinds and sizes are stored
-    assertion_counts assertions{};     ///< of the trials so far; see lost_checks.hpp
+    std::optional<fault_plan> plan{};             ///< only its kinds and sizes are stored
+    assertion_counts assertions{};                ///< of the trials so far; see lost_checks.hpp
+    std::map<std::string, std::string> inputs{};  ///< further ones, which only its source reads
 };
 
 /// The origin of the findings of a random search.

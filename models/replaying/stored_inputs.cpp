@@ -117,20 +117,38 @@ std::string changed_file(const application& app, const counterexample& finding) 
 }
 
 std::string changed_feature(const std::string& stored, const std::string& present) {
-    const auto first_only_in = [](const std::string& one, const std::string& other) {
-        const std::vector<std::string> others = words_in(other);
-        for (const std::string& each : words_in(one)) {
-            if (std::ranges::count(others, each) == 0) return each;
-        }
-        return std::string();
-    };
     if (stored.empty() || stored == present) return "";
-    const std::string lost = first_only_in(stored, present);
+    const std::vector<std::string> lost = features_only_in(stored, present);
+    const std::vector<std::string> gained = features_only_in(present, stored);
     return "this processor differs from the one that found the counterexample: it " +
-           (lost.empty() ? "has " + first_only_in(present, stored) : "lacks " + escaped(lost));
+           (!lost.empty()     ? "lacks " + escaped(joined(lost))
+            : !gained.empty() ? "has " + joined(gained)
+                              : "is from another vendor");
 }
 
 }  // namespace
+
+std::vector<std::string> features_only_in(const std::string& one, const std::string& other) {
+    std::vector<std::string> features = words_in(one);
+    const std::vector<std::string> others = words_in(other);
+    // The names of features have no capitals, unlike those of vendors.
+    const auto is_capital = [](char it) { return it >= 'A' && it <= 'Z'; };
+    std::erase_if(features, [&](const std::string& it) {
+        return std::ranges::count(others, it) != 0 || std::ranges::any_of(it, is_capital);
+    });
+    return features;
+}
+
+std::optional<std::string> lost_features(const application& app, const counterexample& finding,
+                                         const schedule& input) {
+    const auto present = surroundings_for(app, input);
+    const auto processor = present.find(processor_input);
+    if (processor == present.end()) return std::nullopt;
+    const auto lost = features_only_in(stored_input(finding, processor_input), processor->second);
+    if (lost.empty() || !has_same_files(app, finding)) return std::nullopt;
+    return "no file has changed, but this processor lacks " + escaped(joined(lost)) +
+           ", so the program may have run other code";
+}
 
 std::string stored_input(const counterexample& finding, const char* name) {
     const auto entry = finding.inputs.find(name);

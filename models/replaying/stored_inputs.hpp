@@ -43,7 +43,16 @@ void fix_date(const application&, schedule&);
 /// The files of `partita test` that the stored trial has read, such as its build.
 [[nodiscard]] std::vector<std::string> suite_files_of(const counterexample&);
 
-/// Names the first file and the first feature of the processor that are not as they were stored.
+/// The features that only the first of two processors has. Each is described as programs store it.
+[[nodiscard]] std::vector<std::string> features_only_in(const std::string& one,
+                                                        const std::string& other);
+
+/// Libraries select their code by the processor. So if that alone has changed and has lost features,
+/// a replay that holds shows no fix. Returns the reason then.
+[[nodiscard]] std::optional<std::string> lost_features(const application&, const counterexample&,
+                                                       const schedule&);
+
+/// Names the first file and the features of the processor that are not as they were stored.
 [[nodiscard]] std::vector<std::string> changed_inputs(const application&, const counterexample&,
                                                       const schedule&);
 

@@ -180,6 +180,31 @@ std::vector<std::string> operation_lines(const keyed<keyed<std::uint64_t>>& func
     return lines;
 }
 
+std::vector<excuse_report> excuse_reports(const excuse_counts& counts) {
+    std::vector<excuse_report> reports;
+    for (const excused_trials& each : counts.entries)
+        reports.push_back(
+            {to_text(each.id), sentence_of(each), each.trials, option_against(each.id)});
+    return reports;
+}
+
+std::optional<std::vector<excuse_report>> excuses_in(const trial_report& report) {
+    excuse_counts counts;
+    counts.add_trial(report.excuses, {});
+    return only_if(!counts.entries.empty(), excuse_reports(counts));
+}
+
+std::string format_excuses(const std::vector<excuse_report>& all, bool has_counts) {
+    constexpr std::string_view indent = "           ";  // that of fields()
+    std::string text;
+    for (const excuse_report& each : all) {
+        const std::string count = has_counts ? " in " + counted(each.trials, "trial") : "";
+        text += fields("excused", {legible(each.sentence) + count + " (" + each.option + ")"});
+        if (each.replay) text.append(indent).append("replay: ").append(*each.replay);
+    }
+    return text;
+}
+
 std::string format_trial(const application& app, const outcome& result, const schedule& input,
                          const std::string& details, std::size_t processes) {
     const std::string footer = processes == 0
@@ -192,8 +217,10 @@ std::string format_trial(const application& app, const outcome& result, const sc
         operations += wrapped("operations: " + each);
     return format_verdict(result.verdict, result.violation) + details +
            legible_lines(format_refusals(result.trace) + format_history(app, result)) + operations +
-           format_unmet(result, input, app.host_names) + std::to_string(result.counters.events) +
-           " events in " + format_ms(result.counters.virtual_time) + " of " + footer + "\n" +
+           format_unmet(result, input, app.host_names) +
+           format_excuses(excuses_in(result).value_or(std::vector<excuse_report>{}), false) +
+           std::to_string(result.counters.events) + " events in " +
+           format_ms(result.counters.virtual_time) + " of " + footer + "\n" +
            format_uncontrolled(app, input);
 }
 
@@ -205,6 +232,13 @@ std::string indented(const schedule& input) {
     }
     text.resize(text.find_last_not_of(' ') + 1);
     return text;
+}
+
+std::string document_for(const std::string& program, const schedule& whole,
+                         const std::optional<std::string>& property, const std::string& flag) {
+    std::vector<std::string> words{program, "run", "-", flag};
+    if (property) words.insert(words.end(), {"--property", *property});
+    return legible_command(words) + " <<'.'\n" + to_text(whole) + ".\n";
 }
 
 std::string format_first_inconclusive(const std::optional<violation>& reason) {

@@ -34,6 +34,11 @@ namespace partita::engine {
 /// The same with application::host_names.
 [[nodiscard]] std::string indented(const application&, const schedule&);
 
+/// A command of `program` that runs the schedule, which it has as a here-document.
+[[nodiscard]] std::string document_for(const std::string& program, const schedule&,
+                                       const std::optional<std::string>& property,
+                                       const std::string& flag = "--trace");
+
 /// The text of a fault event, with application::host_names.
 [[nodiscard]] std::string fault_text(const application&, std::string_view);
 
@@ -64,6 +69,26 @@ void refuse_bad_input(const trial_report&);
 /// `write 3 ok, 17 failed, 0 unknown`, for each function.
 [[nodiscard]] std::vector<std::string> operation_lines(const keyed<keyed<std::uint64_t>>&);
 
+/// An excuse in a result.
+struct excuse_report {
+    std::string_view name;
+    std::string sentence;
+    std::uint64_t trials = 0;
+    std::string option;  ///< that turns it off
+    std::optional<std::string>
+        replay{};  ///< a command for one of the trials; ends with a line break
+};
+PARTITA_MESSAGE(excuse_report, name, sentence, trials, option, replay)
+
+/// Without replays.
+[[nodiscard]] std::vector<excuse_report> excuse_reports(const excuse_counts&);
+/// The same for one trial. Nothing if it has no excuse.
+[[nodiscard]] std::optional<std::vector<excuse_report>> excuses_in(const trial_report&);
+
+/// `excused   db exited or aborted after a disk error in 14 trials (--set disk-exits=fail)`, each with its
+/// replay if it has one.
+[[nodiscard]] std::string format_excuses(const std::vector<excuse_report>&, bool has_counts = true);
+
 /// The base of the reports on one trial.
 struct outcome_fields {
     const partita::schedule& schedule;
@@ -75,6 +100,7 @@ struct outcome_fields {
     std::string trace_hash = to_hex(result.trace_hash);
     const partita::history& history = result.history;
     std::vector<std::string> not_met = unmet_deviations(result, schedule);
+    std::optional<std::vector<excuse_report>> excuses = excuses_in(result);
     const partita::trace* trace = with_trace ? &result.trace : nullptr;
 };
 

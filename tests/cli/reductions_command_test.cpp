@@ -6,7 +6,7 @@
 #include <map>
 #include <tuple>
 
-#include <cli/searches/divergence.hpp>
+#include <models/exhausting/divergence.hpp>
 #include <partita/cli/program.hpp>
 #include <partita/partita.hpp>
 

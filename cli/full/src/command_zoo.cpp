@@ -12,7 +12,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <cli/searches/exploration.hpp>
+#include <models/searching/exploration.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -105,9 +105,14 @@ exploration run(const hunt& target, const zoo_arguments& args) {
     explore_options options;
     options.seed = args.seed;
     options.trials_max = args.trials_max();
-    exploration result = explore_isolated(
-        {target.family->application, base.application, plan, options, true, args.progress},
-        isolation_of(args.workers));
+    const subject system{.app = target.family->application, .base = base, .words = {}};
+    progress_bar bar(args.progress);
+    exploration result =
+        search_at_random({.target = system,
+                          .plan = plan,
+                          .isolation = isolation_of(args.workers),
+                          .on_progress = [&](const progress& it) { bar.show(it); }},
+                         {.draws = options});
     // A search goes on after a bound, but a variant that reaches one is not silent.
     const auto& first = result.outcome.first_inconclusive;
     if (!result.smallest && first && first->second.violation &&

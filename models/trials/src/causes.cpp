@@ -89,7 +89,15 @@ failure_cause cause_of(const application& app, const failing_schedule& failure) 
                   targets.empty() ? fault->arguments.node : targets.front());
     }
     for (const deviation& each : failure.schedule.deviations) {
-        if (const auto action = parse_action(each))
+        const auto action = parse_action(each);
+        if (!action) continue;
+        // To stop a program before an operation, a schedule lets that fail and kills it there.
+        const auto is_kill_here = [&](const deviation& it) {
+            const auto other = it.site == each.site ? parse_action(it) : action;
+            return other && other->kind == fault_kind::kill;
+        };
+        if (action->kind != fault_kind::disk ||
+            std::ranges::none_of(failure.schedule.deviations, is_kill_here))
             add_fault(cause, app, action->kind, node_id(each.site.parts().node()));
     }
     return cause;

@@ -404,7 +404,7 @@ recorded_trial record_trial(const schedule& input, crash_window window, workspac
     const outcome result =
         run(app, input, {.detail = trace_detail::notes, .record_sites = false}, space);
     return {recorder.has_ended ? std::move(recorder.disk) : std::nullopt, result.trace_hash,
-            recorder.unlisted};
+            recorder.unlisted, result.output_hash};
 }
 
 std::vector<deviation> crash_lines(crash_replay& replay, const crash_recipe& recipe) {

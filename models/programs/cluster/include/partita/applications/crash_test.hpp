@@ -43,6 +43,7 @@ struct recorded_trial {
     std::optional<disk_recording> disk;  ///< nothing if the window has not ended
     std::uint64_t trace_hash = 0;        ///< for crash_window::end, of a trial without the check
     unlisted_states unlisted{};
+    std::uint64_t output_hash = 0;
 };
 
 /// Runs a schedule of crash_test() in this process. It must have no fault within the window.

@@ -1,0 +1,111 @@
+#include <cli/searches/search_options.hpp>
+
+#include <algorithm>
+#include <array>
+
+#include <cli/report/failure.hpp>
+#include <cli/why/page.hpp>
+#include <models/replaying/files.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/shell_words.hpp>
+#include <partita/trials/host_names.hpp>
+#include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// The parameters whose defaults differ between entrances, each with its line in a cluster file.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 4> entrance_settings{
+    {{partita::detail::delay_max_parameter, "delay-max"},
+     {"children", "children"},
+     {"recovers", "recovers"},
+     {processors_parameter, "processors"}}};
+
+bool has_line(const std::string& cluster_text, std::string_view keyword) {
+    const auto lines = shell_words(cluster_text, "");
+    return lines && std::ranges::any_of(*lines, [&](const word_line& it) {
+               const std::string& first = it.words.front();
+               return first.substr(0, first.find(':')) == keyword;
+           });
+}
+
+}  // namespace
+
+void declare_results(declaration& command, search_options& options) {
+    command.toggle("--no-save", "Do not save counterexamples to the corpus", options.no_save);
+    declare(command, options.workers, true);
+    declare_progress(command, options.progress);
+    declare_corpus(command, options.corpus);
+    command.output({"--junit", "FILE", "Also write a JUnit report"}, options.junit, "<");
+    declare_html(command, options.html);
+    command.toggle("--json", "Print JSON", options.json);
+}
+
+void declare_failures(declaration& command, search_options& options,
+                      const std::string& keep_going_help) {
+    command.toggle("--keep-going", keep_going_help, options.keeps_going);
+    command.toggle(
+        "--skip-known",
+        "Ignore failures with the cause of a counterexample in the corpus that still fails",
+        options.skips_known);
+    command.toggle("--print", "Only print the description of what is tested", options.prints);
+}
+
+void check_files(const search_options& options) {
+    if (options.junit) check_distinct(*options.junit, options.corpus);
+    if (options.html) check_distinct(*options.html, options.corpus);
+    if (options.junit && options.junit == options.html)
+        throw failure("--junit, --html: expected two files");
+}
+
+std::optional<known_bugs> skipped_bugs(const session& invocation, const subject& target,
+                                       const search_options& options) {
+    if (!options.skips_known) return std::nullopt;
+    return known_bugs(invocation,
+                      entries_about(target.app, target.base, entries_in(options.corpus)),
+                      isolation_of(options.workers));
+}
+
+void declare_first_start(declaration& command, bool& is_judged) {
+    command.toggle(
+        "--first-start",
+        "Also fail if a server does not survive a fault before its first acknowledgement "
+        "(default: only list it)",
+        is_judged);
+}
+
+void check_first_start(const application& app, const schedule& base, bool is_judged) {
+    if (!is_judged) return;
+    const std::string name(partita::detail::first_start_parameter);
+    if (std::ranges::count(app.parameters, name, &parameter::name) == 0)
+        throw failure("--first-start: applies only to the servers of a cluster file");
+    const auto& settings = base.application.parameters;
+    if (settings.contains(name) && settings.at(name) == "off")
+        throw failure("--first-start: contradicts " + name + "=off");
+}
+
+std::string description_of(const subject& target, const fault_plan& plan) {
+    const settings config = target.config();
+    const std::string kinds = "# faults: " + joined(names_of(kinds_of(plan)), ",") + "\n";
+    if (!target.app.file) {
+        schedule described = target.base;
+        for (const auto& [name, keyword] : entrance_settings) {
+            if (config.has(name))
+                described.application.parameters[std::string(name)] = config.value(name);
+        }
+        return kinds + to_text(with_host_names(target.app.host_names, described));
+    }
+    std::string text = target.app.file->text;
+    if (!text.ends_with('\n')) text += "\n";
+    for (const auto& [name, keyword] : entrance_settings) {
+        if (!has_line(target.app.file->text, keyword))
+            text.append(keyword).append(": ").append(config.value(name)).append("\n");
+    }
+    schedule options{target.base.application, {}, {}};
+    options.application.parameters.erase(target.app.file_parameter);
+    return text + kinds + "# with the options: " + to_text(options);
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <cli/options/plan_options.hpp>
+#include <cli/options/trial_options.hpp>
+#include <models/searching/search.hpp>
+
+/// The options that mean the same for every entrance.
+namespace partita::cli {
+
+struct search_options {
+    std::optional<std::chrono::nanoseconds> budget;
+    bool keeps_going = false;
+    bool skips_known = false;
+    bool no_save = false;
+    bool prints = false;  ///< only the description
+    worker_options workers;
+    std::string corpus;
+    std::string progress;
+    std::optional<std::string> junit;
+    std::optional<std::string> html;
+    bool is_verbose = false;
+    bool json = false;
+};
+
+/// Declares `--no-save`, the workers, the corpus, the progress and the forms of the report.
+void declare_results(declaration&, search_options&);
+
+/// Declares `--keep-going` with this help, `--skip-known` and `--print`.
+void declare_failures(declaration&, search_options&, const std::string& keep_going_help);
+
+/// Throws failure if two of the files are one. Call it before the search.
+void check_files(const search_options&);
+
+/// Nothing without `--skip-known`. Throws failure if the corpus is unusable.
+[[nodiscard]] std::optional<known_bugs> skipped_bugs(const session&, const subject&,
+                                                     const search_options&);
+
+/// Declares `--first-start`; see explore_options::judges_first_start.
+void declare_first_start(declaration&, bool& is_judged);
+
+/// Throws failure if the option was given, but no fault can reach the first start of a server.
+void check_first_start(const application&, const schedule& base, bool is_judged);
+
+/// For `--print`: the subject as a cluster file or a schedule, with the settings whose defaults
+/// depend on the entrance.
+[[nodiscard]] std::string description_of(const subject&, const fault_plan&);
+
+}  // namespace partita::cli

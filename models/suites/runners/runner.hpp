@@ -1,0 +1,87 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <models/suites/test_suite.hpp>
+
+/// What the files of this folder share. Each has one runner: a function that recognises its
+/// command, and one that lists its tests. All may throw failure.
+namespace partita::engine::suites {
+
+using word_list = std::vector<std::string>;
+
+[[nodiscard]] word_list operator+(word_list, const word_list&);
+[[nodiscard]] std::string file_name_of(const std::string& path);
+/// Without their ends, and without empty ones.
+[[nodiscard]] word_list lines_in(const std::string& text);
+/// What lies between the two in a line that has them in this order.
+[[nodiscard]] std::optional<std::string> between(std::string_view line, std::string_view before,
+                                                 std::string_view after);
+
+// ---- the real computer ----
+
+/// As a shell finds it.
+[[nodiscard]] std::optional<std::filesystem::path> find_program(const std::string& name);
+/// Whether it is an executable of ELF that contains the text.
+[[nodiscard]] bool program_contains(const std::string& name, std::string_view text);
+/// Runs a command that the user has given, or a program that it has built, and returns its output.
+std::string output_of(const word_list& command, const word_list& variables = {},
+                      const std::filesystem::path& directory = ".");
+/// Leaves a file with this content as it is, because other trials may be reading it.
+void put_own_file(const std::filesystem::path&, const std::string& content, bool is_executable);
+
+/// A test program that a build tool was about to run.
+struct kept_program {
+    std::filesystem::path original;  ///< which the tool may have removed
+    std::filesystem::path copy;      ///< until the end of with_kept_programs()
+    word_list arguments;
+    std::filesystem::path directory;
+    std::map<std::string, std::string> variables;
+};
+/// The command runs each test program through the one with this name.
+inline constexpr const char* keeper_name = "partita-keep";
+/// Runs such a command, and passes each program to `use`, sorted by directory and name.
+void with_kept_programs(const word_list& command, const word_list& variables,
+                        const std::function<void(const kept_program&)>& use);
+
+// ---- paths in schedules ----
+
+/// Relative if it lies within the working directory.
+[[nodiscard]] std::string project_path(const std::filesystem::path&);
+/// Replaces the working directory in the text with the path that it has in a trial.
+[[nodiscard]] std::string with_simulated_paths(std::string text);
+
+// ---- the runners ----
+
+[[nodiscard]] bool is_go_test(const word_list&);
+[[nodiscard]] test_suite list_go_test(const word_list&);
+[[nodiscard]] bool is_go_program(const word_list&);
+[[nodiscard]] test_suite list_go_program(const word_list&);
+
+[[nodiscard]] bool is_cargo_test(const word_list&);
+[[nodiscard]] test_suite list_cargo_test(const word_list&);
+[[nodiscard]] bool is_rust_program(const word_list&);
+[[nodiscard]] test_suite list_rust_program(const word_list&);
+
+[[nodiscard]] bool is_pytest(const word_list&);
+[[nodiscard]] test_suite list_pytest(const word_list&);
+
+[[nodiscard]] bool is_googletest_program(const word_list&);
+[[nodiscard]] test_suite list_googletest_program(const word_list&);
+/// Sets the body and the reports of a command that runs this one test.
+void use_googletest(listed_test&, const std::string& name);
+
+[[nodiscard]] bool is_ctest(const word_list&);
+[[nodiscard]] test_suite list_ctest(const word_list&);
+
+[[nodiscard]] test_suite list_by_command(const std::string& list, const std::string& run);
+/// For a program whose tests cannot be listed.
+[[nodiscard]] listed_test whole_program(const word_list& command);
+
+}  // namespace partita::engine::suites

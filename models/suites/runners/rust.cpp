@@ -1,0 +1,140 @@
+// `cargo test`, and the programs that `rustc --test` builds.
+
+#include <algorithm>
+#include <set>
+
+#include <models/suites/runners/runner.hpp>
+#include <partita/text/list.hpp>
+
+namespace partita::engine::suites {
+namespace {
+
+/// Only the usual harness reads this variable.
+constexpr std::string_view rust_harness_mark = "RUST_TEST_THREADS";
+
+std::optional<reported_test> read_rust_report(std::string_view line) {
+    const std::size_t dots = line.find(" ... ");
+    if (!line.starts_with("test ") || dots == line.npos) return std::nullopt;
+    const bool is_ignored = line.substr(dots).starts_with(" ... ignored");
+    if (line.ends_with("FAILED")) return std::nullopt;
+    // The name appears before the test runs, and the output of a child can follow it.
+    return reported_test{.name = between(line, "test ", " ").value(),
+                         .is_skipped = is_ignored,
+                         .has_ended = is_ignored || line.ends_with(" ok")};
+}
+
+/// `program` has the runner, the directory, the prefix of the names, and the variables and the
+/// executable. `variables` are the same on the real computer.
+void add_rust_tests(listed_test program, const word_list& variables, const word_list& arguments,
+                    test_suite& suite) {
+    const word_list kept_flags = words_in("--ignored --include-ignored");
+    word_list flags{"--test-threads=1"};
+    for (const std::string& each : arguments) {
+        if (std::ranges::count(kept_flags, each) != 0) flags.push_back(each);
+    }
+    const std::string prefix = program.name.empty() ? "" : program.name + "::";
+    program.read_report = read_rust_report;
+    const std::string listing =
+        output_of(word_list{program.command.back()} + arguments + word_list{"--list"}, variables,
+                  program.directory);
+    for (const std::string& line : lines_in(listing)) {
+        if (!line.ends_with(": test")) continue;
+        listed_test& test = suite.tests.emplace_back(program);
+        test.reported_name = line.substr(0, line.rfind(':'));
+        test.name = prefix + test.reported_name;
+        test.command = program.command + flags + word_list{"--exact", test.reported_name};
+        test.body = "running 1 test";
+        test.group = suite.groups.size();
+    }
+    program.name = prefix + "*";
+    program.command = program.command + arguments;
+    suite.groups.push_back(std::move(program));
+}
+
+/// Those that tests commonly read. A program needs the libraries of Rust only if it names them.
+word_list cargo_variables(const kept_program& program) {
+    const word_list names = words_in("CARGO_MANIFEST_DIR CARGO_PKG_NAME CARGO_PKG_VERSION OUT_DIR");
+    word_list variables;
+    for (const auto& [name, value] : program.variables) {
+        if (std::ranges::count(names, name) != 0 ||
+            (name == "LD_LIBRARY_PATH" && program_contains(program.original, "libstd-")))
+            variables.push_back(std::string(name).append("=").append(value));
+    }
+    return variables;
+}
+
+/// The name of a build has a hash. A link keeps the program next to those that its tests start.
+std::string link_to(const std::filesystem::path& build, const std::string& name) {
+    const std::filesystem::path link = own_path("bin/" + name);
+    const std::string inside = project_path(build);
+    const std::filesystem::path target =
+        inside.starts_with('/')
+            ? std::filesystem::path(inside)
+            : std::filesystem::path(inside).lexically_relative(link.parent_path());
+    if (std::error_code ignored; read_symlink(link, ignored) != target) {
+        remove(link, ignored);
+        create_symlink(target, link);
+    }
+    return link;
+}
+
+}  // namespace
+
+bool is_cargo_test(const word_list& command) {
+    const std::size_t verb = command.size() > 1 && command[1].starts_with('+') ? 2 : 1;
+    return file_name_of(command.front()) == "cargo" && command.size() > verb &&
+           command[verb] == "test";
+}
+
+test_suite list_cargo_test(const word_list& command) {
+    // This keeps rustdoc from running the examples of the documentation on the real computer.
+    const bool has_mark = std::ranges::count(command, "--") != 0;
+    const word_list build = command + (has_mark ? word_list{"--list"} : word_list{"--", "--list"});
+    test_suite suite{.tests = {}, .notes = {"tests in the documentation are left out"}};
+    std::set<std::string> names;
+    const word_list variables{
+        std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER=") + keeper_name,
+        std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_MUSL_RUNNER=") + keeper_name};
+    with_kept_programs(build, variables, [&](const kept_program& program) {
+        if (!exists(program.original)) return;
+        const std::string directory = project_path(program.directory);
+        const std::string file = program.original.filename();
+        std::string name =
+            (std::filesystem::path(directory).relative_path() / file.substr(0, file.rfind('-')))
+                .lexically_normal();
+        // A library and its executable have one name.
+        while (!names.insert(name).second) name += '+';
+        const word_list own = cargo_variables(program);
+        word_list words;
+        for (const std::string& each : own) words.push_back(with_simulated_paths(each));
+        words.push_back(link_to(program.original, name));
+        // A quiet program does not name the tests that it runs.
+        word_list arguments = program.arguments;
+        std::erase_if(arguments,
+                      [](const std::string& it) { return it == "--list" || it == "--quiet"; });
+        listed_test whole{
+            .runner = "cargo", .name = name, .command = words, .directory = directory};
+        if (program_contains(program.original, rust_harness_mark))
+            return add_rust_tests(std::move(whole), own, arguments, suite);
+        whole.command = words + arguments;
+        whole.is_whole_program = true;
+        suite.tests.push_back(std::move(whole));
+    });
+    return suite;
+}
+
+bool is_rust_program(const word_list& command) {
+    return program_contains(command.front(), rust_harness_mark);
+}
+
+test_suite list_rust_program(const word_list& command) {
+    test_suite suite;
+    add_rust_tests({.runner = "rust " + file_name_of(command.front()),
+                    .name = "",
+                    .command = {command.front()},
+                    .directory = "."},
+                   {}, {command.begin() + 1, command.end()}, suite);
+    return suite;
+}
+
+}  // namespace partita::engine::suites

@@ -1,0 +1,344 @@
+#include <models/suites/test_search.hpp>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <set>
+
+#include <models/replaying/counterexamples.hpp>
+#include <models/replaying/replaying.hpp>
+#include <models/searching/exploration.hpp>
+#include <models/wording/failure.hpp>
+#include <partita/faults/fault_row.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/list.hpp>
+#include <partita/trials/delays.hpp>
+#include <partita/trials/supervision.hpp>
+#include <partita/trials/test_parameters.hpp>
+#include <partita/trials/violation_kinds.hpp>
+
+std::string_view partita::to_text(test_status status) {
+    constexpr std::array<std::string_view, 8> names{
+        "always failing", "flaky",        "not supported", "sensitive to time",
+        "not run",        "not searched", "stable",        "skipped"};
+    return names.at(static_cast<std::size_t>(status));
+}
+
+namespace partita::engine {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::string_view bound_parameter = "recovers";
+
+/// A record of the test needs only these parts.
+trial_report essentials_of(const trial_report& report) {
+    trial_report part;
+    part.verdict = report.verdict;
+    part.violation = report.violation;
+    part.trace_hash = report.trace_hash;
+    return part;
+}
+
+test_failure failure_with(test_status status, const schedule& input, const trial_report& report) {
+    return {.status = status,
+            .schedule = with_named_events(input, report),
+            .report = essentials_of(report)};
+}
+
+test_failure unsupported(const schedule& input, const std::string& reason) {
+    trial_report report;
+    report.verdict = verdict::inconclusive;
+    report.violation = violation{"bounds", "not supported", reason};
+    return {.status = test_status::unsupported, .schedule = input, .report = report};
+}
+
+/// A trial in which a test hangs takes long if its timers keep firing, so a short test gets a
+/// shorter bound. That still outlasts the usual timeout of a minute, whose message says more.
+std::vector<std::string> bound_for(duration virtual_time) {
+    constexpr int factor = 10;
+    constexpr duration bound = 2min;
+    if (factor * virtual_time > bound) return {};
+    return {std::string(bound_parameter) + "=" + to_text(bound)};
+}
+
+/// What keeps a search without a finding from holding. A budget that is too small is no property of
+/// the test, which then only counts as not searched.
+std::optional<test_failure> obstacle_in(const subject& target, const exploration& result) {
+    if (result.leak) {
+        test_failure leak = unsupported(result.leak->schedule, "two runs of one schedule differ");
+        leak.is_nondeterministic = true;
+        return leak;
+    }
+    if (result.unmeasured) {
+        const auto& [input, report] = *result.unmeasured;
+        return unsupported(
+            input, "a trial has failed, but the time ended before its least delay was known: " +
+                       report.violation.value().explanation);
+    }
+    search_facts facts = facts_of(result);
+    if (result.is_out_of_time || facts.is_interrupted) facts.lack.reset();
+    facts.is_interrupted = false;
+    const conclusion end = conclude(facts);
+    if (end.verdict != verdict::inconclusive) return std::nullopt;
+    if (end.reason)
+        return unsupported(result.smallest ? result.smallest->smallest : target.base,
+                           end.reason->explanation);
+    const auto& [input, report] = result.first_inconclusive.value();
+    return failure_with(test_status::unsupported, input, report);
+}
+
+bool has_used_all_places(const explore_outcome& outcome) {
+    // By then the delay has reached its highest step.
+    constexpr std::uint64_t trials_min = 200;
+    const auto is_used = [](const stall_coverage& it) { return it.used == it.reached; };
+    const auto is_empty = [](const stall_coverage& it) { return it.reached == 0; };
+    if (!outcome.stalls) return outcome.is_saturated;
+    if (std::ranges::all_of(*outcome.stalls, is_empty) && outcome.inventory.empty())
+        return outcome.trials >= trials_without_threads;
+    return outcome.trials >= trials_min && std::ranges::all_of(*outcome.stalls, is_used) &&
+           (outcome.inventory.empty() || outcome.is_saturated);
+}
+
+}  // namespace
+
+search_facts facts_of(const test_failure& found) {
+    search_facts facts{.failures = found.status <= test_status::flaky ? 1U : 0U,
+                       .is_nondeterministic = found.is_nondeterministic};
+    if (found.status == test_status::unsupported) facts.lack = found.report.violation;
+    return facts;
+}
+
+test_search::test_search(const suite_context& context, const listed_test& test,
+                         const isolation_options& isolation, std::span<const counterexample> stored)
+    : context_(context), test_(test), isolation_(isolation), stored_(stored) {}
+
+/// A test may have moved to another program since, and the user may judge it by other rules.
+std::vector<stored_schedule> test_search::present_entries(const subject& target) const {
+    constexpr std::array<std::string_view, 5> replaced{
+        "command", directory_parameter, bound_parameter, partita::detail::delay_max_parameter,
+        no_excuse_parameter};
+    const auto& present = target.base.application.parameters;
+    std::vector<stored_schedule> entries;
+    for (const counterexample& each : stored_) {
+        schedule input = each.schedule;
+        for (const std::string_view name : replaced) {
+            input.application.parameters.erase(std::string(name));
+            if (const auto now = present.find(std::string(name)); now != present.end())
+                input.application.parameters.insert(*now);
+        }
+        entries.push_back(as_stored(with_schedule(each, input), each.id, context_.corpus_file));
+    }
+    return entries;
+}
+
+std::optional<known_bugs> test_search::skipped_bugs(const subject& target) const {
+    if (!context_.skips_known) return std::nullopt;
+    return known_bugs(context_.systems, present_entries(target), isolation_);
+}
+
+test_failure test_search::classify_first_failure(const subject& target, const outcome& first,
+                                                 test_findings& findings) const {
+    constexpr int other_seeds = 5;
+    schedule other = target.base;
+    other.application.parameters.try_emplace(std::string(start_parameter), "fresh");
+    for (int seed = 1; seed <= other_seeds; ++seed) {
+        other.application.parameters["seed"] = std::to_string(seed + other_seeds);
+        ++findings.trials;
+        if (run_isolated(target.app, other, isolation_).verdict == verdict::holds)
+            return failure_with(test_status::flaky, target.base, first);
+    }
+    return failure_with(test_status::failing, target.base, first);
+}
+
+test_findings test_search::run_once(bool tries_other_seeds,
+                                    const std::vector<std::string>& defaults) const {
+    std::optional<subject> target;
+    try {
+        target = context_.subject_of(test_, defaults);
+    } catch (const failure& error) {
+        return {.failures = {unsupported({}, error.what())}};
+    }
+    outcome first = run_isolated(target->app, target->base, isolation_);
+    excuse_real_time(target->app, target->base, first);
+    test_findings findings{.trials = 1,
+                           .digest = first.trace_hash,
+                           .wakeups = first.tally.wakeups,
+                           .virtual_time = first.counters.virtual_time};
+    findings.excuses.add_trial(first.excuses, target->base);
+    for (const printed_line& each : first.printed) {
+        const auto report =
+            test_.read_report != nullptr ? test_.read_report(each.text) : std::nullopt;
+        if (report && (report->has_ended || first.verdict == verdict::holds))
+            findings.reported[report->name] = report->is_skipped;
+    }
+    // A test that is repeated may pass first.
+    if (first.violation && first.violation->failure) {
+        for (const reported_error& each : first.violation->failure->errors)
+            findings.reported.erase(each.test);
+    }
+    const auto own = findings.reported.find(test_.reported_name);
+    if (first.verdict == verdict::inconclusive) {
+        findings.failures = {failure_with(test_status::unsupported, target->base, first)};
+    } else if (auto known = skipped_bugs(*target);
+               known && first.violation &&
+               known->explains(target->app,
+                               cause_of(target->app, {target->base, *first.violation}))) {
+        findings.is_skipped = findings.excuses.grant(excuse::known_failure, target->base);
+    } else if (first.verdict == verdict::violated) {
+        findings.failures = {tries_other_seeds
+                                 ? classify_first_failure(*target, first, findings)
+                                 : failure_with(test_status::failing, target->base, first)};
+    } else if (own != findings.reported.end()) {
+        findings.is_skipped = own->second;
+    } else if (!test_.reported_name.empty() && !first.is_output_cut) {
+        findings.failures = {unsupported(
+            target->base, "the program exits with 0, but reports no result for this test")};
+    }
+    return findings;
+}
+
+/// A fix may leave a timeout that the stored stalls are long enough to miss.
+test_failure test_search::measured_again(const subject& target,
+                                         const replay_outcome& outcome) const {
+    test_failure again = failure_with(test_status::flaky, outcome.replayed, outcome.report);
+    again.delay_min = delay_of(outcome.replayed);
+    process_runner trials(target.app, {}, isolation_);
+    delay_screen screen(target.app, target.base, traced_in_worker(target.app, isolation_));
+    try {
+        const std::optional<shrink_outcome> least =
+            screen.is_doubtful(outcome.replayed, outcome.report)
+                ? screen.screen(outcome.replayed, outcome.report, trials)
+                : with_least_delay(outcome.replayed, outcome.report, trials);
+        const shrink_outcome measured = least ? *least : screen.listed().front().least;
+        if (!least)
+            again = failure_with(test_status::sensitive, measured.smallest, measured.report);
+        again.delay_min = delay_of(measured.smallest);
+    } catch (const interrupted&) {
+        // It has failed as it was stored, which counts without a measure.
+    }
+    return again;
+}
+
+void test_search::replay(test_findings& findings) const {
+    if (stored_.empty()) return;
+    const subject target = context_.subject_of(test_, bound_for(findings.virtual_time));
+    const std::vector<stored_schedule> entries = present_entries(target);
+    for (std::size_t index = 0; index < entries.size(); ++index) {
+        const counterexample& each = stored_[index];
+        const replayed result = replay_stored(context_.systems, entries[index], isolation_);
+        findings.excuses.add(result.excuses);
+        const replay_outcome& outcome = result.outcome;
+        findings.trials += 1 + outcome.neighbours;
+        if (!result.is_stale() && outcome.report.verdict == verdict::inconclusive) {
+            findings.failures.push_back(
+                failure_with(test_status::unsupported, outcome.replayed, outcome.report));
+            continue;
+        }
+        if (!result.reproduces()) {
+            const bool is_fixed = status_of(result) == counterexample_status::fixed;
+            (is_fixed ? findings.fixed_ids : findings.stale_ids).push_back(each.id);
+            if (is_fixed) findings.fixed_failures.push_back(each.violation);
+            continue;
+        }
+        if (context_.skips_known && !result.fails_differently &&
+            findings.excuses.grant(excuse::known_failure, outcome.replayed))
+            continue;
+        test_failure& again = findings.failures.emplace_back(measured_again(target, outcome));
+        if (again.status == test_status::sensitive)
+            findings.excuses.grant(excuse::sensitive_to_time, again.schedule);
+        if (again.status == test_status::flaky && !result.fails_differently &&
+            outcome.replayed == each.schedule)
+            again.stored_id = each.id;
+    }
+}
+
+test_findings test_search::search(const test_search_limits& limits) const {
+    listed_test variant = test_;
+    if (limits.ignores_body) variant.body.clear();
+    const subject target = context_.subject_of(variant, bound_for(limits.virtual_time));
+    std::optional<known_bugs> known = skipped_bugs(target);
+    isolation_options isolation = isolation_;
+    isolation.repeats_first = limits.is_first;
+    // A twin would take as long as many short searches.
+    const exploration result =
+        search_at_random({.target = target,
+                          .plan = context_.plan_of(target),
+                          .isolation = isolation,
+                          .budget = limits.budget,
+                          .keeps_going = limits.keeps_going || test_.is_whole_program,
+                          .uses_twin = false,
+                          .known = known ? &*known : nullptr},
+                         {.draws = {.seed = limits.seed, .trials_max = limits.trials_max}});
+    const explore_outcome& outcome = result.outcome;
+    test_findings findings{.trials = outcome.trials,
+                           .inconclusive = outcome.inconclusive,
+                           .digest = outcome.digest,
+                           .is_exhausted = has_used_all_places(outcome),
+                           .shortfalls = outcome.shortfalls,
+                           .excuses = result.excuses};
+    for (const fault_kind kind : outcome.acting_kinds) findings.kinds.emplace_back(to_text(kind));
+    if (std::ranges::count(outcome.acting_kinds, fault_kind::stall) != 0)
+        findings.delay_reached = delay_reached_in(outcome.trials);
+    if (auto obstacle = obstacle_in(target, result))
+        findings.failures.push_back(std::move(*obstacle));
+    if (result.leak) return findings;
+    const auto add = [&](test_status status, const shrink_outcome& found,
+                         std::optional<duration> delay) {
+        if (found.report.verdict != verdict::violated) return;
+        findings.failures.push_back(failure_with(status, found.smallest, found.report));
+        findings.failures.back().delay_min = delay.value_or(delay_of(found.smallest));
+    };
+    for (const bug_group& each : result.bugs) add(test_status::flaky, each.shrunk, each.delay_min);
+
+    for (const sensitive_failure& each : result.sensitive_to_time)
+        add(test_status::sensitive, each.least, std::nullopt);
+    return findings;
+}
+
+counterexample test_search::counterexample_for(const test_failure& found,
+                                               std::uint64_t seed) const {
+    const subject target = context_.subject_of(test_, {});
+    return counterexample_of(target.app, found.schedule, found.report, "random",
+                             std::to_string(seed), origin_of(target, context_.plan_of(target)));
+}
+
+std::string reason_of(const test_failure& found) {
+    const violation& problem = found.report.violation.value();
+    const bool has_errors = found.status != test_status::unsupported && problem.failure &&
+                            !problem.failure->errors.empty() &&
+                            kind_of(problem) == violation_kind::program_failed;
+    if (!has_errors) return problem.explanation;
+    // The row has the name of the test, so only those of its subtests and of others are news.
+    std::vector<reported_error> errors = problem.failure->errors;
+    const auto test = test_of(found.schedule);
+    for (reported_error& each : errors) {
+        const bool has_more =
+            !each.message.empty() || !each.assertion.empty() || !each.type.empty();
+        if (test && has_more && test->second.ends_with(each.test)) each.test.clear();
+    }
+    return errors_text(errors);
+}
+
+std::string condition_of(const test_failure& found) {
+    if (found.status != test_status::flaky && found.status != test_status::sensitive) return "";
+    std::set<std::string_view> others;
+    for (const deviation& each : found.schedule.deviations) {
+        const fault_kind kind = parse_action(each).value().kind;
+        if (kind != fault_kind::stall && kind != fault_kind::loopback_delay)
+            others.insert(row_of(kind).plural);
+    }
+    for (const step& each : found.schedule.steps) {
+        const auto* const words = std::get_if<fault_step>(&each);
+        const auto fault = words != nullptr ? parse_fault(*words) : result<read_fault>();
+        if (words != nullptr && fault && !fault->ends) others.insert(row_of(fault->kind).plural);
+    }
+    if (others.empty() && found.delay_min == duration{0})
+        return "fails without a fault, depending on its random numbers";
+    if (others.empty()) return format_least_delay(found.delay_min);
+    return "fails with " + joined(others) +
+           (found.delay_min == duration{0} ? ""
+                                           : ", and a delay of " + delay_text(found.delay_min));
+}
+
+}  // namespace partita::engine

@@ -1,0 +1,128 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <models/replaying/known_bugs.hpp>
+#include <models/searching/verdict.hpp>
+#include <models/suites/test_suite.hpp>
+#include <partita/corpus/counterexample.hpp>
+#include <partita/schedules/replay.hpp>
+#include <partita/workers/messages.hpp>
+
+namespace partita {
+
+/// The worst first.
+enum class test_status : std::uint8_t {
+    failing,
+    flaky,
+    unsupported,
+    sensitive,
+    not_run,
+    not_searched,
+    stable,
+    skipped
+};
+/// `always failing`, `sensitive to time`.
+[[nodiscard]] std::string_view to_text(test_status);
+
+}  // namespace partita
+
+/// What is done with one test: its first run, the replays of its stored failures, and searches.
+namespace partita::engine {
+
+/// A test without threads can differ only by its random bytes and the order of its directories.
+inline constexpr std::uint64_t trials_without_threads = 8;
+
+struct test_failure {
+    test_status status = test_status::flaky;
+    partita::schedule schedule{};
+    trial_report report{};  ///< has a violation
+    duration delay_min{0};
+    std::string stored_id{};  ///< of the counterexample whose replay it is
+    bool is_nondeterministic = false;
+};
+PARTITA_MESSAGE(test_failure, status, schedule, report, delay_min, stored_id, is_nondeterministic)
+
+/// What it means for the verdict.
+[[nodiscard]] search_facts facts_of(const test_failure&);
+
+/// The result of any of the functions below.
+struct test_findings {
+    std::vector<test_failure> failures{};
+    std::uint64_t trials = 0;
+    std::uint64_t inconclusive = 0;
+    std::uint64_t digest = 0;
+    bool is_skipped = false;
+    std::uint64_t wakeups = 0;  ///< of the first run; see trial_tally
+    duration virtual_time{0};   ///< of the same
+    /// Whether more trials would only repeat the places that have had stalls.
+    bool is_exhausted = false;
+    duration delay_reached{0};
+    std::vector<std::string> kinds{};       ///< of which a fault has acted
+    std::vector<std::string> shortfalls{};  ///< see explore_outcome
+    /// The stored failures that no longer occur, and those that could not be replayed.
+    std::vector<std::string> fixed_ids{};
+    std::vector<violation> fixed_failures{};
+    std::vector<std::string> stale_ids{};
+    /// Of a group: whether each test that it has reported was skipped.
+    std::map<std::string, bool> reported{};
+    excuse_counts excuses{};
+};
+PARTITA_MESSAGE(test_findings, failures, trials, inconclusive, digest, is_skipped, wakeups,
+                virtual_time, is_exhausted, delay_reached, kinds, shortfalls, fixed_ids,
+                fixed_failures, stale_ids, reported, excuses)
+
+struct test_search_limits {
+    std::uint64_t seed = 0;
+    std::uint64_t trials_max = 0;
+    std::optional<std::chrono::nanoseconds> budget{};
+    bool keeps_going = false;
+    duration virtual_time{0};   ///< of the first run
+    bool ignores_body = false;  ///< see listed_test::is_body_guessed
+    bool is_first = true;       ///< only the first search of a test runs its first trial twice
+};
+
+/// All functions throw `interrupted` after a signal, unless they have partial results.
+class test_search {
+   public:
+    /// `stored` are the counterexamples of the test. All arguments must outlive this.
+    test_search(const suite_context&, const listed_test&, const isolation_options&,
+                std::span<const counterexample> stored = {});
+
+    /// `tries_other_seeds`: after a failure, to tell a flaky test from one that always fails.
+    [[nodiscard]] test_findings run_once(bool tries_other_seeds,
+                                         const std::vector<std::string>& defaults = {}) const;
+    /// Replays the stored failures with the command that the test has now.
+    void replay(test_findings&) const;
+    /// Requires: run_once() has found no failure.
+    [[nodiscard]] test_findings search(const test_search_limits&) const;
+
+    /// For the corpus. Runs the trial again. Requires: it is flaky or always failing.
+    [[nodiscard]] counterexample counterexample_for(const test_failure&, std::uint64_t seed) const;
+
+   private:
+    [[nodiscard]] test_failure measured_again(const subject&, const replay_outcome&) const;
+    [[nodiscard]] test_failure classify_first_failure(const subject&, const outcome&,
+                                                      test_findings&) const;
+
+    [[nodiscard]] std::vector<stored_schedule> present_entries(const subject&) const;
+    [[nodiscard]] std::optional<known_bugs> skipped_bugs(const subject&) const;
+
+    const suite_context& context_;
+    const listed_test& test_;
+    const isolation_options& isolation_;
+    std::span<const counterexample> stored_;
+};
+
+/// Why the test has failed or cannot run, in the words of its runner if these are known.
+[[nodiscard]] std::string reason_of(const test_failure&);
+/// What it needs: `fails with a delay of 1 ms or more`. Empty if it is not flaky or sensitive.
+[[nodiscard]] std::string condition_of(const test_failure&);
+
+}  // namespace partita::engine
