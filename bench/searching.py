@@ -1,4 +1,4 @@
-"""What the benchmarks of bugs and of alarms share: their options, and the store of results."""
+"""What the benchmarks of bugs, alarms and misses share: options, and the store of results."""
 
 import argparse
 import hashlib
