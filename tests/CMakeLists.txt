@@ -159,6 +159,12 @@ if(TARGET partita_program)
                      --suites ${CMAKE_CURRENT_BINARY_DIR}/alarms)
     set_tests_properties(
         alarms.quick_searches_raise_no_false_alarm PROPERTIES LABELS bugs TIMEOUT 600)
+    # Fails if a search neither finds a planted bug nor names the excuse that hid it.
+    add_test(NAME misses.quick_searches_hide_no_bug
+             COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/bench/misses/main.py --quick
+                     --jobs 1 --program $<TARGET_FILE:partita_program>
+                     --systems ${CMAKE_CURRENT_BINARY_DIR}/misses)
+    set_tests_properties(misses.quick_searches_hide_no_bug PROPERTIES LABELS bugs TIMEOUT 600)
 endif()
 
 # libFuzzer programs over every parser of outside bytes: the preset `fuzz` builds them, and
