@@ -21,13 +21,13 @@ TRIALS_FACTOR = 10
 # The word for an excuse in the tables, and its name in Partita's JSON.
 EXCUSES = {
     "adapter-exit": "adapter-exit",
-    "crashed-children": "crashed-children",
+    "crashed-children": "child-crash",
     "disk-exit": "disk-exit",
     "ended-children": "ended-children",
     "first-start": "first-start",
     "forced-restart": "forced-restart",
     "sensitive-to-time": "sensitive-to-time",
-    "serial-clients": "serial-clients",
+    "serial-clients": "serial-commands",
     "setup-sync": "setup-sync",
 }
 

@@ -76,7 +76,8 @@ std::string listed_shortfalls(const std::vector<std::string>& shortfalls) {
     return text;
 }
 
-/// Gives the unit the verdict of its search. `first_reason` is that of its first inconclusive trial.
+/// Gives the unit the verdict of its search. `first_reason` is that of its first inconclusive
+/// trial.
 void record_verdict(const search_facts& facts, const std::optional<violation>& first_reason,
                     campaign_unit& unit) {
     const conclusion end = conclude(facts);

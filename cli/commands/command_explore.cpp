@@ -37,7 +37,7 @@ exploration search(const session& invocation, const subject& target, const fault
     } else if (!detail::system_of(target.app).budgets.shares_worker) {
         draws.work_max = args.budget || setup.budget ? UINT64_MAX : search_work_usual;
     }
-    std::optional<known_bugs> known = skipped_bugs(invocation, target, args);
+    std::optional<known_bugs> skipped = skipped_bugs(invocation, target, args);
     progress_bar bar(args.progress);
     exploration result = search_at_random(
         {.target = target,
@@ -48,7 +48,7 @@ exploration search(const session& invocation, const subject& target, const fault
          .keeps_going = args.keeps_going,
          .shrinks = !args.no_shrink,
          .judges_first_start = args.options.judges_first_start,
-         .known = known ? &*known : nullptr,
+         .skipped = skipped ? &*skipped : nullptr,
          .store = &store,
          .on_progress = [&](const progress& it) { bar.show(it); }},
         {.draws = draws, .named = named_kinds(args.plan, target), .suspect = setup.suspect});

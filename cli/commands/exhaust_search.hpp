@@ -12,7 +12,7 @@
 #include <cli/searches/search_options.hpp>
 #include <models/exhausting/exhaustion.hpp>
 
-/// From the flags of `partita exhaust` to its search. The command checks them and prints the result.
+/// From the flags of `partita exhaust` to its search. The command checks them, and prints.
 namespace partita::cli {
 
 struct exhaust_arguments : search_options {

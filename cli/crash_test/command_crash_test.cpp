@@ -276,7 +276,7 @@ std::vector<crash_failure_report> failure_reports(const crash_search_result& res
 
 crash_search_result search(const session& invocation, const subject& target,
                            const crash_arguments& args, findings& store) {
-    std::optional<known_bugs> known = skipped_bugs(invocation, target, args);
+    std::optional<known_bugs> skipped = skipped_bugs(invocation, target, args);
     progress_bar bar(args.progress);
     const auto show = [&](const progress& status) {
         bar.show(status);
@@ -288,7 +288,7 @@ crash_search_result search(const session& invocation, const subject& target,
                                 .isolation = isolation_of(args.workers),
                                 .budget = args.budget.value_or(usual_crash_budget),
                                 .keeps_going = args.keeps_going || args.budget.has_value(),
-                                .known = known ? &*known : nullptr,
+                                .skipped = skipped ? &*skipped : nullptr,
                                 .store = &store,
                                 .on_progress = show},
                                args.states);

@@ -7,6 +7,7 @@
 #include <cli/why/page.hpp>
 #include <models/replaying/files.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/shell_words.hpp>
 #include <partita/trials/host_names.hpp>
@@ -103,9 +104,12 @@ std::string description_of(const subject& target, const fault_plan& plan) {
         if (!has_line(target.app.file->text, keyword))
             text.append(keyword).append(": ").append(config.value(name)).append("\n");
     }
-    schedule options{target.base.application, {}, {}};
-    options.application.parameters.erase(target.app.file_parameter);
-    return text + kinds + "# with the options: " + to_text(options);
+    text += kinds;
+    for (const auto& [name, value] : target.base.application.parameters) {
+        if (name != target.app.file_parameter && name != "nodes")
+            text += "# --set " + legible(name) + "=" + legible(value) + "\n";
+    }
+    return text;
 }
 
 }  // namespace partita::cli

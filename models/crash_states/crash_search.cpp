@@ -330,7 +330,7 @@ class crash_search {
         if (!report.excuses.empty())
             loop_.result.excuses.add_trial(report.excuses, current.describe().schedule);
         if (report.verdict == verdict::holds) return;
-        if (loop_.request.known != nullptr && report.verdict == verdict::violated &&
+        if (loop_.request.skipped != nullptr && report.verdict == verdict::violated &&
             loop_.count_if_known(current.describe().schedule, report))
             return;
         ++counts.failing;

@@ -45,7 +45,7 @@ class known_bugs {
 /// All entries of a corpus. A missing file has none. Throws failure if it is unusable.
 [[nodiscard]] std::vector<stored_schedule> entries_in(const std::string& corpus_file);
 
-/// The other counterexamples of the corpus or directory that has this one. Skips what cannot be read.
+/// The other counterexamples of the corpus or directory of this one, if they can be read.
 [[nodiscard]] std::vector<stored_schedule> entries_next_to(const stored_schedule&);
 
 }  // namespace partita::engine

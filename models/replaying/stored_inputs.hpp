@@ -47,8 +47,8 @@ void fix_date(const application&, schedule&);
 [[nodiscard]] std::vector<std::string> features_only_in(const std::string& one,
                                                         const std::string& other);
 
-/// Libraries select their code by the processor. So if that alone has changed and has lost features,
-/// a replay that holds shows no fix. Returns the reason then.
+/// Libraries select their code by the processor. So if that alone has changed and has lost
+/// features, a replay that holds shows no fix. Returns the reason then.
 [[nodiscard]] std::optional<std::string> lost_features(const application&, const counterexample&,
                                                        const schedule&);
 

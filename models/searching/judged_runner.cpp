@@ -4,7 +4,8 @@
 
 namespace partita::engine {
 
-runner::sink judged_runner::judging(std::span<const trial_request> requests, const sink& callback) {
+runner::sink judged_runner::filtered(std::span<const trial_request> requests,
+                                     const sink& callback) {
     return [this, requests, &callback](std::size_t index, const trial_report& report) {
         if (!report.is_timed_out) {
             count(requests[index], report);
@@ -20,7 +21,7 @@ runner::sink judged_runner::judging(std::span<const trial_request> requests, con
 void judged_runner::count(const trial_request& request, const trial_report& report) {
     count_assertions(assertions_, report);
     if (excuses_ != nullptr && !report.excuses.empty())
-        excuses_->add_trial(report.excuses, with_named_events(next_.describe(request), report));
+        excuses_->add_trial(report.excuses, with_named_events(describe(request), report));
 }
 
 }  // namespace partita::engine

@@ -3,13 +3,49 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <string>
+#include <string_view>
+
 #include <utility>
 
+#include <models/searching/filtering_runner.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
 
 namespace partita::engine {
 namespace {
+
+bool exposes_first_start(const schedule& input) {
+    const auto has = [&](std::string_view name, std::string_view value) {
+        const auto& parameters = input.application.parameters;
+        const auto entry = parameters.find(std::string(name));
+        return entry != parameters.end() && entry->second == value;
+    };
+    return has(partita::detail::setup_sync_parameter, "off") ||
+           has(partita::detail::first_start_parameter, "on");
+}
+
+/// A failure that needs the first start of a server counts because an operation had been
+/// acknowledged. This runner keeps that operation in the shrunk schedule: it reports that a trial
+/// holds if it would belong to the first start.
+class acknowledging_runner final : public filtering_runner {
+   public:
+    using filtering_runner::filtering_runner;
+
+   private:
+    sink filtered(std::span<const trial_request> requests, const sink& callback) override {
+        return [requests, &callback](std::size_t index, const trial_report& report) {
+            if (report.verdict != verdict::violated || report.tally.has_acknowledged ||
+                !exposes_first_start(*requests[index].base))
+                return callback(index, report);
+            trial_report holding = report;
+            holding.verdict = verdict::holds;
+            holding.violation.reset();
+            callback(index, holding);
+        };
+    }
+};
 
 struct reduction {
     const application& app;
@@ -50,8 +86,10 @@ void shrink_or_confirm(reduction& state) {
         failure.report = state.trials.run_one({&failure.smallest, {}, wanted::sites});
         return;
     }
+    acknowledging_runner acknowledging(state.trials);
+    runner& trials = failure.report.tally.has_acknowledged ? acknowledging : state.trials;
     shrunk_failure smallest =
-        shrink_failure(state.app, failure.smallest, state.trials, state.options.shrink);
+        shrink_failure(state.app, failure.smallest, trials, state.options.shrink);
     failure = std::move(smallest.result);
     failure.trials += state.before.trials;
     state.by_packets = std::move(smallest.by_packets);

@@ -85,7 +85,7 @@ bool search_loop::count_if_explained(const failure_cause& cause, const schedule&
         ++bug->failures;
         return true;
     }
-    return request.known != nullptr && request.known->explains(app(), cause) &&
+    return request.skipped != nullptr && request.skipped->explains(app(), cause) &&
            result.excuses.grant(excuse::known_failure, failing);
 }
 

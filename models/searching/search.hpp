@@ -18,7 +18,7 @@
 #include <partita/workers/isolation.hpp>
 
 /// The one search. A *source* decides which trials run. The loop has all the rest: the workers, the
-/// budget, what becomes of a failure, the check of determinism and the facts for the verdict.
+/// budget, what happens to a failure, the check of determinism and the facts for the verdict.
 namespace partita::engine {
 
 using real_clock = std::chrono::steady_clock;
@@ -38,8 +38,8 @@ struct search_request {
     /// Whether a sample of the trials runs again in a twin, which takes up to a second more.
     /// Otherwise see isolation_options::repeats_first.
     bool uses_twin = true;
-    known_bugs* known = nullptr;  ///< their failures are only counted
-    findings* store = nullptr;    ///< gets each bug as soon as it is found
+    known_bugs* skipped = nullptr;  ///< their failures are only counted
+    findings* store = nullptr;      ///< gets each bug as soon as it is found
     progress_function on_progress{};
 };
 

@@ -32,8 +32,8 @@ struct sensitive_failure {
 /// Collects the failures of one search that are sensitive to time.
 class delay_screen {
    public:
-    /// `base` has the threshold, and the stalls that every trial has, which are not the search's. The
-    /// application must outlive the screen.
+    /// `base` has the threshold, and the stalls that every trial has, which are not the search's.
+    /// The application must outlive the screen.
     delay_screen(const application&, const schedule& base, traced_trial);
 
     /// Whether there is a threshold.

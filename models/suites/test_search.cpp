@@ -180,10 +180,10 @@ test_findings test_search::run_once(bool tries_other_seeds,
     const auto own = findings.reported.find(test_.reported_name);
     if (first.verdict == verdict::inconclusive) {
         findings.failures = {failure_with(test_status::unsupported, target->base, first)};
-    } else if (auto known = skipped_bugs(*target);
-               known && first.violation &&
-               known->explains(target->app,
-                               cause_of(target->app, {target->base, *first.violation}))) {
+    } else if (auto skipped = skipped_bugs(*target);
+               skipped && first.violation &&
+               skipped->explains(target->app,
+                                 cause_of(target->app, {target->base, *first.violation}))) {
         findings.is_skipped = findings.excuses.grant(excuse::known_failure, target->base);
     } else if (first.verdict == verdict::violated) {
         findings.failures = {tries_other_seeds
@@ -257,7 +257,7 @@ test_findings test_search::search(const test_search_limits& limits) const {
     listed_test variant = test_;
     if (limits.ignores_body) variant.body.clear();
     const subject target = context_.subject_of(variant, bound_for(limits.virtual_time));
-    std::optional<known_bugs> known = skipped_bugs(target);
+    std::optional<known_bugs> skipped = skipped_bugs(target);
     isolation_options isolation = isolation_;
     isolation.repeats_first = limits.is_first;
     // A twin would take as long as many short searches.
@@ -268,7 +268,7 @@ test_findings test_search::search(const test_search_limits& limits) const {
                           .budget = limits.budget,
                           .keeps_going = limits.keeps_going || test_.is_whole_program,
                           .uses_twin = false,
-                          .known = known ? &*known : nullptr},
+                          .skipped = skipped ? &*skipped : nullptr},
                          {.draws = {.seed = limits.seed, .trials_max = limits.trials_max}});
     const explore_outcome& outcome = result.outcome;
     test_findings findings{.trials = outcome.trials,

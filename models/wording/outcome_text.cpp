@@ -199,7 +199,9 @@ std::string format_excuses(const std::vector<excuse_report>& all, bool has_count
     std::string text;
     for (const excuse_report& each : all) {
         const std::string count = has_counts ? " in " + counted(each.trials, "trial") : "";
-        text += fields("excused", {legible(each.sentence) + count + " (" + each.option + ")"});
+        // The line is not wrapped, so that it can be searched for and its option copied.
+        text += padded("excused", indent.size()) + legible(each.sentence) + count + " (" +
+                each.option + ")\n";
         if (each.replay) text.append(indent).append("replay: ").append(*each.replay);
     }
     return text;

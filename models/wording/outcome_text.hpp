@@ -85,8 +85,8 @@ PARTITA_MESSAGE(excuse_report, name, sentence, trials, option, replay)
 /// The same for one trial. Nothing if it has no excuse.
 [[nodiscard]] std::optional<std::vector<excuse_report>> excuses_in(const trial_report&);
 
-/// `excused   db exited or aborted after a disk error in 14 trials (--set disk-exits=fail)`, each with its
-/// replay if it has one.
+/// `excused   db exited or aborted after a disk error in 14 trials (--set disk-exits=fail)`,
+/// each with its replay if it has one.
 [[nodiscard]] std::string format_excuses(const std::vector<excuse_report>&, bool has_counts = true);
 
 /// The base of the reports on one trial.

@@ -20,8 +20,8 @@ volatile sig_atomic_t* shared_signal = nullptr;
 volatile pid_t signal_owner = 0;
 constexpr int handled_signals[2] = {SIGINT, SIGTERM};
 
-// The limits of CI systems allow a few seconds after SIGTERM. Trials get the first part of them, and
-// the report the second.
+// The limits of CI systems allow a few seconds after SIGTERM. Trials get the first part of them,
+// and the report the second.
 constexpr std::chrono::seconds work_time_max(2);
 constexpr unsigned end_seconds_max = 4;
 

@@ -64,7 +64,7 @@ result<std::unique_ptr<resume_file>> resume_file::open(std::filesystem::path pat
     const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, usual_mode);
     if (descriptor < 0) return system_failure();
     std::unique_ptr<resume_file> file(new resume_file(std::move(path), descriptor));
-    // Unlike that of flock(), this lock does not pass to workers, which may outlive a killed parent.
+    // Unlike flock(), this lock does not pass to workers, which may outlive a killed parent.
     struct flock whole {};
     whole.l_type = F_WRLCK;
     if (::fcntl(descriptor, F_SETLK, &whole) != 0)

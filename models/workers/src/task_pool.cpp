@@ -34,11 +34,12 @@ void task_pool::start(const task& work) {
         if (tag == task_output::tag::error) frame.take(own->end.error);
         if (tag == task_output::tag::end) own->end.is_complete = true;
     };
-    const auto on_end = [this, own, done = work.on_end](const worker_end& how, const heartbeat&) {
+    const auto on_end = [this, own, done = work.on_end](const worker_end& ending,
+                                                        const heartbeat&) {
         task_end end = std::move(own->end);
         end.time = clock::now() - own->start;
         if (!end.is_complete && end.error.empty() && !own->stop_time && interruptions::came() == 0)
-            end.error = "its process ended with " + how.kind;
+            end.error = "its process ended with " + ending.kind;
         running_.erase(own);
         done(end);
     };

@@ -51,6 +51,9 @@ class failure_search {
         trials_.on_trial = [this](const schedule& input, const trial_report& report) {
             observe(input, report);
         };
+        trials_.on_survey = [this](const trial_request& request, const trial_report& report) {
+            observe_survey(request, report);
+        };
     }
 
     [[nodiscard]] failure_replay run() {
@@ -91,6 +94,16 @@ class failure_search {
         const auto is_alike = [&](const auto& it) { return fails_alike(report, it.second); };
         if (std::ranges::none_of(other_failures_, is_alike))
             other_failures_.emplace_back(with_named_events(input, report), report);
+    }
+
+    /// A survey of the calls alone follows one with breakpoints that has failed in a new way.
+    void observe_survey(const trial_request& request, const trial_report& report) {
+        if (request.what == wanted::survey) {
+            last_survey_ = report;
+        } else if (last_survey_.violation && !fails_alike(report, last_survey_) &&
+                   !excuses_.grant(excuse::survey, *request.base)) {
+            observe(*request.base, last_survey_);
+        }
     }
 
     [[nodiscard]] outcome run_traced(const schedule& input) {
@@ -229,6 +242,7 @@ class failure_search {
     std::uint64_t first_work_ = 0;
     std::vector<form> forms_;
     bool is_as_stored_ = true;  // the trials are those of the first form
+    trial_report last_survey_;
     assertion_counts assertions_;
     excuse_counts excuses_;
     std::vector<std::pair<schedule, trial_report>> other_failures_;

@@ -36,6 +36,7 @@ class metered_runner final : public runner {
             // A program may notice a survey, so the verdict of one is not that of its schedule.
             if (is_survey(requests[index].what)) {
                 add_cost(report);
+                if (on_survey) on_survey(requests[index], report);
             } else {
                 count(*requests[index].base, report);
             }
@@ -56,6 +57,7 @@ class metered_runner final : public runner {
     [[nodiscard]] std::uint64_t work() const { return work_; }
 
     std::function<void(const schedule&, const trial_report&)> on_trial;
+    std::function<void(const trial_request&, const trial_report&)> on_survey;
 
    private:
     void add_cost(const trial_report& report) {

@@ -127,9 +127,9 @@ std::optional<delay_threshold> delay_threshold_of(const application& app,
     const auto definition =
         std::ranges::find(app.parameters, detail::delay_max_parameter, &parameter::name);
     if (!app.runs_programs || definition == app.parameters.end()) return std::nullopt;
-    const auto given = reference.parameters.find(definition->name);
+    const auto setting = reference.parameters.find(definition->name);
     const std::string& value =
-        given == reference.parameters.end() ? definition->usual : given->second;
+        setting == reference.parameters.end() ? definition->usual : setting->second;
     if (value == "off") return std::nullopt;
     if (value == automatic_value) return delay_threshold{};
     return delay_threshold{parse_duration(value).value(), false};

@@ -16,7 +16,6 @@
 #include <partita/runtime/ports.hpp>
 #include <partita/runtime/reset_port.hpp>
 #include <partita/text/assert.hpp>
-#include <partita/text/hash.hpp>
 
 #include "../../protocol/crash_point_records.hpp"
 #include "../../protocol/file_use_records.hpp"
@@ -526,11 +525,8 @@ class process_actor::session final : public machine_port,
     detail::job_output::line_sink line_sink_of(context& self, job_id job) {
         return [this, &self, job](output_stream stream, std::string_view line) {
             if (job == inspecting_job) return command_.on_line(stream, line);
-            if (trial_resources* const resources = node_->resources()) {
-                resources->output_hash = mix_bits(resources->output_hash ^ name_hash(line));
-                if (resources->output != nullptr)
-                    resources->output->on_line(self.node(), line, workload_jobs_.contains(job));
-            }
+            if (trial_resources* const resources = node_->resources())
+                detail::record_line(*resources, self.node(), line, workload_jobs_.contains(job));
             if (job != program_job_) return owner_.on_job_line(self, job, stream, line);
             owner_.on_line(self, stream, line);
         };

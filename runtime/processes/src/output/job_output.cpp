@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <partita/text/failure_words.hpp>
+#include <partita/text/hash.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
@@ -152,6 +153,12 @@ std::optional<std::pair<child_finding, program_failure>> job_output::take_child_
 
 std::string job_output::last_errors() const {
     return quoted_end("standard error", last_lines_.back());
+}
+
+void record_line(trial_resources& resources, node_id node, std::string_view line,
+                 bool is_workload) {
+    resources.output_hash = mix_bits(resources.output_hash ^ name_hash(line));
+    if (resources.output != nullptr) resources.output->on_line(node, line, is_workload);
 }
 
 }  // namespace partita::detail

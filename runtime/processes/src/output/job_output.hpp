@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <partita/processes/process_actor.hpp>
+#include <partita/runtime/trial_resources.hpp>
 
 #include "../../protocol/machine_records.hpp"
 #include "failure_reader.hpp"
@@ -57,5 +58,8 @@ class job_output {
     std::array<std::deque<std::string>, 2> last_lines_;
     std::string crash_message_;  // the last line that has announced one
 };
+
+/// Adds a line to the hash of the trial's output, and shows it to the observer, if there is one.
+void record_line(trial_resources&, node_id, std::string_view line, bool is_workload);
 
 }  // namespace partita::detail

@@ -40,7 +40,8 @@ struct explore_options {
     /// this much work: trial_report::work, and a fixed amount for each trial.
     std::optional<std::uint64_t> work_max{};
     /// Whether a failure that needs a fault in the very first start of a server counts even if
-    /// nothing had been acknowledged. Otherwise it is only listed in explore_outcome::first_start_failures.
+    /// nothing had been acknowledged. Otherwise it is only listed in
+    /// explore_outcome::first_start_failures.
     bool judges_first_start = false;
     /// Whether the search ends once many trials have all been the same, without a fault.
     bool ends_if_idle = false;

@@ -256,7 +256,7 @@ void workload_clients::on_reply(context& self, client& caller, std::string_view 
     if (status) return complete(self, caller, *answer);
     const std::string description = reply_text + ": " + status.error().message;
     // After a fault, an answer that cannot be read shows a damaged store. Flags that contradict
-    // each other show only that they cannot be told apart.
+    // each other show only that they are ambiguous.
     if (!answer || !is_flag) {
         self.note(unexpected_result{description});
     } else {

@@ -9,7 +9,8 @@ namespace partita::engine {
 /// While this object exists, the first SIGINT or SIGTERM is only recorded, so that the program can
 /// report its results and clean up. A second signal ends the program, unless it repeats the first
 /// within a second or two. A process_runner starts no trials after a signal. If the object still
-/// exists four seconds later, the program ends with exit code 4. Only one object may exist at a time.
+/// exists four seconds later, the program ends with exit code 4. Only one object may exist at a
+/// time.
 class interruptions {
    public:
     interruptions();
@@ -19,7 +20,7 @@ class interruptions {
 
     /// Returns the recorded signal, or 0.
     [[nodiscard]] static int came();
-    /// Whether the signal came so long ago that all work that is left must be abandoned.
+    /// Whether the time for work after the signal has ended. All that is left must be abandoned.
     [[nodiscard]] static bool is_overdue();
 
     /// Ends the program with the recorded signal. Call it after all cleanup.

@@ -25,7 +25,8 @@ struct isolation_options {
     /// Every Nth trial of a search runs twice with different heap layouts, and the trace hashes are
     /// compared. 0 disables this.
     std::uint32_t sentinel_every = 64;
-    /// Where trials are slow, the first one is otherwise left to process_runner::compare_with_twin().
+    /// Where trials are slow, the first one is otherwise left to
+    /// process_runner::compare_with_twin().
     bool repeats_first = false;
     /// From this time on, trials are abandoned, and the functions below throw interrupted.
     std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();

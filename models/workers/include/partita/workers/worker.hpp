@@ -99,7 +99,8 @@ class worker_talk {
         : worker_(body), watchdog_(watchdog), deadline_(deadline) {}
 
     /// Returns the next frame, valid until the next call. Returns nullopt once the worker has ended
-    /// and all its frames have been read. Throws interrupted at the deadline, and soon after a signal.
+    /// and all its frames have been read. Throws interrupted at the deadline, and soon after a
+    /// signal.
     [[nodiscard]] std::optional<std::span<const std::byte>> next();
     /// Requires: next() returned nullopt.
     [[nodiscard]] const worker_end& end() const { return *end_; }
