@@ -39,6 +39,8 @@ function(partita_add_tests name)
         target_link_libraries(${target} PRIVATE partita::applications)
     elseif(name STREQUAL closure)
         target_link_libraries(${target} PRIVATE partita::trials)
+    elseif(name STREQUAL searching)
+        target_link_libraries(${target} PRIVATE partita::suites)
     elseif(name STREQUAL tcp)
         # These tests use private headers of the library for programs.
         target_link_libraries(${target} PRIVATE partita::processes partita::process_cluster)

@@ -42,7 +42,9 @@ TEST(counterexample, has_an_id_that_depends_only_on_schedule_property_and_kind) 
                                    std::move(origin))
             .id;
     };
-    const auto& [property, kind, explanation, identity, failure, event] = base.violation;
+    const std::string& property = base.violation.property;
+    const std::string& kind = base.violation.kind;
+    const std::string& explanation = base.violation.explanation;
     EXPECT_EQ(base.id, id_with({property, kind, "other words"}, 7, {"random", "9", "b", "d"}));
     EXPECT_NE(base.id,
               id_with({property, "deadlock", explanation}, base.trace_hash, base.provenance));

@@ -6,6 +6,10 @@ add_test(NAME docs.every_page_is_in_the_index_and_no_link_is_dead
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/check_index.py
                  ${PROJECT_SOURCE_DIR})
 set_tests_properties(docs.every_page_is_in_the_index_and_no_link_is_dead PROPERTIES LABELS docs)
+add_test(NAME docs.every_excuse_has_a_rule_and_a_row_in_the_manual
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/check_excuse_table.py
+                 ${PROJECT_SOURCE_DIR})
+set_tests_properties(docs.every_excuse_has_a_rule_and_a_row_in_the_manual PROPERTIES LABELS docs)
 add_test(NAME docs.references_match_the_program
          COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tools/references.py
                  $<TARGET_FILE:partita_program> --check)

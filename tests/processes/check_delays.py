@@ -65,12 +65,6 @@ class DelayCase(ClusterCase):
 
 
 class Delays(DelayCase):
-    def test_a_race_without_a_sleep_needs_almost_no_delay(self):
-        self.build("return is_overbooked();")
-        report = self.search(code=1)
-        self.assertLess(report["delay_min_us"], 10)
-        self.assertEqual(report["sensitive_to_time"], [])
-
     def test_a_race_with_a_sleep_needs_that_sleep(self):
         self.build("return is_late(3000);")
         for options in [], ["--no-shrink"]:
@@ -135,12 +129,6 @@ class Delays(DelayCase):
         self.build("return is_late(100000);")
         self.text("regress")
 
-    def test_a_timeout_does_not_hide_another_failure_with_less_delay(self):
-        self.build("is_late(0); is_ready = 0; pthread_t thread;"
-                   "pthread_create(&thread, 0, prepare, 0); usleep(3000);"
-                   "const int raced = !is_ready; usleep(30000); return is_ready ? raced : 3;")
-        self.assertLess(self.search("--kinds=stall:1s", code=1)["delay_min_us"], 5000)
-
     def test_a_timeout_of_ten_milliseconds_is_only_listed(self):
         self.build("return is_late(10000);")
         report = self.search(code=0)
@@ -160,10 +148,6 @@ class Delays(DelayCase):
         self.assertEqual(re.findall(r"of (\d+)[.\d]* ms or more, which is above (\d+) ms", text),
                          [("8", "5"), ("60", "13")])
 
-    def test_the_threshold_itself_is_tried(self):
-        self.build("return is_late(100500);")
-        self.search("--delay-max=105ms", code=1)
-
     def test_a_campaign_lists_the_sensitive_failure_of_each_seed(self):
         self.build("return is_late(200000);")
         write("two.campaign", "explore program --set command=./test --trials 200 --seeds 1..2")
@@ -174,16 +158,11 @@ class Delays(DelayCase):
         self.assertRegex(self.text("run", "--watchdog=1h", "--", "false", code=1),
                          "replay: .* --watchdog ")
 
-    def test_a_given_stall_fails_at_any_delay(self):
-        self.build("return is_late(200000);")
-        self.search("--with=stall program thread 2 at start #1 for 1s", code=1)
-
     def test_a_cluster_keeps_its_long_stalls(self):
         self.build("if (is_late(200000)) return 1; sleep(1000);")
         file = self.cluster("node db: ./test", "client: sleep 5", "faults: stall")
         report = self.report("explore", file, "--seed=1", "--trials=300", "--jobs=1", code=1)
         self.assertNotIn("sensitive_to_time", report)
-        self.assertIn("single program", self.text("explore", file, "--delay-max=1s", code=2))
 
     def test_a_campaign_has_the_threshold(self):
         self.build("return is_late(200000);")

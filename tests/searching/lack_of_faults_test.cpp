@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 
-#include <cli/searches/coverage.hpp>
+#include <models/searching/acting_faults.hpp>
 
-namespace partita::cli::lack_of_faults_test {
+namespace partita::engine::lack_of_faults_test {
 
 TEST(lack_of_faults, a_search_without_a_survey_is_inconclusive_unless_another_fault_has_acted) {
     fault_plan plan;
@@ -20,4 +20,4 @@ TEST(lack_of_faults, a_search_without_a_survey_is_inconclusive_unless_another_fa
     EXPECT_FALSE(lack_of_faults(plan, {}, outcome, false));
 }
 
-}  // namespace partita::cli::lack_of_faults_test
+}  // namespace partita::engine::lack_of_faults_test
