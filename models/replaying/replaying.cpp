@@ -17,8 +17,10 @@
 #include <partita/text/assert.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/delays.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/one_property.hpp>
+#include <partita/trials/stalls.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
@@ -132,6 +134,11 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
     if (!result.reproduces())
         judge_neighbours(finding.violation, replay.other_failures, has_entry, result.outcome,
                          result.excuses);
+    // With longer stalls, a correct program would miss its timeouts.
+    const schedule& tried = result.outcome.replayed;
+    if (!result.reproduces() && result.outcome.neighbours != 0 && stall_count(tried) != 0 &&
+        delay_threshold_of(app, tried.application))
+        result.excuses.grant(excuse::neighbour_delay, tried, result.outcome.neighbours);
     return std::move(replay.assertions);
 }
 

@@ -30,6 +30,8 @@ constexpr std::array all_excuses{
     excuse_row{excuse::command_exit, "command-exit", "the command failed after a fault", ""},
     excuse_row{excuse::adapter_exit, "adapter-exit",
                "a client's adapter exited during an operation", ""},
+    excuse_row{excuse::adapter_timeout, "adapter-timeout",
+               "Partita restarted a client's adapter that had not answered in time", ""},
     excuse_row{excuse::adapter_restart, "adapter-restart",
                "Partita restarted a client's adapter for the final calls", ""},
     excuse_row{excuse::final_refusal, "final-refusal", "each attempt of the final {} failed", ""},
@@ -44,7 +46,7 @@ constexpr std::array all_excuses{
     excuse_row{excuse::sensitive_to_time, "sensitive-to-time", "a failure needed a long delay",
                "--delay-max off"},
     excuse_row{excuse::known_failure, "known-failure",
-               "a failure had the cause of a stored counterexample", "without --skip-known"},
+               "a failure had the cause of a stored counterexample", "leave out --skip-known"},
     excuse_row{excuse::drawn_wait, "drawn-wait",
                "a long wait that the search had drawn reached a bound", ""},
     excuse_row{excuse::no_success, "no-success",
@@ -64,7 +66,10 @@ constexpr std::array all_excuses{
                ""},
     excuse_row{excuse::overlapping_neighbour, "overlapping-neighbour",
                "a neighbour failed only because its faults overlapped", ""},
-    excuse_row{excuse::baseline, "baseline", "a failure was in the baseline", "without --baseline"},
+    excuse_row{excuse::neighbour_delay, "neighbour-delay", "the neighbours had only short stalls",
+               "--set delay-max=off"},
+    excuse_row{excuse::baseline, "baseline", "a failure was in the baseline",
+               "leave out --baseline"},
 };
 
 constexpr bool has_order_of_enumerators() {

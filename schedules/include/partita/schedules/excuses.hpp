@@ -31,6 +31,7 @@ enum class excuse : std::uint8_t {
     command_exit,
     // Of one trial: generated workloads.
     adapter_exit,
+    adapter_timeout,
     adapter_restart,
     final_refusal,
     serial_commands,
@@ -53,6 +54,7 @@ enum class excuse : std::uint8_t {
     known_neighbour,
     other_neighbour,
     overlapping_neighbour,
+    neighbour_delay,
     baseline,
 };
 

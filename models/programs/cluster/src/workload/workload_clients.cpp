@@ -196,7 +196,9 @@ void workload_clients::on_exit(context& self, job_id job, const program_end& end
     if (caller->adapter == job) {
         caller->adapter = 0;
         if (has_crashed(end) || (is_in_call && !resources_.excuses.grant(excuse::adapter_exit)))
-            fail_adapter(self, end);
+            fail_job(self, "the adapter of a client", end);
+    } else if (has_crashed(end)) {
+        fail_job(self, "the command of a client", end);
     }
     if (!is_in_call) return;
     if (!caller->open->is_command) {
@@ -208,8 +210,7 @@ void workload_clients::on_exit(context& self, job_id job, const program_end& end
     }
 }
 
-void workload_clients::fail_adapter(context& self, const program_end& end) {
-    const std::string subject = "the adapter of a client";
+void workload_clients::fail_job(context& self, const std::string& subject, const program_end& end) {
     self.note(program_exit{true, subject + " " + end.description});
     attach_failure(self, end, workload_.host.name, subject);
 }
@@ -220,6 +221,8 @@ void workload_clients::on_timeout(context& self, client& caller) {
     std::string reason = (is_command ? "the command did not exit" : "the adapter did not answer") +
                          std::string(" within ") + to_text(workload_.timeout);
     if (job != 0) {
+        if (!is_command && !resources_.excuses.grant(excuse::adapter_timeout))
+            throw bound_reached{"the adapter of a client did not answer in time"};
         // Its late answer would be taken for that of the next call.
         owners_.at(job) = nullptr;
         if (caller.adapter == job) caller.adapter = 0;

@@ -84,7 +84,7 @@ class workload_clients {
     void hand_over(context&, client&);
 
     [[nodiscard]] client* caller_of(std::uint64_t serial);
-    void fail_adapter(context&, const program_end&);
+    void fail_job(context&, const std::string& subject, const program_end&);
     void on_timeout(context&, client&);
     void on_reply(context&, client&, std::string_view text);
     /// The error says what was expected. `description` is that of the reply.
