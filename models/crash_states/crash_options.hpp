@@ -4,8 +4,10 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <models/searching/search.hpp>
+#include <partita/text/list.hpp>
 
 /// What selects the states of a crash test. A program that links no programs can read these too.
 namespace partita::engine {
@@ -23,10 +25,13 @@ struct crash_options {
 
     /// For search_origin::inputs, so that a replay can run the same test.
     [[nodiscard]] std::map<std::string, std::string> inputs() const {
-        if (!crashes_recovery && !has_disk_errors) return {};
-        return {{states_input, !has_disk_errors   ? "recovery"
-                               : crashes_recovery ? "errors recovery"
-                                                  : "errors"}};
+        std::vector<std::string> words;
+        if (has_disk_errors) words.emplace_back("errors");
+        if (crashes_recovery) words.emplace_back("recovery");
+        if (states_per_point_max != crash_options{}.states_per_point_max)
+            words.push_back(std::to_string(states_per_point_max));
+        if (words.empty()) return {};
+        return {{states_input, joined(words, " ")}};
     }
 };
 

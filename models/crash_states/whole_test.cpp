@@ -6,6 +6,7 @@
 #include <models/replaying/stored_inputs.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
@@ -23,8 +24,12 @@ crash_options options_for(const counterexample& finding) {
     const auto crashes = lines_of(fault_kind::kill) + lines_of(fault_kind::crash);
     // A kill can have one line that lets its operation fail.
     const bool has_error = lines_of(fault_kind::disk) > lines_of(fault_kind::kill);
-    return {.crashes_recovery = std::ranges::count(stored, "recovery") != 0 || crashes > 1,
-            .has_disk_errors = std::ranges::count(stored, "errors") != 0 || has_error};
+    crash_options options{
+        .crashes_recovery = std::ranges::count(stored, "recovery") != 0 || crashes > 1,
+        .has_disk_errors = std::ranges::count(stored, "errors") != 0 || has_error};
+    for (const std::string& each : stored)
+        options.states_per_point_max = parse_number(each).value_or(options.states_per_point_max);
+    return options;
 }
 
 }  // namespace
@@ -34,15 +39,18 @@ std::optional<whole_test> run_whole_crash_test(const application& app,
                                                const isolation_options& isolation) {
     if (app.name != crash_test().name) return std::nullopt;
     const subject target{.app = app, .base = {input.application, {}, {}}, .words = {}};
-    const crash_search_result result = search_crash_states(
-        {.target = target, .isolation = isolation, .budget = usual_crash_budget},
-        options_for(finding));
+    const crash_search_result result = search_crash_states({.target = target,
+                                                            .isolation = isolation,
+                                                            .budget = usual_crash_budget,
+                                                            .keeps_going = true},
+                                                           options_for(finding));
     if (result.facts.is_interrupted) throw interrupted();
 
     whole_test whole{
         .trials = result.trials,
         .is_complete = result.shortfalls.empty() && finding.provenance.strategy == crash_strategy,
-        .excuses = result.excuses};
+        .excuses = result.excuses,
+        .shortfalls = result.shortfalls};
     if (result.undisturbed.verdict == verdict::violated)
         whole.failures.emplace_back(target.base, result.undisturbed);
     for (const bug_group& each : result.bugs) {

@@ -25,6 +25,7 @@ struct whole_test {
     std::vector<std::pair<schedule, trial_report>> failures{};
     std::optional<violation> reason{};  ///< why it is inconclusive, if it is
     excuse_counts excuses{};
+    std::vector<std::string> shortfalls{};  ///< what a bound has left out
 };
 
 /// Runs the test that has found the counterexample, with the parameters of the schedule. Returns

@@ -61,7 +61,8 @@ void judge_whole_test(const violation& stored, const whole_test& whole, const en
         if (replay.fit == replay_fit::stale) return;
         replay.fit = replay_fit::stale;
         replay.edits = {"the whole test is inconclusive: " + whole.reason->explanation};
-    } else if (replay.fit == replay_fit::stale && replay.report.verdict == verdict::holds) {
+    } else if (whole.shortfalls.empty() && replay.fit == replay_fit::stale &&
+               replay.report.verdict == verdict::holds) {
         replay.fit = replay_fit::repaired;
         replay.edits = {"tried all other crash points: the stored one no longer exists"};
     }

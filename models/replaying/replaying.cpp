@@ -107,7 +107,11 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
     std::optional<whole_test> whole;
     if (depth.judges_fix && systems.run_whole_test != nullptr && first.verdict != verdict::violated)
         whole = systems.run_whole_test(*input.app, finding, input.schedule, isolation);
-    if (whole && (whole->is_complete || !whole->failures.empty())) depth.neighbours_max = 0;
+    const auto is_stored_failure = [&](const auto& it) {
+        return same_failure(it.second.violation.value(), finding.violation);
+    };
+    if (whole && (whole->is_complete || std::ranges::any_of(whole->failures, is_stored_failure)))
+        depth.neighbours_max = 0;
 
     process_runner trials(app, {}, isolation);
     failure_replay replay =
@@ -129,6 +133,8 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
     };
     if (whole) {
         result.whole_trials = whole->trials;
+        for (const std::string& each : whole->shortfalls)
+            result.notices.push_back("the whole test has not tried " + each);
         judge_whole_test(finding.violation, *whole, has_entry, result.outcome, result.excuses);
     }
     if (!result.reproduces())
