@@ -375,17 +375,22 @@ class crash_search {
             bug.has_disk_error = failure.has_disk_error;
             return bug;
         };
-        for (const crash_case& each : candidates) {
-            const crash_failure failure = each.describe();
-            outcome result = run_isolated(app_, failure.schedule, isolation_);
-            excuse_real_time(app_, failure.schedule, result);
-            if (result.verdict != verdict::holds) return bug_of(failure, result);
-        }
         trial_report doubt;
         doubt.verdict = verdict::inconclusive;
-        doubt.violation = bound_violation(
-            "failure did not repeat", "this schedule holds, but on a new machine with its files " +
-                                          group.failure.explanation);
+        const std::string seen = "on a new machine with its files " + group.failure.explanation;
+        try {
+            for (const crash_case& each : candidates) {
+                const crash_failure failure = each.describe();
+                outcome result = run_isolated(app_, failure.schedule, isolation_);
+                excuse_real_time(app_, failure.schedule, result);
+                if (result.verdict != verdict::holds) return bug_of(failure, result);
+            }
+            doubt.violation =
+                bound_violation("failure did not repeat", "this schedule holds, but " + seen);
+        } catch (const interrupted&) {
+            doubt.violation =
+                bound_violation("not confirmed", "this schedule has not run, but " + seen);
+        }
         return bug_of(candidates.front().describe(), doubt);
     }
 

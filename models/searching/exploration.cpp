@@ -21,9 +21,11 @@ class random_trials final : public trial_source {
         loop.workers().set_deadline(loop.deadline_of_trials());
         outcome = explore_in(loop, target.base.application, draws);
         if (outcome.interrupted) note_interruption(loop);
-        if (options_.suspect && loop.result.bugs.empty() && !loop.workers().leak() &&
-            interruptions::came() == 0)
-            try_suspect(loop, *options_.suspect);
+        const auto can_continue = [&] {
+            return loop.result.bugs.empty() && !loop.workers().leak() && interruptions::came() == 0;
+        };
+        if (can_continue()) decide_last_survey(loop);
+        if (options_.suspect && can_continue()) try_suspect(loop, *options_.suspect);
 
         search_result& result = loop.result;
         result.trials = outcome.trials;
@@ -33,6 +35,7 @@ class random_trials final : public trial_source {
         result.shortfalls = outcome.shortfalls;
         result.excuses.add(outcome.excuses);
         result.facts.inconclusive = outcome.inconclusive;
+        if (!result.bugs.empty()) return;
         result.facts.lack =
             lack_of_faults(loop.request.plan, options_.named, outcome, result.is_out_of_time);
     }
@@ -74,6 +77,18 @@ class random_trials final : public trial_source {
         if (outcome.interrupted) return;
         outcome.left_out.emplace_back(
             "the rest of the trials that were running when the budget ended");
+    }
+
+    /// The budget can end between a survey that fails and the ordinary trial that decides about it.
+    void decide_last_survey(search_loop& loop) {
+        if (!loop.result.is_out_of_time || outcome.inconclusive != 1) return;
+        const auto [input, report] = outcome.first_inconclusive.value();
+        if (report.verdict != verdict::violated ||
+            refused_excuses::in(input.application).contains(excuse::survey))
+            return;
+        outcome.inconclusive = 0;
+        outcome.first_inconclusive.reset();
+        try_suspect(loop, input);
     }
 
     void try_suspect(search_loop& loop, const schedule& suspect) {

@@ -145,10 +145,15 @@ bool search_loop::add_bug(const failed_trial& found, shrink_outcome failure) {
     // A failure that does not repeat has no violation.
     bug.cause = cause_of(
         app(), {smallest.smallest, smallest.report.violation.value_or(report.violation.value())});
-    const bool is_new = !count_if_explained(bug.cause, smallest.smallest);
-    if (is_new && interruptions::came() == 0)
-        result.leak =
-            find_nondeterminism(app(), smallest.smallest, smallest.report, request.isolation);
+    bool is_new = true;
+    try {
+        is_new = !count_if_explained(bug.cause, smallest.smallest);
+        if (is_new && interruptions::came() == 0)
+            result.leak =
+                find_nondeterminism(app(), smallest.smallest, smallest.report, request.isolation);
+    } catch (const interrupted&) {
+        result.facts.is_interrupted = true;  // the failure counts without these checks
+    }
 
     if (findings* const store = request.store; store != nullptr) {
         if (is_new && !result.leak && smallest.report.verdict == verdict::violated) {
