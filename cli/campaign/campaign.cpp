@@ -151,6 +151,9 @@ void declare_all(declaration& parser, line_arguments& args) {
 
     declaration crashes = parser.sub("crash-test", "");
     declare(crashes, args.crash);
+    // These two always do.
+    for (declaration* const each : {&exhaustive, &crashes})
+        each->toggle("--keep-going", "", args.keeps_going);
 }
 
 /// Parses the words like a command line.

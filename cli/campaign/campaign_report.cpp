@@ -58,9 +58,14 @@ struct search_sums {
     std::uint64_t trials = 0;
     std::uint64_t failing = 0;
     std::uint64_t inconclusive = 0;
+    std::uint64_t not_run = 0;
+    std::uint64_t idle = 0;
     std::string bound{};
     std::string sensitive{};        ///< the notes of complete units that list failures, as lines
     std::vector<open_unit> open{};  ///< incomplete units
+
+    /// As for a suite, one test must have run and met a fault.
+    [[nodiscard]] bool has_tested_nothing() const { return idle != 0 && idle == units; }
 };
 PARTITA_PARTIAL_MESSAGE(search_sums, search, units, done, trials, failing, inconclusive, open)
 
@@ -81,10 +86,18 @@ std::vector<search_sums> sums_of(const campaign_results& all) {
         search_sums& sums = searches.emplace_back(search_sums{search.line, search.units});
         for (const campaign_unit& each : all.units) {
             if (each.number < first || each.number >= first + search.units) continue;
+            if (each.end == unit_end::not_run) {
+                ++sums.not_run;
+                continue;
+            }
             ++sums.done;
             sums.trials += each.trials;
             sums.failing += each.failing;
             sums.inconclusive += each.inconclusive;
+            if (each.end == unit_end::idle) {
+                ++sums.idle;
+                continue;
+            }
             // A bound is a phrase that all units share. A listed failure is whole lines, which are
             // not indented, so that its here-document can be copied.
             if (each.end == unit_end::complete && each.note.ends_with('\n')) {
@@ -110,6 +123,8 @@ std::string indented_lines(std::string text) {
 
 std::string format_shards(const campaign_results& all) {
     const auto missing = missing_shards(all);
+    if (std::ranges::count(all.units, unit_end::not_run, &campaign_unit::end) != 0)
+        return "not all units have run\n";
     if (missing.empty()) return "all shards are present\n";
     const auto listed = std::span(missing).first(std::min(missing.size(), shown_max));
     return std::to_string(all.shards.size()) + " of " + counted(all.shards[0].count, "shard") +
@@ -166,6 +181,10 @@ conclusion campaign_report::end() const {
         if (each.end == unit_end::cut_short)
             facts.lack = bound_violation("cut short", each.command);
     }
+    for (const search_sums& each : sums_of(all)) {
+        if (each.not_run != 0) facts.lack = bound_violation("not run", each.search);
+        if (each.has_tested_nothing()) facts.lack = bound_violation("no test ran", each.search);
+    }
     if (!all.shards.empty()) facts.lack = bound_violation("shards are missing", "");
     return conclude(facts);
 }
@@ -210,6 +229,8 @@ std::string progress_in_words(const campaign_results& all) {
                              counted(sums.trials, "trial") + ", " + grouped(sums.failing) +
                              " failing";
         if (sums.inconclusive != 0) counts += ", " + grouped(sums.inconclusive) + " inconclusive";
+        if (sums.not_run != 0) counts += "; the same `campaign run` continues with the rest";
+        if (sums.has_tested_nothing()) counts += "; each test was skipped, or no fault has acted";
         if (!sums.bound.empty()) counts += "; " + sums.bound;
         text += sums.search + "\n" + hanging("", counts, 4) + legible_lines(sums.sensitive);
         for (const campaign_unit& each :
@@ -279,12 +300,12 @@ std::vector<junit_case> test_cases_of(const session& invocation, const campaign_
         for (const campaign_unit& each : sums.open)
             add(each.command, each.end == unit_end::nondeterministic ? failed : skipped,
                 std::string(to_text(each.end)), each.note);
-        const bool is_decided =
-            sums.open.empty() && sums.inconclusive == 0 && sums.done == sums.units;
+        const bool is_decided = sums.open.empty() && sums.inconclusive == 0 &&
+                                sums.done == sums.units && !sums.has_tested_nothing();
         add(sums.search, is_decided ? passed : skipped, "inconclusive",
             counted(sums.trials, "trial") + "\n");
     }
-    cases.front().output = format_excuses(with_documents(invocation, report.excuses()));
+    cases.back().output = format_excuses(with_documents(invocation, report.excuses()));
     return cases;
 }
 

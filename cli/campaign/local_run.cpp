@@ -36,8 +36,7 @@ local_results results_of(const campaign& work, outcomes_by_number outcomes) {
         if (campaign_unit& unit = entry->second.unit; is_missing) {
             unit.number = number;
             unit.command = shell_line(unit_at(work, number).line->words);
-            unit.end = unit_end::cut_short;
-            unit.note = "not run within --budget; the same command continues";
+            unit.end = unit_end::not_run;
         }
         add_outcome(all.results, std::move(entry->second));
     }
@@ -83,8 +82,7 @@ local_results run_locally(const session& invocation, const campaign& work,
             {.body = run_its_units, .on_values = take, .on_end = on_end, .deadline = deadline});
     }
     while (pool.size() != 0) pool.wait();
-    if (interruptions::came() != 0) throw interrupted{};
-    if (failed != 0)
+    if (failed != 0 && interruptions::came() == 0)
         throw failure(counted(failed, "shard") +
                       " failed; the same command continues with the units that are left");
     return results_of(work, std::move(outcomes));

@@ -78,8 +78,9 @@ std::string listed_shortfalls(const std::vector<std::string>& shortfalls) {
 
 /// Gives the unit the verdict of its search. `first_reason` is that of its first inconclusive
 /// trial.
-void record_verdict(const search_facts& facts, const std::optional<violation>& first_reason,
+void record_verdict(search_facts facts, const std::optional<violation>& first_reason,
                     campaign_unit& unit) {
+    facts.failures = 0;  // a baseline may have them, and then the rest decides
     const conclusion end = conclude(facts);
     if (end.verdict != verdict::inconclusive) return;
     unit.end = end.is_nondeterministic ? unit_end::nondeterministic : unit_end::cut_short;
@@ -223,7 +224,9 @@ unit_outcome run_unit(const session& invocation, const suite_search& suite,
     unit_outcome result;
     search_facts facts;
     result.unit.command = "test " + shell_line({test.name});
+    bool has_had_faults = false;
     const auto add = [&](const test_findings& findings) {
+        has_had_faults = has_had_faults || !findings.kinds.empty() || !findings.failures.empty();
         result.unit.trials += findings.trials;
         result.unit.inconclusive += findings.inconclusive;
         result.unit.digest = mix_bits(result.unit.digest ^ findings.digest);
@@ -265,6 +268,9 @@ unit_outcome run_unit(const session& invocation, const suite_search& suite,
     const std::string note = result.unit.note;
     record_verdict(facts, std::nullopt, result.unit);
     result.unit.note = note;
+    if (result.unit.end == unit_end::complete &&
+        (first.is_skipped || (suite.options.plan.kinds && !has_had_faults)))
+        result.unit.end = unit_end::idle;
     return result;
 }
 

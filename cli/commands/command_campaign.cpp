@@ -72,7 +72,8 @@ bool is_done(const fs::path& file, const campaign& campaign, const campaign_shar
         throw failure(file.string() + ": has " + (names.empty() ? "a whole run" : joined(names)) +
                       "; expected a file for shard " + to_text(shard));
     }
-    return results.campaign == campaign.digest && results.program == program_identity() &&
+    return std::ranges::count(results.units, unit_end::not_run, &campaign_unit::end) == 0 &&
+           results.campaign == campaign.digest && results.program == program_identity() &&
            !changed_input(results.inputs, campaign.directory);
 }
 
@@ -147,7 +148,7 @@ int run_one_shard(const session& invocation, const campaign_arguments& args) {
 void write_first_page(const session& invocation, const campaign_report& report,
                       const campaign_arguments& args) {
     const auto found = report.news();
-    if (found.empty()) return complain(*args.html + ": not written: nothing was found");
+    if (found.empty()) return complain(*args.html + ": not written: no failure is new");
     const std::string file = fs::absolute(*args.html);
     const working_directory within(report.directory.empty() ? "." : report.directory);
     const stored_schedule input = as_stored(*found.front(), "-", "");
@@ -155,6 +156,15 @@ void write_first_page(const session& invocation, const campaign_report& report,
     const replayed replay = replay_stored(invocation, input, isolation);
     write_page(file,
                diagnose(replayed_subject(invocation, input, replay, corpus_usual, isolation)));
+}
+
+/// Throws failure if a report would replace one of the files.
+void check_reports(const campaign_arguments& args, std::vector<std::string> files) {
+    for (const auto& report : {args.junit, args.html}) {
+        if (!report) continue;
+        for (const std::string& each : files) check_distinct(*report, each);
+        files.push_back(*report);
+    }
 }
 
 int print_results(const session& invocation, const campaign_report& report,
@@ -192,7 +202,8 @@ int run_campaign(const session& invocation, const campaign_arguments& args) {
     const campaign work = read_campaign(invocation, args.file);
     const fs::path file = result_path(args, {1, 1});
     const fs::path progress = file.string() + ".progress";
-    if (!is_done(file, work, {1, 1}) || fs::exists(progress)) {
+    check_reports(args, {args.file, file, progress});
+    if (!is_done(file, work, {1, 1})) {
         run_all_units(invocation, work, args, file, progress);
     } else if (!args.json) {
         print(file.string() + " is up to date\n");
@@ -223,6 +234,8 @@ int show_campaign(const session& invocation, const campaign_arguments& args) {
 }
 
 int gate(const session& invocation, const campaign_arguments& args) {
+    check_reports(args, args.results);
+    check_reports(args, args.baselines);
     campaign_report read = read_report(args.results);
     for (const std::string& each : args.baselines) read.baseline.merge(failures_in(each));
     return print_results(invocation, read, args);

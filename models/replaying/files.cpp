@@ -151,7 +151,11 @@ void check_writable(const fs::path& file, std::string_view prefix) {
 
 void check_distinct(const fs::path& output, const fs::path& input) {
     std::error_code ignored;
-    if (fs::equivalent(output, input, ignored))
+    const auto path_of = [&](const fs::path& it) {
+        return fs::absolute(it, ignored).lexically_normal();
+    };
+    if (fs::equivalent(output, input, ignored) ||
+        (!input.empty() && path_of(output) == path_of(input)))
         throw failure(output.string() + ": is also an input; choose another name for the output");
 }
 

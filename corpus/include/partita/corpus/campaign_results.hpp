@@ -35,8 +35,14 @@ struct campaign_search {
     bool operator==(const campaign_search&) const = default;
 };
 
-/// How a unit of work ended. `cut_short`: the search reached a bound.
-enum class unit_end { complete, cut_short, nondeterministic };
+/// How a unit of work ended.
+enum class unit_end {
+    complete,
+    cut_short,  ///< the search reached a bound
+    nondeterministic,
+    idle,  ///< its test was skipped, or met none of the named faults; another unit must be complete
+    not_run,  ///< the budget ended, or a signal came
+};
 [[nodiscard]] std::string_view to_text(unit_end);
 
 /// The result of one unit.
