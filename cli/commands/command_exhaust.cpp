@@ -51,6 +51,8 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
             "--reduce: expected faults of messages only: a node fault changes which later events "
             "occur");
     }
+    if (args.keeps_going && args.stop_at_first)
+        throw failure("--keep-going, --stop-at-first: expected one of the two");
     if (args.symmetry && args.part) throw failure("--symmetry: expected no --part");
     if (args.all_faults && (is_static || args.space == "worklist"))
         throw failure("--all-faults needs --space dynamic or sampled");
@@ -286,6 +288,10 @@ int exhaust(const session& invocation, exhaust_arguments args) {
     }
     check(args, plan);
     check_files(args);
+    if (args.prints) {
+        print(args.json ? to_json(target.base) + "\n" : description_of(target, plan));
+        return exit_code::holds;
+    }
     findings store(target.app, isolation_of(args.workers),
                    {args.corpus,
                     !args.no_save,
@@ -298,7 +304,9 @@ int exhaust(const session& invocation, exhaust_arguments args) {
                            ? invocation.extension->prepare(target, isolation_of(args.workers))
                            : search_extension::preparation{};
     const interruptions signal_guard;
-    exhaustion result = exhaust_with(args, target, plan, expects_faults, store);
+    std::optional<known_bugs> skipped = skipped_bugs(invocation, target, args);
+    exhaustion result =
+        exhaust_with(args, target, plan, expects_faults, store, skipped ? &*skipped : nullptr);
     for (const excuse each : setup.excuses) result.excuses.grant(each, target.base, result.trials);
     const search_report common{invocation, args, target, result, store};
     // The file has reports that another run would contradict.
@@ -371,7 +379,10 @@ void add_exhaust(declaration& parser, session& invocation) {
 
     command.number({"--save-most", "N", "Save at most N counterexamples (default: 100)"},
                    {0, 1'000'000}, args.save_most);
+    declare_failures(command, args, "Continue after a failure, which is the default");
     declare_results(command, args);
+    command.toggle("--verbose", "Print a replay for each excuse after a failure too",
+                   args.is_verbose);
 }
 
 }  // namespace partita::cli

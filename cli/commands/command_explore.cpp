@@ -93,7 +93,9 @@ int explore_with(const session& invocation, explore_arguments args) {
     check_files(args);
     check_first_start(target.app, target.base, args.options.judges_first_start);
     if (args.prints) {
-        print(args.json ? to_json(target.base) + "\n" : description_of(target, plan));
+        print(args.json ? to_json(target.base) + "\n"
+                        : description_of(target, plan) + drawn_settings(target, plan));
+
         return exit_code::holds;
     }
     start_coverage(target.app, args.code);

@@ -251,7 +251,9 @@ std::size_t update(corpus& store, const std::vector<regression>& all) {
     return updated;
 }
 
-void apply_settings(const std::vector<std::string>& assignments, schedule& input) {
+/// A parameter that only some of the applications have is set in those.
+void apply_settings(const session& invocation, const std::vector<std::string>& assignments,
+                    std::vector<regression>& all) {
     for (const std::string& each : assignments) {
         const std::size_t sign = each.find('=');
         if (sign == 0 || sign == std::string::npos)
@@ -259,7 +261,17 @@ void apply_settings(const std::vector<std::string>& assignments, schedule& input
         const std::string name = each.substr(0, sign);
         if (name == no_excuse_parameter)
             (void)value_or_throw(refused_excuses::parse(each.substr(sign + 1)));
-        input.application.parameters[name] = each.substr(sign + 1);
+        bool is_used = all.empty();
+        for (regression& entry : all) {
+            stored_schedule loaded = entry.input;
+            if (resolve(invocation, loaded)) {
+                const auto present = settings_of(*loaded.app, loaded.schedule.application);
+                if (present && !present->has(name)) continue;
+            }
+            entry.input.schedule.application.parameters[name] = each.substr(sign + 1);
+            is_used = true;
+        }
+        if (!is_used) throw failure("--set " + each + ": no counterexample has that parameter");
     }
 }
 
@@ -294,7 +306,7 @@ int regress(const session& invocation, const regress_arguments& args) {
         for (const auto& file : schedule_files_in(*args.directory))
             all.push_back({read_schedule(file)});
     }
-    for (regression& each : all) apply_settings(args.set, each.input.schedule);
+    apply_settings(invocation, args.set, all);
     const interruptions signal_guard;
     const std::vector<regression> skipped = uses_programs
                                                 ? replay_all_in(invocation, args.programs, all)

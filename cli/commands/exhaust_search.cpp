@@ -76,7 +76,8 @@ std::vector<std::string> unnamed_nodes(const subject& target) {
 }
 
 exhaustion exhaust_with(const exhaust_arguments& args, const subject& target,
-                        const fault_plan& plan, bool expects_faults, findings& store) {
+                        const fault_plan& plan, bool expects_faults, findings& store,
+                        known_bugs* skipped) {
     if (args.space == "worklist" && !target.app.annotations) {
         throw failure("--space worklist: application " + target.app.name +
                       " has no protocol annotations (application_builder::annotate)");
@@ -94,6 +95,7 @@ exhaustion exhaust_with(const exhaust_arguments& args, const subject& target,
                                 .plan = plan,
                                 .isolation = isolation_of(args.workers),
                                 .budget = args.budget,
+                                .skipped = skipped,
                                 .store = &store,
                                 .on_progress = [&](const progress& it) { bar.show(it); }},
                                options);

@@ -39,8 +39,9 @@ struct exhaust_arguments : search_options {
 /// application distinguishes them.
 [[nodiscard]] std::vector<std::string> unnamed_nodes(const subject&);
 
-/// Adds each minimal failure to `store` as soon as it is known. Throws failure.
+/// Adds each minimal failure to `store` as soon as it is known. `skipped` may be null. Throws
+/// failure.
 [[nodiscard]] exhaustion exhaust_with(const exhaust_arguments&, const subject&, const fault_plan&,
-                                      bool expects_faults, findings& store);
+                                      bool expects_faults, findings& store, known_bugs* skipped);
 
 }  // namespace partita::cli

@@ -234,8 +234,10 @@ std::string format_states(const crash_report& report) {
 std::string format_report(const crash_report& report) {
     std::string text = format_verdict(report.verdict, report.reason.value_or_null);
     if (report.result.undisturbed.violation) return text;
+    const bool has_skipped = report.result.excuses.trials_of(excuse::known_failure) != 0;
     if (report.verdict == verdict::holds)
-        text = wrapped("verdict: holds in " + states_text(report.states));
+        text = wrapped((has_skipped ? "verdict: no new failure in " : "verdict: holds in ") +
+                       states_text(report.states));
     if (report.interrupted && !report.reason.value_or_null)
         text += "interrupted: the results are partial\n";
     const bool is_short = report.verdict == verdict::violated && !report.args.is_verbose;

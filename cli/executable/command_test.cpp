@@ -99,6 +99,8 @@ void add_test(declaration& parser, session& invocation) {
                    args.seed);
     declare_failures(command, args, "Search a flaky test for further failures");
     declare_results(command, args);
+    command.toggle("--verbose", "Print a replay for each excuse after a failure too",
+                   args.is_verbose);
     command.describe("--jobs", "Worker processes, 1 to 256 (default: one per processor)");
     command.describe("--junit", "Also write a JUnit report, and a page for each failure");
     command.describe("--html", "Also write a page that explains the worst failure");

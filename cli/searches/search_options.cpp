@@ -89,7 +89,9 @@ void check_first_start(const application& app, const schedule& base, bool is_jud
 
 std::string description_of(const subject& target, const fault_plan& plan) {
     const settings config = target.config();
-    const std::string kinds = "# faults: " + joined(names_of(kinds_of(plan)), ",") + "\n";
+    std::string kinds = "# the faults of this search: " + joined(names_of(kinds_of(plan)), ",");
+    if (limits_nodes(plan)) kinds += "; tolerance " + std::to_string(plan.tolerance);
+    kinds += "\n";
     if (!target.app.file) {
         schedule described = target.base;
         for (const auto& [name, keyword] : entrance_settings) {
@@ -109,6 +111,19 @@ std::string description_of(const subject& target, const fault_plan& plan) {
         if (name != target.app.file_parameter && name != "nodes")
             text += "# --set " + legible(name) + "=" + legible(value) + "\n";
     }
+    return text;
+}
+
+std::string drawn_settings(const subject& target, const fault_plan& plan) {
+    const auto is_drawn = [&](std::string_view name, fault_kind kind) {
+        return plan.allows(kind) && target.config().has(name) &&
+               !target.base.application.parameters.contains(std::string(name));
+    };
+    std::string text;
+    if (is_drawn(partita::detail::disk_exits_parameter, fault_kind::disk))
+        text += "# in the trials with a disk error: --set disk-exits=restart\n";
+    if (is_drawn(partita::detail::setup_sync_parameter, fault_kind::crash) && target.app.prologue)
+        text += "# in half of the trials with a power loss: --set setup-sync=off\n";
     return text;
 }
 

@@ -49,4 +49,7 @@ void check_first_start(const application&, const schedule& base, bool is_judged)
 /// depend on the entrance.
 [[nodiscard]] std::string description_of(const subject&, const fault_plan&);
 
+/// Comments on the settings that a random search adds to some of its trials.
+[[nodiscard]] std::string drawn_settings(const subject&, const fault_plan&);
+
 }  // namespace partita::cli

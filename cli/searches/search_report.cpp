@@ -23,7 +23,8 @@ namespace fs = std::filesystem;
 std::optional<std::string> saved_replay(const session& invocation, const excused_trials& entry,
                                         const std::string& corpus_file, const subject* target) try {
     constexpr std::size_t digits = 4;
-    const fs::path directory = corpus_file + ".excused";
+    const fs::path directory =
+        fs::path(corpus_file).parent_path() / (std::string(corpus_usual) + ".excused");
     schedule example = entry.example;
     const schedule system{(target != nullptr ? target->base : example).application, {}, {}};
     const std::string name = to_hex(mix_bits(name_hash(to_text(system)))).substr(0, digits);

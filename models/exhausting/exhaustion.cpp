@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <models/exhausting/resumable_runner.hpp>
+#include <models/searching/filtering_runner.hpp>
 #include <partita/schedules/worklist.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/number.hpp>
@@ -37,6 +38,24 @@ std::vector<std::string> events_without_crash(const vocabulary& words,
     }
     return {kinds.begin(), kinds.end()};
 }
+
+/// Reports that a trial holds if the loop only counts its failure.
+class skipping_runner final : public filtering_runner {
+   public:
+    skipping_runner(runner& next, search_loop& loop) : filtering_runner(next), loop_(loop) {}
+
+   private:
+    sink filtered(std::span<const trial_request> requests, const sink& callback) override {
+        return [this, requests, &callback](std::size_t index, const trial_report& report) {
+            const bool is_skipped =
+                report.verdict == verdict::violated &&
+                loop_.count_if_known(with_named_events(describe(requests[index]), report), report);
+            callback(index, is_skipped ? without_failure(report) : report);
+        };
+    }
+
+    search_loop& loop_;
+};
 
 class exhaustive_source final : public trial_source {
    public:
@@ -96,8 +115,10 @@ class exhaustive_source final : public trial_source {
         bounds.minimality_runner = &workers;  // the file has only the search's own trials
         loop.restart_budget();
         workers.set_deadline(loop.end_of_budget());
-        search_space_of(loop.request.target, is_judged ? judged : plain, bounds, show,
-                        options_.stores_at_end ? failing_function{} : store);
+        runner& all = is_judged ? judged : plain;
+        skipping_runner skipping(all, loop);
+        search_space_of(loop.request.target, loop.request.skipped != nullptr ? skipping : all,
+                        bounds, show, options_.stores_at_end ? failing_function{} : store);
         workers.set_deadline(real_clock::time_point::max());
         if (options_.stores_at_end) std::ranges::for_each(counts.found.minimal_failing, store);
     }

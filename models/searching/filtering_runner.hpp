@@ -29,6 +29,13 @@ class filtering_runner : public runner {
     }
     [[nodiscard]] std::size_t batch_size() const final { return next_.batch_size(); }
 
+   protected:
+    [[nodiscard]] static trial_report without_failure(trial_report report) {
+        report.verdict = verdict::holds;
+        report.violation.reset();
+        return report;
+    }
+
    private:
     /// Returns the sink for the other runner, which must call `callback` once for each report.
     [[nodiscard]] virtual sink filtered(std::span<const trial_request>, const sink& callback) = 0;

@@ -39,10 +39,7 @@ class acknowledging_runner final : public filtering_runner {
             if (report.verdict != verdict::violated || report.tally.has_acknowledged ||
                 !exposes_first_start(*requests[index].base))
                 return callback(index, report);
-            trial_report holding = report;
-            holding.verdict = verdict::holds;
-            holding.violation.reset();
-            callback(index, holding);
+            callback(index, without_failure(report));
         };
     }
 };
