@@ -377,7 +377,7 @@ class crash_search {
         };
         trial_report doubt;
         doubt.verdict = verdict::inconclusive;
-        const std::string seen = "on a new machine with its files " + group.failure.explanation;
+        const std::string symptom = "on a new machine with its files " + group.failure.explanation;
         try {
             for (const crash_case& each : candidates) {
                 const crash_failure failure = each.describe();
@@ -386,10 +386,10 @@ class crash_search {
                 if (result.verdict != verdict::holds) return bug_of(failure, result);
             }
             doubt.violation =
-                bound_violation("failure did not repeat", "this schedule holds, but " + seen);
+                bound_violation("failure did not repeat", "this schedule holds, but " + symptom);
         } catch (const interrupted&) {
             doubt.violation =
-                bound_violation("not confirmed", "this schedule has not run, but " + seen);
+                bound_violation("not confirmed", "this schedule has not run, but " + symptom);
         }
         return bug_of(candidates.front().describe(), doubt);
     }

@@ -10,6 +10,7 @@
 
 #include <models/searching/filtering_runner.hpp>
 #include <partita/trials/delays.hpp>
+#include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/supervision.hpp>
 
@@ -76,6 +77,32 @@ duration least_delay_of(const shrink_outcome& failure, runner& trials) {
     return delay_of(least.smallest);
 }
 
+/// Most failures do not need the first files that their trial has left unsynced.
+void sync_first_files(reduction& state) {
+    const std::string name(partita::detail::setup_sync_parameter);
+    shrink_outcome& failure = state.result.shrunk;
+    schedule synced = failure.smallest;
+    if (state.options.shrinks && !state.options.shrink.fixed_parameters.contains(name) &&
+        synced.application.parameters.erase(name) != 0)
+        reducer(failure, state.trials).try_candidate(std::move(synced));
+}
+
+shrunk_failure shrunk_with_acknowledgement(reduction& state) {
+    const shrink_outcome& failure = state.result.shrunk;
+    const auto shrunk = [&](const schedule& input, runner& trials) {
+        return shrink_failure(state.app, input, trials, state.options.shrink);
+    };
+    if (!failure.report.tally.has_acknowledged || !exposes_first_start(failure.smallest))
+        return shrunk(failure.smallest, state.trials);
+    acknowledging_runner acknowledging(state.trials);
+    shrunk_failure first = shrunk(failure.smallest, acknowledging);
+    if (exposes_first_start(first.result.smallest) || !first.result.minimal) return first;
+    // It has not needed the first start, so it may not need that operation either.
+    shrunk_failure second = shrunk(first.result.smallest, state.trials);
+    second.result.trials += first.result.trials;
+    return second;
+}
+
 void shrink_or_confirm(reduction& state) {
     shrink_outcome& failure = state.result.shrunk;
     if (!state.options.shrinks) {
@@ -83,12 +110,9 @@ void shrink_or_confirm(reduction& state) {
         failure.report = state.trials.run_one({&failure.smallest, {}, wanted::sites});
         return;
     }
-    acknowledging_runner acknowledging(state.trials);
-    runner& trials = failure.report.tally.has_acknowledged ? acknowledging : state.trials;
-    shrunk_failure smallest =
-        shrink_failure(state.app, failure.smallest, trials, state.options.shrink);
+    shrunk_failure smallest = shrunk_with_acknowledgement(state);
+    smallest.result.trials += failure.trials;
     failure = std::move(smallest.result);
-    failure.trials += state.before.trials;
     state.by_packets = std::move(smallest.by_packets);
 }
 
@@ -142,8 +166,8 @@ void measure_delay(reduction& state) {
         state.result.delay_min = least_delay_of(state.result.shrunk, state.trials);
 }
 
-constexpr std::array reduction_passes{shrink_or_confirm, keep_race, try_kills, separate_bugs,
-                                      measure_delay};
+constexpr std::array reduction_passes{sync_first_files, shrink_or_confirm, keep_race,
+                                      try_kills,        separate_bugs,     measure_delay};
 
 }  // namespace
 
