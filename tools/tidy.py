@@ -31,7 +31,7 @@ BATCH_FILES_MAX = 16
 PATTERNS = ("*.cpp", "*.hpp")
 
 # The lines that change only because a file has moved to another library.
-MOVED_LINES = r"^(#include <|(\}  // )?namespace partita|$)"
+MOVED_LINES = r"^(#include <|(\}  // )?namespace partita)"
 # Sources that must not compile, and those that need the libraries of other simulators.
 NOT_CHECKED = re.compile(r"tests/mistakes/|bench/peers/|bench/\w+_peer_\w+\.cpp")
 
@@ -94,7 +94,8 @@ def changed_lines(base: str) -> dict[str, list[tuple[int, int]]]:
     """The first and last line of each change, by file. Moving a file changes no line."""
     changes: dict[str, list[tuple[int, int]]] = {}
     name = ""
-    options = ("-M", "-U0", "--no-prefix", f"--ignore-matching-lines={MOVED_LINES}")
+    options = ("-M", "-U0", "--no-prefix", "--ignore-blank-lines",
+               f"--ignore-matching-lines={MOVED_LINES}")
     for line in git("diff", *options, base, "--", *PATTERNS).split("\n"):
         if line.startswith("+++ "):
             name = line.removeprefix("+++ ").rstrip("\t")
