@@ -71,7 +71,7 @@ TEST(campaign, reports_errors_with_their_line) {
     EXPECT_EQ(refusal("# only a comment\n"),
               "c: expected a line such as 'explore kv --seeds 1..100 --trials 1000'");
     EXPECT_EQ(refusal("\nfind relay"),
-              "c:2: expected explore, exhaust, test or regress, followed by arguments");
+              "c:2: expected explore, exhaust, test, crash-test or regress, followed by arguments");
     EXPECT_EQ(refusal("explore relays"),
               "c:1: unknown application 'relays': expected one of relay");
     EXPECT_EQ(refusal("explore relay --seeds 9..3"),

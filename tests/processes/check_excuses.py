@@ -37,7 +37,7 @@ DICE = """#include <immintrin.h>
 #include <unistd.h>
 int main(int, char** argv) {
     for (int turn = atoi(argv[1]); turn > 0; --turn) {
-        for (volatile int step = 0; step < 2'000'000; step = step + 1) {}
+        for (volatile int step = 0; step < 2000000;) { step = step + 1; }
         usleep(1000);
     }
     unsigned number = 0;
@@ -116,6 +116,16 @@ class Adapters(ExcuseCase):
                       self.text("run", self.client_adapter("kill -SEGV $$"), "--property=exits",
                                 code=1))
 
+    def test_a_crash_of_a_clients_command_is_a_failure(self):
+        file = self.cluster("node db: sleep 1e6", "workload: unique-ids",
+                            "op generate: sh -c 'kill -SEGV $$'")
+        self.assertIn("the command of a client was killed by SIGSEGV",
+                      self.text("run", file, code=1))
+
+    def test_the_restart_of_an_adapter_that_hangs_is_named(self):
+        text = self.text("run", self.client_adapter("exec sleep 1e6"), "--property=exits")
+        self.assertIn("that had not answered in time", text)
+
     def test_its_exit_is_the_error_of_one_operation_unless_that_is_refused(self):
         run = "run", self.client_adapter("exit 3"), "--property=exits"
         result = subprocess.run([PARTITA, *run], capture_output=True, text=True)
@@ -154,7 +164,7 @@ class Determinism(ExcuseCase):
         compiled(write("dice.cpp", DICE), "dice", "-mrdrnd")
 
     def test_each_command_compares_the_output(self):
-        self.assertIn("prints ", self.text("run", "--twice", "--", "./dice", "0", code=3))
+        self.assertIn("write", self.text("run", "--twice", "--", "./dice", "0", code=3))
         self.text("explore", "--trials=1", "--", "./dice", "0", code=3)
         self.text("test", "--seed=1", "--", "./dice", "0", code=3)
         self.text("crash-test", "--check=true", "--", "sh", "-c", "./dice 0; touch a", code=3)
@@ -215,10 +225,24 @@ class Fixes(ExcuseCase):
 
     def test_a_campaign_continues_after_its_budget(self):
         file = write("a.campaign", "explore lampson-2pc --kinds order --seeds 1..4 --trials 50")
-        self.assertIn("not run within --budget",
+        self.assertIn("continues with the rest",
                       self.text("campaign", "run", file, "--budget=1ms", code=4))
+        os.remove("a.db.progress")
+        self.assertIn("is also an input",
+                      self.text("campaign", "run", file, "--out=b.db", "--junit=b.db", code=2))
         self.assertIn("4 of 4 units, 200 trials", self.text("campaign", "run", file))
         self.assertFalse(os.path.exists("a.db.progress"))
+
+    def test_a_suite_in_which_no_fault_acts_is_inconclusive_in_a_campaign_too(self):
+        self.text("test", "--kinds=disk", "--budget=2s", "--", "true", code=4)
+        file = write("a.campaign", "test --kinds disk --trials 20 -- true")
+        self.assertIn("no fault has acted", self.text("campaign", "run", file, code=4))
+
+    def test_an_exhaustive_search_skips_the_failures_that_it_has_stored(self):
+        search = "exhaust", "lampson-2pc", "--nodes=3"
+        self.text(*search, "--skip-known", code=1)
+        self.assertIn("known-failure", self.excuses(*search, "--skip-known"))
+        self.assertIn("no counterexample has", self.text("regress", "--set=colour=red", code=2))
 
 
 if __name__ == "__main__":

@@ -35,7 +35,7 @@ class rules : public testing::Test {
     std::optional<shrink_outcome> examine(const subject& target, const schedule& failing,
                                           runner& trials) {
         triage judge(
-            target, false, [](const schedule&) { return outcome{}; }, excuses);
+            target, false, [](const schedule&) { return outcome(); }, excuses);
         return judge.examine(failing, trials.run_one({&failing}), trials);
     }
 
