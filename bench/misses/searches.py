@@ -10,7 +10,7 @@ from enum import Enum
 from pathlib import Path
 from typing import Any
 
-from variants import EXCUSES, Variant
+from variants import Variant
 
 FIRST_SCREEN_LINES = 24
 FAILING_STATUSES = ("flaky", "always failing")  # of a test
@@ -96,10 +96,10 @@ def measure(program: Path, variant: Variant, folder: Path) -> Row:
     if report.verdict == "violated":
         if any(re.search(variant.symptom, it, re.DOTALL) for it in report.violations):
             return Row(variant, Outcome.FOUND, detail)
-    elif names := [it for it in variant.excuses if EXCUSES[it] in report.excuses]:
+    elif names := [it for it in variant.excuses if it in report.excuses]:
         text = run(program, variant, folder).stdout
         for name in names:
-            if is_on_first_screen(report.excuses[EXCUSES[name]], text):
-                return Row(variant, Outcome.EXCUSED, report.excuses[EXCUSES[name]])
+            if is_on_first_screen(report.excuses[name], text):
+                return Row(variant, Outcome.EXCUSED, report.excuses[name])
         detail += f"; the first screen does not name {', '.join(names)}"
     return Row(variant, Outcome.LATER if variant.later else Outcome.MISSED, detail)

@@ -18,18 +18,6 @@ NO_BUG = "none"
 # A search ends at its first failure, so a bug that must be found can get this many times the trials
 # of its system at little cost. Its result then depends less on the draws of one seed.
 TRIALS_FACTOR = 10
-# The word for an excuse in the tables, and its name in Partita's JSON.
-EXCUSES = {
-    "adapter-exit": "adapter-exit",
-    "crashed-children": "child-crash",
-    "disk-exit": "disk-exit",
-    "ended-children": "ended-children",
-    "first-start": "first-start",
-    "forced-restart": "forced-restart",
-    "sensitive-to-time": "sensitive-to-time",
-    "serial-clients": "serial-commands",
-    "setup-sync": "setup-sync",
-}
 
 
 class TableError(Exception):
@@ -48,7 +36,7 @@ class Variant:
     about: str = ""
     category: str = ""
     symptom: str = ""  # a regular expression for "PROPERTY: KIND: EXPLANATION" of the violation
-    excuses: list[str] = field(default_factory=list)  # those that may hide the bug
+    excuses: list[str] = field(default_factory=list)  # the names of those that may hide the bug
     later: str = ""  # the capability that Partita needs to find the bug
     services: dict[str, Any] = field(default_factory=dict)  # replaces keys of the Compose file
     is_quick: bool = False
@@ -79,7 +67,6 @@ def check_variant(variant: Variant, bugs: set[str]) -> None:
         "a bug that the programs have, or `services`": variant.name in bugs or variant.services,
         "`about` and `symptom`": variant.about and variant.symptom,
         f"a category of {CATEGORIES}": variant.category in CATEGORIES,
-        f"excuses of {tuple(EXCUSES)}": set(variant.excuses) <= set(EXCUSES),
     }
     for requirement, is_met in requirements.items():
         if not is_met:
