@@ -6,7 +6,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/number.hpp>
-#include <partita/text/shell_words.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/workers/task_pool.hpp>
 
 namespace partita::cli {

@@ -3,6 +3,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/recordings/recording_replay.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/exports.hpp>
 #include <cli/why/page.hpp>

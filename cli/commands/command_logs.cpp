@@ -4,6 +4,7 @@
 
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
 #include <models/explaining/diagnosis.hpp>

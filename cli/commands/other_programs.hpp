@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include <cli/report/session.hpp>
 #include <models/replaying/replaying.hpp>
 
 namespace partita::cli {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include <cli/report/session.hpp>
 #include <models/replaying/replaying.hpp>
 
 namespace partita::cli {

@@ -8,6 +8,7 @@
 #include <cli/options/variables.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/searches/suite_options.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
 namespace partita::cli {

@@ -14,6 +14,8 @@
 namespace partita::cli {
 namespace {
 
+using namespace std::chrono_literals;
+
 constexpr duration quiet_time = 10s;
 
 struct suite_counts {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <partita/processes/command_shell.hpp>
+#include <partita/runtime/node.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
 

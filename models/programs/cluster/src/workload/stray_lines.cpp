@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <partita/runtime/node.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "cluster_workload.hpp"
