@@ -417,7 +417,14 @@ class crash_search {
             if (bugs.size() == confirmed_max) {
                 ++result_.unlisted_failures;
             } else {
-                loop_.take_simplest(confirm(group));
+                bug_group bug = confirm(group);
+                // Only the whole schedule has a fault, after which a gap makes it inconclusive.
+                std::vector<granted_excuse> excuses = bug.shrunk.report.excuses;
+                std::erase_if(excuses, [&](const granted_excuse& it) {
+                    return loop_.result.excuses.trials_of(it.id) != 0;
+                });
+                loop_.result.excuses.add_trial(excuses, bug.shrunk.smallest);
+                loop_.take_simplest(std::move(bug));
             }
         }
         std::stable_partition(bugs.begin(), bugs.end(), [](const bug_group& it) {
