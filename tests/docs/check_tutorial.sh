@@ -11,7 +11,7 @@ mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
 pages=(command tutorial/flaky-test crash-test tutorial/web-service compose why replay campaigns)
 pages+=(schedules maelstrom checking tutorial/README properties fault-tests exhaust)
-pages+=(explaining-actors)
+pages+=(explaining-actors excuses)
 variables=("CMAKE_PREFIX_PATH=$work/prefix" "PATH=$work/prefix/bin:$PATH")
 variables+=("PARTITA_CACHE=$work/cache" "$@")
 
