@@ -224,13 +224,13 @@ class Fixes(ExcuseCase):
                                                       "--set=disk=posix", "--skip-known"))
 
     def test_a_campaign_continues_after_its_budget(self):
-        file = write("a.campaign", "explore lampson-2pc --kinds order --seeds 1..4 --trials 50")
+        file = write("a.campaign", "explore raft --seeds 1..4 --trials 10")
         self.assertIn("continues with the rest",
                       self.text("campaign", "run", file, "--budget=1ms", code=4))
         os.remove("a.db.progress")
         self.assertIn("is also an input",
                       self.text("campaign", "run", file, "--out=b.db", "--junit=b.db", code=2))
-        self.assertIn("4 of 4 units, 200 trials", self.text("campaign", "run", file))
+        self.assertIn("4 of 4 units, 40 trials", self.text("campaign", "run", file))
         self.assertFalse(os.path.exists("a.db.progress"))
 
     def test_a_suite_in_which_no_fault_acts_is_inconclusive_in_a_campaign_too(self):
