@@ -8,12 +8,12 @@
 #include <partita/cli/program.hpp>
 #include <partita/images/image.hpp>
 #include <partita/processes/code_map.hpp>
+#include <partita/text/legible.hpp>
 
 #include "program_commands.hpp"
 
 #if __has_include(<partita/applications/libraft.hpp>)
 #include <partita/applications/libraft.hpp>
-#include <partita/text/legible.hpp>
 #endif
 
 int main(int argc, char** argv) {
