@@ -176,7 +176,7 @@ int add_file(const session& invocation, const corpus_arguments& args) {
     const application& app = application_of(invocation, read);
     check_file(app, read);
     const schedule input = effective_schedule(app, read);
-    const outcome result = run_isolated(app, input, isolation);
+    const outcome result = run_warm(app, input, isolation);
     process_runner trials(app, {}, isolation);
     value_or_throw(check_message_types(app, input, result, trials));
     if (!args.json) print(note_on_steps(app, read));

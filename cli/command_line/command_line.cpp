@@ -213,6 +213,7 @@ int run_command_line(int argc, char** argv, std::vector<application> application
     const std::string program = name_of(argc, argv);
     warning_listener = complain;
     try {
+        const warm_scope shared_machines;
         return run_words(
             {{std::move(applications)}, command_of(argc, argv), {}, nullptr, parts.discovery},
             {argv + std::min(argc, 1), argv + argc}, parts);

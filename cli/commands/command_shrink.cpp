@@ -68,7 +68,7 @@ const application& application_to_shrink(const stored_schedule& input, const sea
     const auto& failure = baseline.outcome.report.violation;
     if (origin.property || !input.finding || !failure || may_kill_worker(baseline.outcome.report))
         return *baseline.app;
-    const outcome usual = run_isolated(*input.app, baseline.outcome.replayed, isolation);
+    const outcome usual = run_warm(*input.app, baseline.outcome.replayed, isolation);
     return usual.violation && same_failure(*usual.violation, *failure) ? *input.app : *baseline.app;
 }
 
@@ -91,7 +91,7 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     process_runner trials(app, {}, isolation);
     judged_runner judged(app, trials, store.assertions());
     const schedule& failing = baseline.outcome.replayed;
-    const traced_trial traced = traced_in_worker(app, isolation);
+    const traced_trial traced = traced_in(trials);
     const reduced_failure reduced = reduce_failure(
         app, {.smallest = failing, .report = baseline.outcome.report, .minimal = false}, judged,
         delay_screen(app, {failing.application, {}, {}}, traced),

@@ -64,7 +64,7 @@ std::string format_account(const explore_report& report, const schedule& failing
     const application& app = report.target.app;
     if (app.told.empty()) return "";
     const std::string text =
-        format_history(app, run_isolated(app, failing, isolation_of(report.args.workers)));
+        format_history(app, run_warm(app, failing, isolation_of(report.args.workers)));
     const bool fits = std::ranges::count(result + text, '\n') <= lines_max;
     return report.args.is_verbose || fits ? text : "";
 }
@@ -237,6 +237,26 @@ std::string format_search(const explore_report& report) {
 }
 
 }  // namespace
+
+std::string format_unshrunk(const application& app, const schedule& failing,
+                            const trial_report& report) {
+    constexpr std::size_t faults_max = 6;
+    const violation& problem = report.violation.value();
+    const schedule named = with_host_names(app.host_names, failing);
+    std::vector<std::string> lines;
+    for (const step& each : named.steps) {
+        if (std::holds_alternative<fault_step>(each)) lines.push_back(to_text(each));
+    }
+    for (const deviation& each : named.deviations) lines.push_back(to_text(each));
+    if (lines.size() > faults_max) {
+        lines[faults_max - 1] = "and " + counted(lines.size() - faults_max + 1, "more line");
+        lines.resize(faults_max);
+    }
+    const std::string reason = problem.explanation.substr(0, problem.explanation.find('\n'));
+    std::string text = "a trial violates '" + problem.property + "': " + reason + "\n";
+    for (const std::string& each : lines) text += "    " + each + "\n";
+    return legible_lines(text) + "shrinking it; Ctrl-C keeps the shortest form so far";
+}
 
 std::string format_report(const explore_report& report) {
     const extension_report extension = report.extension.group.value_or(extension_report{});

@@ -34,6 +34,8 @@ struct explore_arguments : search_options {
     std::optional<std::uint64_t> seed;
     explore_options options;
     std::optional<std::uint64_t> trials;
+    std::optional<std::string> continued_file;
+    std::optional<std::string> log_file;
     bool no_shrink = false;
     bool all_occur = false;
 };
@@ -171,6 +173,9 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         out_of_time, shrink_seconds, assertions, reason, sensitive_to_time,
                         delay_max_us, first_start_failures, unshared_setup, coverage, notes,
                         excuses)
+
+/// What is printed as soon as a trial has failed: why, and its first faults.
+[[nodiscard]] std::string format_unshrunk(const application&, const schedule&, const trial_report&);
 
 /// All but the last lines, which name the next commands. May run the counterexample again.
 [[nodiscard]] std::string format_report(const explore_report&);

@@ -95,6 +95,9 @@ void replay_in_parallel(const session& invocation, std::vector<stored_schedule> 
                         const replay_listener& listener) {
     if (inputs.empty()) return;
     load_applications(invocation, inputs);
+    for (const stored_schedule& each : inputs) {
+        if (each.app != nullptr) (void)warm_scope::include(*each.app, isolation.jobs);
+    }
     isolation_options share = isolation;
     share.jobs = std::max<std::size_t>(1, isolation.jobs / inputs.size());
     std::size_t end = inputs.size();  // or the index of the first error so far

@@ -230,7 +230,9 @@ std::string export_bug_folder(const exported_trial& trial, const folder_path& di
     if (trial.result.verdict != verdict::violated)
         throw failure("--export: expected a trial that fails; --files exports the files of any");
     const schedule input = amended(trial.schedule, trial.result);
-    const disk_story story = disk_story_of(trial.app, input, trial.result, trial.isolation);
+    const disk_story story = disk_story_of(
+        trial.app, input, trial.result,
+        file_log_of(trial.app, input, trial.result, trial.isolation), trial.isolation);
     if (!story.log && has_program_disks(trial.app, trial.result.trace))
         throw failure("--export: the trial has more than " + grouped(file_recording::calls_max) +
                       " disk calls, or differs from run to run; --files exports only the files");

@@ -17,13 +17,13 @@ std::string format_model_need(const application& app, const schedule& input,
                               const trial_report& report, const isolation_options& isolation) {
     if (report.verdict != verdict::violated || !report.violation) return "";
     const auto need = default_need(
-        app, input, report, [&](const schedule& it) { return run_isolated(app, it, isolation); });
+        app, input, report, [&](const schedule& it) { return run_warm(app, it, isolation); });
     std::string text = need ? wrapped(*need) : "";
     for (const auto& [name, value] : app.former_defaults) {
         schedule milder = input;
         const auto entry = milder.application.parameters.extract(name);
         if (!entry || entry.mapped() != value) continue;
-        const outcome result = run_isolated(app, milder, isolation);
+        const outcome result = run_warm(app, milder, isolation);
         const std::string usual =
             name + "=" + value_or_throw(settings_of(app, milder.application)).value(name);
         if (result.violation && same_failure(*result.violation, *report.violation)) {

@@ -1,8 +1,8 @@
 #include <cli/options/trial_options.hpp>
 
-#include <unistd.h>
 #include <algorithm>
 
+#include <partita/runtime/computer.hpp>
 #include <partita/runtime/progress.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/quote.hpp>
@@ -228,9 +228,8 @@ subject subject_of(const session& invocation, const trial_options& options) {
 }
 
 void declare(declaration& parser, worker_options& options, bool with_jobs) {
-    const long processors = ::sysconf(_SC_NPROCESSORS_ONLN);
-    options.jobs = std::clamp<std::uint64_t>(
-        processors > 0 ? static_cast<std::uint64_t>(processors) : 1, 1, jobs_limit);
+    static const std::uint64_t processors = partita::detail::usable_processors();
+    options.jobs = std::min<std::uint64_t>(processors, jobs_limit);
     if (with_jobs) {
         parser.number(
             {"--jobs", "J",

@@ -9,6 +9,7 @@
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
+#include "memory_rows.hpp"
 #include "opening.hpp"
 #include "rows.hpp"
 
@@ -97,6 +98,7 @@ void insert_all(const store::database& file, const campaign_results& results) {
         store::check_storable(finding, file);
         store::put_row(file, finding);
     }
+    if (!results.learned.empty()) store::write_memories(file, results.learned);
 }
 
 std::string serialize(const store::database& file) {
@@ -159,14 +161,9 @@ void link_finding(const store::database& file, std::uint64_t number, const std::
     unit->found.push_back(id);
 }
 
-bool has_table(const store::database& file, const std::string& name) {
-    return file.integer("SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = '" +
-                        name + "'") != 0;
-}
-
 /// Requires: the units have been read and checked.
 void read_excuses(const store::database& file, campaign_results& results) {
-    if (!has_table(file, "campaign_excuses")) return;
+    if (!file.has_table("campaign_excuses")) return;
     store::cursor row(file, "SELECT unit, name, subjects, trials, schedule FROM campaign_excuses");
     while (row.next()) {
         const auto unit =
@@ -183,7 +180,7 @@ void read_excuses(const store::database& file, campaign_results& results) {
 }
 
 campaign_results read_all(const store::database& file) {
-    if (!has_table(file, "campaign"))
+    if (!file.has_table("campaign"))
         file.refuse(error_code::bad_input, "a corpus without campaign results (use corpus merge)");
     const auto select = [&](const std::string& columns, const std::string& table) {
         return store::cursor(file, "SELECT " + columns + " FROM " + table + " ORDER BY number");
@@ -200,7 +197,7 @@ campaign_results read_all(const store::database& file) {
         results.units.push_back(read_unit(row));
     for (store::cursor row(file, store::select_rows("ORDER BY id")); row.next();)
         results.found.push_back(store::read_row(row, file));
-    if (has_table(file, "campaign_inputs")) {  // version 0.1 wrote none
+    if (file.has_table("campaign_inputs")) {  // version 0.1 wrote none
         for (store::cursor row(file, "SELECT path, digest FROM campaign_inputs"); row.next();)
             results.inputs.emplace(row.text(0), row.text(1));
     }
@@ -208,6 +205,7 @@ campaign_results read_all(const store::database& file) {
         file.refuse(error_code::bad_input, "damaged: no campaign");
     check_units(file, results);
     read_excuses(file, results);
+    results.learned = store::read_memories(file);
     store::cursor link(file, "SELECT unit, counterexample FROM campaign_found ORDER BY 1, 2");
     while (link.next()) link_finding(file, link.number(0), link.text(1), results);
     return results;

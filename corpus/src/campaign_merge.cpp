@@ -157,6 +157,7 @@ result<campaign_results> merged(std::vector<named_results> inputs) {
         total.units = values_of(std::move(units));
         total.found = values_of(std::move(found));
         total.inputs = std::move(files);
+        for (const named_results& each : inputs) merge(total.learned, each.results.learned);
         return total;
     });
 }

@@ -34,6 +34,11 @@ class database {
     /// The first column of a query's first row, or 0 or empty if there is none.
     [[nodiscard]] std::int64_t integer(std::string_view sql) const;
     [[nodiscard]] std::string text(std::string_view sql) const;
+    /// Requires: the name needs no quotes.
+    [[nodiscard]] bool has_table(const std::string& name) const {
+        return integer("SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = '" +
+                       name + "'") != 0;
+    }
 
     /// Whether the path no longer names the file that is open.
     [[nodiscard]] bool has_moved() const;

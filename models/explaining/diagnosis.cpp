@@ -5,6 +5,7 @@
 #include <span>
 
 #include <models/explaining/disk_sentences.hpp>
+#include <models/explaining/disks/recorded_trial.hpp>
 #include <models/explaining/runtime_views.hpp>
 #include <models/replaying/counterexamples.hpp>
 #include <models/replaying/subject.hpp>
@@ -13,7 +14,6 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/stalls.hpp>
-#include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
@@ -111,22 +111,15 @@ void add_neighbour(diagnosis& why, neighbour_run each, const outcome& result) {
     why.neighbours.push_back(std::move(each));
 }
 
-/// `repeats`: the trial itself runs first, as the check of determinism. Programs then start only
-/// once for that and for all neighbours.
-void run_neighbours(diagnosis& why, bool repeats) {
+void run_neighbours(diagnosis& why) {
     why_subject& subject = why.subject;
     const std::vector<neighbour_run> all = neighbours_of(subject.schedule, subject.app.host_names);
-    std::vector<schedule> schedules(repeats ? 1 : 0, subject.schedule);
+    std::vector<schedule> schedules;
     for (const neighbour_run& each : std::span(all).first(std::min(all.size(), neighbours_max)))
         schedules.push_back(each.schedule);
     std::size_t events = 0;
     const auto take = [&](std::size_t index, const outcome& result) {
-        if (repeats && index == 0) {
-            why.is_deterministic = result.trace_hash == why.result.trace_hash ||
-                                   may_kill_worker(result) || may_kill_worker(why.result);
-            return why.is_deterministic;
-        }
-        add_neighbour(why, all[why.neighbours.size()], result);
+        add_neighbour(why, all[index], result);
         for (const timeline_event& event : why.neighbours.back().run.events)
             events += 1 + event.content.size() / 200;
         // Each further hang would take another watchdog period.
@@ -134,7 +127,7 @@ void run_neighbours(diagnosis& why, bool repeats) {
         return events < neighbour_events_max;
     };
     run_each_isolated(subject.app, schedules, subject.isolation, take);
-    if (why.is_deterministic && why.neighbours.size() < all.size()) {
+    if (why.neighbours.size() < all.size()) {
         subject.notices.push_back("The trial is large or slow: removal was tried for only " +
                                   counted(why.neighbours.size(), "line") + ".");
     }
@@ -281,7 +274,7 @@ diagnosis first_run_of(why_subject input) {
     diagnosis why{std::move(input)};
     const why_subject& subject = why.subject;
     why.result = subject.recorded ? subject.recorded(subject.app)
-                                  : run_isolated(subject.app, subject.schedule, subject.isolation);
+                                  : run_warm(subject.app, subject.schedule, subject.isolation);
     refuse_bad_input(why.result);
     why.run = timeline_of(subject.app, subject.schedule, why.result);
     mark_causal_past(why.run, why.result);
@@ -317,24 +310,27 @@ diagnosis describe_trial(why_subject input) {
 diagnosis diagnose(why_subject input) {
     diagnosis why = first_run_of(std::move(input));
     const why_subject& subject = why.subject;
-    const bool checks_later =
-        detail::system_of(subject.app).budgets.confirms_by_hash && !subject.recorded;
-    why.is_deterministic = true;
-    if (!checks_later) check_determinism(why);
     const bool hangs = has_kind(why.result, violation_kind::hang);
+    // The trial for the log of files starts cold and must have the same trace. So it is the check
+    // of determinism too, and programs boot once less.
+    std::optional<file_log> files;
+    if (!subject.recorded && !hangs)
+        files = file_log_of(subject.app, subject.schedule, why.result, subject.isolation);
+    if (!files) check_determinism(why);
     if (!subject.recorded && !hangs && why.run.events.size() < neighbour_events_max)
         why.storage = storage_log_of(subject.app, subject.schedule, why.result, subject.isolation);
     if (!subject.recorded)
         why.threads = thread_lanes_of(subject.app, subject.schedule, subject.isolation);
     if (why.is_deterministic && (!subject.recorded || compare_with_simulation(why)))
-        run_neighbours(why, checks_later);
+        run_neighbours(why);
     if (why.is_deterministic && !subject.recorded && !hangs)
         why.changed_orders =
             changed_order_paragraphs(subject.app, subject.schedule, subject.isolation);
     if (why.is_deterministic && !subject.recorded && !hangs) {
         why.runtime_views =
             runtime_paragraphs(subject.app, subject.schedule, why.result, subject.isolation);
-        why.disks = disk_story_of(subject.app, subject.schedule, why.result, subject.isolation);
+        why.disks = disk_story_of(subject.app, subject.schedule, why.result, std::move(files),
+                                  subject.isolation);
         // Only now, because the runs of the neighbours are compared by the words of their events.
         describe_disk_events(why.run, why.result.trace, why.disks);
     }

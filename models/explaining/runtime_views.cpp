@@ -15,7 +15,7 @@ std::vector<runtime_phrase> stacks_at(const application& app, schedule input, st
     if (!app.runtime_stacks_in) return {};
     input.application.parameters[std::string(dump_parameter)] = std::to_string(stall);
     std::vector<runtime_phrase> stacks =
-        app.runtime_stacks_in(run_isolated(app, input, isolation).trace);
+        app.runtime_stacks_in(run_warm(app, input, isolation).trace);
     for (runtime_phrase& each : stacks) each.text = legible(each.text);
     return stacks;
 }

@@ -94,7 +94,8 @@ std::optional<storage_log> storage_log_of(const application& app, const schedule
             recorder.begin_incarnation(here);
             if (app.start) app.start(here, config);
         };
-        const outcome result = run(watched, input, {.listener = &recorder});
+        workspace space;  // programs share their start with the other trials of the command
+        const outcome result = run(watched, input, {.listener = &recorder}, space);
         if (result.trace_hash != original.trace_hash || !recorder.is_complete()) return {};
         for (stored_value& each : recorder.changes)
             each.node = host_name(app.host_names, node_id(each.node));

@@ -117,7 +117,7 @@ std::vector<std::string> changed_order_paragraphs(const application& app, const 
     process_runner trials(app, {}, isolation);
     std::vector<std::string> paragraphs;
     for (const changed_order& each : changed_orders(app, failing, trials)) {
-        const outcome result = run_isolated(app, each.restored, isolation);
+        const outcome result = run_warm(app, each.restored, isolation);
         const auto late = stall_in_words(app, each.restored, result.trace, each.late, isolation);
         const auto overtaking =
             stall_in_words(app, each.restored, result.trace, each.overtaking, isolation);
@@ -137,7 +137,7 @@ std::vector<thread_lanes> thread_lanes_of(const application& app, const schedule
     if (!app.thread_step_in || stall_count(input) == 0) return {};
     schedule detailed = input;
     detailed.application.parameters[app.detail_parameter] = "on";
-    const outcome result = run_isolated(app, detailed, isolation);
+    const outcome result = run_warm(app, detailed, isolation);
     std::map<node_id, std::vector<recorded_turn>> nodes;
     for (const traced_event& each : result.trace.events()) {
         if (const auto step = app.thread_step_in(result.trace, each))

@@ -2,6 +2,7 @@
 
 #include <ctime>
 #include <filesystem>
+#include <memory>
 #include <utility>
 
 #include <models/replaying/application_files.hpp>
@@ -63,11 +64,16 @@ counterexample counterexample_of(const application& app, schedule input, const t
     return finding;
 }
 
-traced_trial traced_in_worker(const application& app, const isolation_options& isolation) {
-    return [&app, isolation](const schedule& input) {
+traced_trial traced_in(process_runner& trials) {
+    return [&trials](const schedule& input) {
         if (interruptions::came() != 0) throw interrupted{};
-        return run_isolated(app, input, isolation);
+        return trials.run_traced(input);
     };
+}
+
+traced_trial traced_in_worker(const application& app, const isolation_options& isolation) {
+    const auto trials = std::make_shared<process_runner>(app, fault_plan{}, isolation);
+    return [trials](const schedule& input) { return traced_in(*trials)(input); };
 }
 
 counterexample for_corpus(const application& app, const counterexample& finding,

@@ -21,8 +21,10 @@ namespace partita::engine {
                                                std::string strategy, std::string seed = {},
                                                const search_origin& = {});
 
-/// Runs each trial in a worker of its own, and throws interrupted after a signal. The application
-/// must outlive the result.
+/// Calls process_runner::run_traced(), and throws interrupted after a signal. The runner must
+/// outlive the result.
+[[nodiscard]] traced_trial traced_in(process_runner&);
+/// The same with a runner of its own. The application must outlive the result.
 [[nodiscard]] traced_trial traced_in_worker(const application&, const isolation_options&);
 
 /// Returns the counterexample as a corpus at this path stores it: the path of its application's

@@ -54,6 +54,18 @@ std::string digest_of_file(const std::filesystem::path& path) {
     return to_hex(digest);
 }
 
+/// A command stores a failure twice, and the files of a runtime can have hundreds of megabytes.
+std::string cached_digest_of_file(const std::string& path) {
+    constexpr std::uintmax_t cached_bytes_min = 1 << 20;
+    static std::map<std::pair<std::string, std::string>, std::string> digests;  // by path and stamp
+    std::error_code error;
+    if (std::filesystem::file_size(path, error) < cached_bytes_min || error)
+        return digest_of_file(path);
+    const auto [entry, is_new] = digests.try_emplace({path, stamp_of(path)});
+    if (is_new) entry->second = digest_of_file(path);
+    return entry->second;
+}
+
 /// Requires: both are absolute.
 std::string portable_path(const std::filesystem::path& file,
                           const std::filesystem::path& directory) {
@@ -105,9 +117,7 @@ void input_recorder::append(std::string_view path, const std::string& stamp) {
         throw std::system_error(errno, std::generic_category(), "recording the inputs of a trial");
 }
 
-input_files input_recorder::take_new() {
-    return take_new([](const std::string& it) { return digest_of_file(it); });
-}
+input_files input_recorder::take_new() { return take_new(cached_digest_of_file); }
 
 input_files input_recorder::take_new_stamps() { return take_new(stamp_of); }
 
@@ -173,7 +183,7 @@ std::string system_identity(const application& app, const schedule& input,
     const std::string description = app.file ? app.file->text : "";
     if (!detail::system_of(app).budgets.records_inputs) return description;
     input_recorder recorder(".");
-    (void)run_isolated(app, input, isolation);
+    (void)run_warm(app, input, isolation);
     // The directories differ between copies of a project.
     std::multiset<std::string> digests;
     for (const auto& [path, digest] : recorder.take_new())

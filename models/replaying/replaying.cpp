@@ -116,7 +116,7 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
     process_runner trials(app, {}, isolation);
     failure_replay replay =
         replay_failure(app, failure_of(app, finding, input.schedule), trials,
-                       {depth.neighbours_max, traced_in_worker(app, isolation), first});
+                       {depth.neighbours_max, traced_in(trials), first, trials.ahead()});
     result.outcome = std::move(replay.result);
     result.excuses = std::move(replay.excuses);
     if (!fails_as_stored(result, finding))

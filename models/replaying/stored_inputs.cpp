@@ -159,7 +159,7 @@ void add_program_inputs(const application& app, counterexample& finding) try {
     finding.inputs.merge(surroundings_for(app, finding.schedule));
     if (interruptions::came() != 0) return;
     input_recorder recorder(project_directory(app));
-    const outcome trial = run_isolated(app, finding.schedule, {});
+    const outcome trial = run_warm(app, finding.schedule, {});
     if (trial.trace_hash != finding.trace_hash) return;
     finding.inputs[landmarks_input] =
         landmarks_of(app, with_packet_sites(app, finding.schedule, trial.trace), trial);
@@ -184,7 +184,7 @@ bool stored_files_contain(const application& app, const counterexample& finding,
 bool trial_files_contain(const application& app, const schedule& input, const std::string& text,
                          const isolation_options& isolation) {
     input_recorder recorder(project_directory(app));
-    (void)run_isolated(app, input, isolation);
+    (void)run_warm(app, input, isolation);
     if (programs_contain(app, recorder.take_new(), text)) return true;
     return std::ranges::any_of(recorder.image_files(), [&](const auto& it) {
         return !is_system_file(it.first) && file_contains(it.second, text);

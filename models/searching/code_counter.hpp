@@ -42,6 +42,7 @@ class code_counter final : public runner {
         return next_.renamed(choice, names);
     }
     [[nodiscard]] std::size_t batch_size() const override { return next_.batch_size(); }
+    [[nodiscard]] trial_lookahead* ahead() override { return next_.ahead(); }
 
     /// Counts the reports since the last call under this number. Only the search knows it, because
     /// it repeats some trials and ignores those that follow a failure.

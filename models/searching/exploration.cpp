@@ -8,6 +8,16 @@
 namespace partita::engine {
 namespace {
 
+void add_outcome(search_result& result, const explore_outcome& outcome) {
+    result.trials = outcome.trials;
+    result.digest = outcome.digest;
+    result.first_inconclusive = outcome.first_inconclusive;
+    result.first_start_failures = outcome.first_start_failures;
+    result.shortfalls = outcome.shortfalls;
+    result.excuses.add(outcome.excuses);
+    result.facts.inconclusive = outcome.inconclusive;
+}
+
 class random_trials final : public trial_source {
    public:
     explicit random_trials(const random_options& options) : options_(options) {}
@@ -18,6 +28,7 @@ class random_trials final : public trial_source {
         if (target.has_schedule) draws.base = target.base;
         draws.has_usual_workload = target.has_usual_workload;
         if (loop.request.budget) draws.is_over = [&loop] { return loop.is_out_of_time(); };
+        if (options_.on_checkpoint) ask_for_checkpoints(loop, draws);
         loop.workers().set_deadline(loop.deadline_of_trials());
         outcome = explore_in(loop, target.base.application, draws);
         if (outcome.interrupted) note_interruption(loop);
@@ -28,13 +39,7 @@ class random_trials final : public trial_source {
         if (options_.suspect && can_continue()) try_suspect(loop, *options_.suspect);
 
         search_result& result = loop.result;
-        result.trials = outcome.trials;
-        result.digest = outcome.digest;
-        result.first_inconclusive = outcome.first_inconclusive;
-        result.first_start_failures = outcome.first_start_failures;
-        result.shortfalls = outcome.shortfalls;
-        result.excuses.add(outcome.excuses);
-        result.facts.inconclusive = outcome.inconclusive;
+        add_outcome(result, outcome);
         if (!result.bugs.empty()) return;
         result.facts.lack =
             lack_of_faults(loop.request.plan, options_.named, outcome, result.is_out_of_time);
@@ -44,6 +49,20 @@ class random_trials final : public trial_source {
     code_counts code;
 
    private:
+    void ask_for_checkpoints(search_loop& loop, explore_options& draws) {
+        last_checkpoint_ = real_clock::now();
+        draws.is_checkpoint_due = [this, &loop] {
+            return real_clock::now() - last_checkpoint_ >= options_.checkpoint_interval &&
+                   !loop.workers().leak();
+        };
+        draws.on_checkpoint = [this, &loop](const explore_outcome& interim) {
+            exploration result{loop.result, interim};
+            add_outcome(result, interim);
+            options_.on_checkpoint(result);
+            last_checkpoint_ = real_clock::now();
+        };
+    }
+
     explore_outcome explore_in(search_loop& loop, const application_reference& reference,
                                explore_options draws) {
         const search_request& request = loop.request;
@@ -105,6 +124,7 @@ class random_trials final : public trial_source {
     }
 
     const random_options& options_;
+    real_clock::time_point last_checkpoint_;
 };
 
 }  // namespace

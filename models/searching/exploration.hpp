@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -10,17 +12,20 @@
 /// The source of random trials.
 namespace partita::engine {
 
+struct exploration : search_result {
+    explore_outcome outcome{};
+    code_counts code{};                        ///< only after start_coverage()
+    std::optional<shrink_outcome> smallest{};  ///< of the first bug
+};
+
 struct random_options {
     /// The search sets `base`, `judges_first_start` and the functions.
     explore_options draws{};
     std::vector<fault_kind> named{};    ///< that the user has asked for; see lack_of_faults()
     std::optional<schedule> suspect{};  ///< runs if no trial fails, and is not shrunk
-};
-
-struct exploration : search_result {
-    explore_outcome outcome{};
-    code_counts code{};                        ///< only after start_coverage()
-    std::optional<shrink_outcome> smallest{};  ///< of the first bug
+    /// Gets the result so far, between two trials, once in `checkpoint_interval` of real time.
+    std::function<void(const exploration&)> on_checkpoint{};
+    std::chrono::nanoseconds checkpoint_interval = std::chrono::minutes(1);
 };
 
 /// search() with that source.

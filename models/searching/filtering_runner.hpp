@@ -28,6 +28,7 @@ class filtering_runner : public runner {
         return next_.renamed(choice, names);
     }
     [[nodiscard]] std::size_t batch_size() const final { return next_.batch_size(); }
+    [[nodiscard]] trial_lookahead* ahead() final { return next_.ahead(); }
 
    protected:
     [[nodiscard]] static trial_report without_failure(trial_report report) {

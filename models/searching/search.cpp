@@ -17,6 +17,25 @@ double seconds_since(real_clock::time_point start) {
     return std::chrono::duration<double>(real_clock::now() - start).count();
 }
 
+/// Reports how many trials another runner has run.
+class counting_runner final : public filtering_runner {
+   public:
+    /// The listener may be empty.
+    counting_runner(runner& next, std::function<void(std::uint64_t)> listener)
+        : filtering_runner(next), listener_(std::move(listener)) {}
+
+   private:
+    sink filtered(std::span<const trial_request> /*requests*/, const sink& callback) override {
+        return [this, &callback](std::size_t index, const trial_report& report) {
+            if (listener_) listener_(++trials_);
+            callback(index, report);
+        };
+    }
+
+    std::function<void(std::uint64_t)> listener_;
+    std::uint64_t trials_ = 0;
+};
+
 }  // namespace
 
 search_facts facts_of(const search_result& result) {
@@ -40,8 +59,7 @@ search_loop::search_loop(const search_request& own_request, fault_plan offered)
       workers_(app(), std::move(offered), request.isolation),
       assertions_(request.store != nullptr ? request.store->assertions() : own_assertions_),
       trials_(app(), workers_, assertions_),
-      triage_(request.target, request.judges_first_start,
-              traced_in_worker(app(), request.isolation), result.excuses),
+      triage_(request.target, request.judges_first_start, traced_in(workers_), result.excuses),
       shrinks_(request.shrinks) {}
 
 // ---- time ----
@@ -98,8 +116,12 @@ bool search_loop::count_if_known(const schedule& failing, const trial_report& re
 }
 
 void search_loop::announce(const schedule& failing, const trial_report& report) {
-    if (request.store != nullptr && !triage_.is_doubtful(failing, report))
-        (void)request.store->add(failing, report);
+    if (!triage_.is_doubtful(failing, report)) publish(failing, report);
+}
+
+void search_loop::publish(const schedule& failing, const trial_report& report) {
+    if (shrinks_ && request.on_failure) request.on_failure(failing, report);
+    if (request.store != nullptr) (void)request.store->add(failing, report);
 }
 
 // Triage uses up the budget, but runs to its end after it, because the failure may be a finding.
@@ -114,8 +136,7 @@ bool search_loop::take_failure(const schedule& failing, const trial_report& repo
         result.unmeasured.emplace(failing, report);
         result.facts.is_interrupted = true;
     }
-    if (failure && !is_stored && request.store != nullptr)
-        (void)request.store->add(failure->smallest, failure->report);
+    if (failure && !is_stored) publish(failure->smallest, failure->report);
     const bool continues = !failure || add_bug({failing, report}, std::move(*failure));
     workers_.set_deadline(deadline_of_trials());
     return continues;
@@ -126,12 +147,13 @@ bug_group search_loop::reduced(const schedule& failing, shrink_outcome failure) 
     const reduction_options options{
         .shrink = {.plan = request.plan,
                    .fixed_parameters = parameters_in(request.target.base.application),
-                   .traced = traced_in_worker(app(), request.isolation)},
+                   .traced = traced_in(workers_)},
         .shrinks = shrinks_,
         .is_known = [this](const failure_cause& it) {
             return bug_with(result.bugs, it) != nullptr;
         }};
-    bug_group bug{reduce_failure(app(), std::move(failure), trials_, triage_.delays(), options),
+    counting_runner trials(trials_, request.on_shrink_trial);
+    bug_group bug{reduce_failure(app(), std::move(failure), trials, triage_.delays(), options),
                   failing};
     result.shrink_seconds += seconds_since(start);
     return bug;

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -41,6 +42,9 @@ struct search_request {
     known_bugs* skipped = nullptr;  ///< their failures are only counted
     findings* store = nullptr;      ///< gets each bug as soon as it is found
     progress_function on_progress{};
+    /// Called before a new failure is stored and shrunk, and then with the trials of its shrink.
+    std::function<void(const schedule&, const trial_report&)> on_failure{};
+    std::function<void(std::uint64_t)> on_shrink_trial{};
 };
 
 struct search_result {
@@ -123,6 +127,7 @@ class search_loop {
    private:
     [[nodiscard]] const application& app() const { return request.target.app; }
     [[nodiscard]] bool count_if_explained(const failure_cause&, const schedule&);
+    void publish(const schedule& failing, const trial_report&);
     [[nodiscard]] bug_group reduced(const schedule& failing, shrink_outcome);
     [[nodiscard]] bool add_bug(const failed_trial&, shrink_outcome);
     void check_determinism();

@@ -333,9 +333,12 @@ class suite_run {
             listener_.prepare_executable(*program);
     }
 
+    [[nodiscard]] subject example_subject() const {
+        return context_.subject_of({.runner = "", .name = "", .command = {"true"}}, {});
+    }
+
     [[nodiscard]] bool needs_threads() const {
-        const listed_test example{.runner = "", .name = "", .command = {"true"}};
-        const fault_plan plan = context_.plan_of(context_.subject_of(example, {}));
+        const fault_plan plan = context_.plan_of(example_subject());
         return std::ranges::all_of(kinds_of(plan), [](fault_kind it) {
             return it == fault_kind::stall || row_of(it).in_programs.within_machine;
         });
@@ -344,6 +347,8 @@ class suite_run {
     void search() {
         constexpr duration turn_min = 100ms;
         if (!may_start()) return;
+        // The turns of a test share its start, and all tests share one budget of memory.
+        const auto machines = warm_scope::include(example_subject().app, limits_.isolation.jobs);
         duration searched{0};
         for (const test_record& each : records_) searched += each.time() - each.first_time;
         const suite_clock::time_point end =

@@ -95,6 +95,13 @@ decision vocabulary::renamed(const decision& choice, const name_map& names) {
     return mapping;
 }
 
+void scripted_chooser::start_again(decision_set decisions, std::uint64_t salt) {
+    decisions_ = std::move(decisions);
+    met_.assign(decisions_.size(), false);
+    fixed_ = decisions_.size();
+    if (salt_) salt_ = salt;
+}
+
 bool scripted_chooser::is_wanted(const site& point) const {
     const std::uint64_t period = point.ordinal / thinned_after_;
     return !salt_ || period == 0 || mix_bits(point.id.value ^ *salt_) % period == 0;

@@ -48,7 +48,7 @@ constexpr std::array all_excuses{
     excuse_row{excuse::known_failure, "known-failure",
                "a failure had the cause of a stored counterexample", "leave out --skip-known"},
     excuse_row{excuse::drawn_wait, "drawn-wait",
-               "a long wait that the search had drawn reached a bound", ""},
+               "a long wait or workload that the search had drawn reached a bound", ""},
     excuse_row{excuse::no_success, "no-success",
                "too few operations succeeded for the check to fail", ""},
     excuse_row{excuse::overlap, "overlap", "commands failed when they overlapped", ""},

@@ -36,6 +36,17 @@ void runner::run_ahead(std::span<const trial_request> requests, std::size_t /*wi
     }
 }
 
+std::vector<expected_trial> runner::expect_first(std::span<const schedule> candidates,
+                                                 wanted contents) {
+    trial_lookahead* const workers = ahead();
+    std::vector<expected_trial> all;
+    if (workers == nullptr) return all;
+    for (const schedule& each :
+         candidates.first(std::min(candidates.size(), workers->candidates_max())))
+        all.push_back(workers->expect(each, contents, urgency::candidate));
+    return all;
+}
+
 trial_report runner::run_one(const trial_request& request) {
     std::optional<trial_report> report;
     run({&request, 1}, [&](std::size_t, const trial_report& outcome) { report = outcome; });

@@ -1,6 +1,8 @@
 #include <partita/schedules/shrink.hpp>
 
 #include <algorithm>
+#include <deque>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <set>
@@ -10,23 +12,21 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/text/duration.hpp>
 
+#include "shrink_words.hpp"
+
 namespace partita {
 namespace {
 
+using namespace shrink_words;
+
 // ---- elements ----------------------------------------------------------------------------------
 
-/// The index of a part of a schedule: steps first, then deviations.
-using element = std::size_t;
 using elements = std::vector<element>;
 
 enum class element_kind {
     fault,     ///< deviations and fault steps
     workload,  ///< commands and waits
 };
-
-std::size_t element_count(const schedule& input) {
-    return input.steps.size() + input.deviations.size();
-}
 
 elements elements_of(const schedule& input, element_kind kind) {
     elements indexes;
@@ -66,100 +66,6 @@ elements difference(const elements& all, const elements& subset) {
                         std::back_inserter(rest));
     return rest;
 }
-
-// ---- numbers -----------------------------------------------------------------------------------
-
-/// A word of a schedule that may hold a number: an argument of an element, or the duration of a
-/// wait.
-struct word_position {
-    element index = 0;
-    std::size_t argument = 0;
-};
-
-/// Returns an element's arguments, const if the schedule is, or null if it has none.
-template <typename Schedule>
-auto arguments_of(Schedule& input, element index) -> decltype(&input.deviations[0].arguments) {
-    if (index >= input.steps.size()) return &input.deviations[index - input.steps.size()].arguments;
-    auto& each = input.steps[index];
-    if (auto* const call = std::get_if<command>(&each)) return &call->arguments;
-    auto* const fault = std::get_if<fault_step>(&each);
-    return fault != nullptr ? &fault->arguments : nullptr;
-}
-
-std::vector<word_position> word_positions(const schedule& input) {
-    std::vector<word_position> positions;
-    for (element index = 0; index < element_count(input); ++index) {
-        const auto* const arguments = arguments_of(input, index);
-        const bool is_wait =
-            index < input.steps.size() && std::holds_alternative<wait_step>(input.steps[index]);
-        const std::size_t count = arguments != nullptr ? arguments->size() : is_wait ? 1 : 0;
-        for (std::size_t argument = 0; argument < count; ++argument) {
-            positions.push_back({index, argument});
-        }
-    }
-    return positions;
-}
-
-std::string word_at(const schedule& input, word_position position) {
-    const auto* const arguments = arguments_of(input, position.index);
-    return arguments != nullptr
-               ? (*arguments)[position.argument]
-               : to_text(std::get<wait_step>(input.steps[position.index]).duration);
-}
-
-/// The schedule with that word replaced. Requires, for a wait: `word` is a duration.
-schedule with_word(schedule input, word_position position, const std::string& word) {
-    if (auto* const arguments = arguments_of(input, position.index)) {
-        (*arguments)[position.argument] = word;
-    } else {
-        std::get<wait_step>(input.steps[position.index]).duration = parse_duration(word).value();
-    }
-    return input;
-}
-
-/// A number in a word that a shrink may make smaller: an integer (`7`, `-3`) or a duration
-/// (`250us`), written without leading zeros.
-struct quantity {
-    bool negative = false;
-    std::uint64_t count = 0;
-    std::optional<std::size_t> unit;  ///< an index into duration_units; absent: an integer
-};
-
-std::optional<quantity> quantity_of(std::string_view word) {
-    if (word.find('.') != std::string_view::npos) {
-        const auto time = parse_duration(word);
-        return time ? quantity_of(partita::to_text(*time)) : std::nullopt;
-    }
-    const bool negative = word.starts_with('-');
-    word.remove_prefix(negative ? 1 : 0);
-    const std::string_view digits = word.substr(0, word.find_first_not_of("0123456789"));
-    const auto count = parse_number(digits);
-    const auto unit = unit_named(word.substr(digits.size()), duration_units);
-    if (!count || std::to_string(*count) != digits) return std::nullopt;
-    if (digits != word && (!unit || negative)) return std::nullopt;
-    return quantity{negative, *count, unit};
-}
-
-std::string text_of(const quantity& value) {
-    const bool has_sign = value.negative && value.count != 0;
-    auto text = (has_sign ? "-" : "") + std::to_string(value.count);
-    return value.unit ? text.append(duration_units[*value.unit].name) : text;
-}
-
-// The two single steps. Both strictly reduce the magnitude, so shrinking terminates. They require a
-// count above 0.
-
-/// Truncates and keeps the unit, except that 1 moves to the next finer unit: 3s, 1s, 500ms.
-quantity halved(quantity value) {
-    if (value.count == 1 && value.unit.value_or(0) > 0) {
-        const std::size_t finer = --*value.unit;
-        value.count = duration_units[finer + 1].size / duration_units[finer].size;
-    }
-    value.count /= 2;
-    return value;
-}
-
-quantity one_less(const quantity& value) { return {value.negative, value.count - 1, value.unit}; }
 
 // ---- the shrink --------------------------------------------------------------------------------
 
@@ -217,6 +123,30 @@ class shrinker {
         report_ = std::move(report);
         remember(std::move(text));
         return true;
+    }
+
+    /// Attempts the candidates in order, and returns the index of the one that it adopts. Idle
+    /// workers run the next ones in the meantime. They are wasted after an adoption, so their
+    /// number grows with each candidate that was not adopted.
+    std::optional<std::size_t> attempt_each(std::size_t count,
+                                            const std::function<schedule(std::size_t)>& candidate) {
+        trial_lookahead* const workers = runner_.ahead();
+        const std::size_t width_max = workers == nullptr ? 1 : workers->candidates_max();
+        std::deque<std::pair<schedule, expected_trial>> next;
+        for (std::size_t index = 0; index < count && !stopped_; ++index, next.pop_front()) {
+            while (next.size() < std::min({width_max, index + 2, count - index})) {
+                auto& [input, ahead] = next.emplace_back(candidate(index + next.size()), nullptr);
+                if (width_max > 1 && !tried_.contains(to_text(input)))
+                    ahead = workers->expect(input, wanted::sites, urgency::candidate);
+            }
+            if (attempt(std::move(next.front().first))) return index;
+        }
+        return std::nullopt;
+    }
+
+    bool attempt_any(const std::vector<schedule>& candidates) {
+        return attempt_each(candidates.size(), [&](std::size_t it) { return candidates[it]; })
+            .has_value();
     }
 
     /// Records that the smallest schedule, with this text, fails with `report_`. Reports can be
@@ -280,14 +210,14 @@ class shrinker {
         auto rest = all;
         // Tries to keep only one part of `rest`, or all but one.
         const auto keep_any = [&](std::size_t parts, bool complement) {
-            for (std::size_t part = 0; part < parts && !stopped_; ++part) {
-                elements subset = part_of(rest, part, parts);
-                if (complement) subset = difference(rest, subset);
-                if (!attempt(without(base, difference(all, subset)))) continue;
-                rest = std::move(subset);
-                return true;
-            }
-            return false;
+            const auto subset = [&](std::size_t part) {
+                const elements own = part_of(rest, part, parts);
+                return complement ? difference(rest, own) : own;
+            };
+            const auto part = attempt_each(
+                parts, [&](std::size_t it) { return without(base, difference(all, subset(it))); });
+            if (part) rest = subset(*part);
+            return part.has_value();
         };
         for (std::size_t parts = 2; rest.size() > 1 && !stopped_;) {
             if (keep_any(parts, false)) {
@@ -307,21 +237,56 @@ class shrinker {
             stopped_ = true;  // finding the candidates takes trials too
             return false;
         }
-        const auto candidates =
-            options_.weaken ? options_.weaken(smallest_) : std::vector<schedule>{};
+        auto candidates = options_.weaken ? options_.weaken(smallest_) : std::vector<schedule>{};
         const auto limit = element_count(smallest_);
-        return std::ranges::any_of(candidates, [&](const schedule& candidate) {
-            return element_count(candidate) <= limit && attempt(candidate);
-        });
+        std::erase_if(candidates, [&](const schedule& it) { return element_count(it) > limit; });
+        return attempt_any(candidates);
     }
 
     void shorten() {
         for (const auto position : word_positions(smallest_)) {
+            if (is_rounded(position)) {
+                shorten_in_round_steps(position);
+                continue;
+            }
             shorten_to_minimum(position);
             shorten_to_round(position);
             while (!stopped_ && shorten_once(position)) {
             }
         }
+    }
+
+    [[nodiscard]] bool is_rounded(word_position position) const {
+        const auto value = quantity_of(word_at(smallest_, position));
+        return options_.rounds_durations && value && value->unit &&
+               parse_duration(word_at(smallest_, position)).has_value();
+    }
+
+    /// Requires: is_rounded(), like the next two.
+    [[nodiscard]] std::chrono::nanoseconds duration_at(word_position position) const {
+        return parse_duration(word_at(smallest_, position)).value();
+    }
+
+    [[nodiscard]] schedule with_duration(word_position position,
+                                         std::chrono::nanoseconds length) const {
+        return with_word(smallest_, position, to_text(length));
+    }
+
+    /// Most faults may be as short as any, so the shortest comes first. A bisection follows.
+    void shorten_in_round_steps(word_position position) {
+        const auto steps = round_durations_below(duration_at(position));
+        for (std::size_t low = 0, high = steps.size(); low < high && !stopped_;) {
+            const std::size_t middle = low == 0 ? 0 : (low + high) / 2;
+            if (attempt(with_duration(position, steps[middle]))) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        std::vector<schedule> rounder;
+        for (const std::chrono::nanoseconds each : roundings_of(duration_at(position)))
+            rounder.push_back(with_duration(position, each));
+        attempt_any(rounder);
     }
 
     /// Tries a smaller number. If it is known to fail and was later rounded up, restores it,
@@ -466,14 +431,17 @@ class shrinker {
     }
 
     bool remove_one() {
-        for (element index = 0; index < element_count(smallest_) && !stopped_; ++index) {
-            if (attempt(without(smallest_, {index}))) return true;
-        }
-        return false;
+        const auto without_one = [this](element it) { return without(smallest_, {it}); };
+        return attempt_each(element_count(smallest_), without_one).has_value();
     }
 
     bool shorten_one() {
         for (const auto position : word_positions(smallest_)) {
+            if (is_rounded(position)) {
+                const auto steps = round_durations_below(duration_at(position));
+                if (!steps.empty() && attempt(with_duration(position, steps.back()))) return true;
+                continue;
+            }
             const auto current = quantity_at(position);
             if (current && (attempt_at(position, halved(*current)) ||
                             attempt_at(position, one_less(*current)))) {

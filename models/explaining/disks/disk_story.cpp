@@ -309,8 +309,8 @@ PARTITA_PARTIAL_MESSAGE(disk_story_report, damages, missing_syncs)
 }  // namespace
 
 disk_story disk_story_of(const application& app, const schedule& input, const outcome& result,
-                         const isolation_options& isolation) {
-    disk_story story{file_log_of(app, input, result, isolation)};
+                         std::optional<file_log> files, const isolation_options& isolation) {
+    disk_story story{std::move(files)};
     if (result.verdict != verdict::violated || !has_program_disks(app, result.trace)) return story;
     if (check_fault_kind(app, fault_kind::kill)) {
         process_runner trials(app, {}, isolation);

@@ -33,10 +33,10 @@ struct disk_story {
     }
 };
 
-/// Runs the trial again, and for a violation also with kills and with further syncs. The story is
-/// empty unless has_program_disks().
+/// `files` is the result of file_log_of(). For a violation, runs the trial with kills and with
+/// further syncs. The story is empty unless has_program_disks().
 [[nodiscard]] disk_story disk_story_of(const application&, const schedule&, const outcome&,
-                                       const isolation_options&);
+                                       std::optional<file_log> files, const isolation_options&);
 
 [[nodiscard]] std::vector<std::string> disk_paragraphs(const disk_story&, const name_map& hosts);
 

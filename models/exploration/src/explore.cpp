@@ -9,6 +9,7 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/digest_table.hpp>
 #include <partita/trials/printed_history.hpp>
+#include <partita/trials/programs.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/system_kind.hpp>
@@ -16,6 +17,7 @@
 
 #include "actors/generate.hpp"
 #include "shapes.hpp"
+#include "trial_window.hpp"
 
 namespace partita {
 namespace {
@@ -25,10 +27,10 @@ namespace {
 
 /// Cheap trials are drawn in batches of this size.
 constexpr std::uint64_t batch_trials = 64;
-/// From this mean on, trials are expensive: each is drawn when all but the last few have ended.
+constexpr std::uint64_t trials_next_to_survey = 16;
+/// From this mean on, trials are expensive: each is drawn as soon as there is room in the
+/// trial_window.
 constexpr std::uint64_t expensive_work = 10'000;
-constexpr std::uint64_t window_min = 4;
-constexpr std::uint64_t trials_per_window_place = 8;
 
 /// Ends a call of the runner before its last trial.
 struct round_ended {};
@@ -68,7 +70,8 @@ class random_search {
           options_(options),
           trials_(trials),
           progress_(progress),
-          source_(application, reference, plan, options) {
+          source_(application, reference, plan, options),
+          window_(trials.ahead()) {
         outcome_.occurred.assign(application.occurrences.size(), 0);
         outcome_.commands.resize(application.commands.size());
     }
@@ -77,30 +80,43 @@ class random_search {
     explore_outcome run() {
         try {
             // The undisturbed schedule runs first: it discovers the sites, and may itself fail.
-            run_round(1, 1, source_.first());
+            run_batch(1, source_.first());
             while (continues()) {
                 if (failed_survey_) {
                     check_failed_survey();
-                } else if (auto survey = source_.next_survey()) {
-                    run_survey(std::move(*survey));
+                } else if (uses_window()) {
+                    run_next_in_window();
+                } else if (auto survey = next_survey()) {
+                    // It takes as long as many trials, which the other workers run in the meantime.
+                    const std::uint64_t count = source_.has_drawn() ? 1 + trials_next_to_survey : 1;
+                    run_batch(std::min(count, trials_left()), std::move(survey));
                 } else {
-                    run_drawn_round();
+                    run_batch(std::min(trials_left(), batch_trials));
                 }
+                if (!outcome_.found && !failed_survey_ && options_.is_checkpoint_due &&
+                    options_.is_checkpoint_due())
+                    options_.on_checkpoint(completed(outcome_));
             }
         } catch (const interrupted&) {
             outcome_.interrupted = true;
         }
+        window_.suspend();
+        spares_.clear();
         if (failed_survey_ && !outcome_.found) name_unchecked_survey();
-        source_.report(outcome_);
-        if (outcome_.lacks_survey) outcome_.stalls.reset();  // their places are unknown, not absent
-        for (const fault_kind kind : all_fault_kinds()) {
-            if (plan_.allows(kind) && (acting_kinds_ & kind_bit(kind)) != 0)
-                outcome_.acting_kinds.push_back(kind);
-        }
-        return std::move(outcome_);
+        return completed(std::move(outcome_));
     }
 
    private:
+    [[nodiscard]] explore_outcome completed(explore_outcome outcome) const {
+        source_.report(outcome);
+        if (outcome.lacks_survey) outcome.stalls.reset();  // their places are unknown, not absent
+        for (const fault_kind kind : all_fault_kinds()) {
+            if (plan_.allows(kind) && (acting_kinds_ & kind_bit(kind)) != 0)
+                outcome.acting_kinds.push_back(kind);
+        }
+        return outcome;
+    }
+
     [[nodiscard]] bool continues() {
         if (outcome_.found && options_.keeps_going &&
             options_.keeps_going(*outcome_.found, *outcome_.report)) {
@@ -138,13 +154,15 @@ class random_search {
         return result;
     }
 
-    /// A survey takes as long as many trials, which the other workers run in the meantime.
-    void run_survey(detail::drawn_trial survey) {
-        constexpr std::uint64_t trials_next_to_survey = 16;
+    /// One at a time, because the next builds on it.
+    [[nodiscard]] std::optional<detail::drawn_trial> next_survey() {
+        if (is_surveying_) return std::nullopt;
+        std::optional<detail::drawn_trial> survey = source_.next_survey();
+        if (!survey) return std::nullopt;
         ++begun_surveys_;
-        survey.contents = survey_contents_;
-        const std::uint64_t count = source_.has_drawn() ? 1 + trials_next_to_survey : 1;
-        run_round(std::min(count, trials_left()), trials_next_to_survey, std::move(survey));
+        is_surveying_ = true;
+        survey->contents = survey_contents_;
+        return survey;
     }
 
     /// A survey puts breakpoints into programs, and a program may notice them. So a survey that
@@ -214,53 +232,90 @@ class random_search {
         outcome_.left_out_kinds.push_back(fault_kind::stall);
     }
 
-    void run_drawn_round() {
-        constexpr std::uint64_t windows_per_round = 4;
-        if (outcome_.work / outcome_.trials < expensive_work)
-            return run_round(std::min(trials_left(), batch_trials), batch_trials);
-        // Early feedback matters most. Later, a wider window keeps more workers busy.
-        const std::uint64_t window =
-            std::clamp(outcome_.trials / trials_per_window_place, window_min, batch_trials);
-        run_round(std::min(trials_left(), windows_per_round * window), window);
+    [[nodiscard]] bool uses_window() const {
+        return window_.size() != 0 || source_.spares() != nullptr ||
+               outcome_.work / outcome_.trials >= expensive_work;
     }
 
-    /// Draws each trial once the one `window` places before it has ended.
-    void run_round(std::size_t count, std::size_t window,
-                   std::optional<detail::drawn_trial> first = {}) {
+    void fill_window() {
+        const std::uint64_t trials = outcome_.trials;
+        while (window_.size() < trials_left() && window_.has_room(trials)) {
+            // Without faults there is nothing to draw until a survey has shown places for stalls.
+            if (is_surveying_ && !source_.has_drawn()) return;
+            std::optional<detail::drawn_trial> survey = next_survey();
+            detail::drawn_trial next = survey ? std::move(*survey) : source_.draw();
+            amend(next.schedule);
+            next.drawn_after = trials;
+            window_.add(std::move(next), trials);
+        }
+    }
+
+    /// Only those that the rest of the search is likely to take.
+    void expect_spares() {
+        constexpr std::size_t spares_per_worker = 16;
+        constexpr std::uint64_t trials_per_spare = 4;
+        trial_lookahead* const workers = trials_.ahead();
+        if (workers == nullptr || workers->workers() <= 2 || source_.spares() == nullptr) return;
+        const std::uint64_t count = std::min(spares_per_worker * workers->workers(),
+                                             (trials_left() - window_.size()) / trials_per_spare);
+        std::vector<expected_trial> next;
+        for (const schedule* const each : source_.spares()->peek(count)) {
+            schedule input = *each;
+            amend(input);
+            next.push_back(workers->expect(input, wanted::tally, urgency::spare));
+        }
+        spares_ = std::move(next);
+    }
+
+    void run_next_in_window() {
+        fill_window();
+        expect_spares();
+        const auto [trial, ahead] = window_.take();
+        const trial_request request{&trial.schedule, {}, trial.contents};
+        bool has_report = false;
+        trials_.run({&request, 1}, [&, &own = trial](std::size_t, const trial_report& report) {
+            has_report = true;
+            take_drawn(own, report);
+        });
+        is_over_ = is_over_ || !has_report;  // the runner has stopped
+    }
+
+    void run_batch(std::size_t count, std::optional<detail::drawn_trial> first = {}) {
         std::vector<detail::drawn_trial> drawn(count);
         std::vector<trial_request> requests(count);
-        const auto draw = [&](std::size_t index) {
-            if (index >= count) return;
+        for (std::size_t index = 0; index < count; ++index) {
             drawn[index] = first && index == 0 ? std::move(*first) : source_.draw();
             amend(drawn[index].schedule);
+            drawn[index].drawn_after = outcome_.trials;
             requests[index] = {&drawn[index].schedule, {}, drawn[index].contents};
-        };
-        for (std::size_t index = 0; index < window; ++index) draw(index);
+        }
         const std::uint64_t old_trials = outcome_.trials;
-        const runner::sink on_report = [&](std::size_t index, const trial_report& report) {
-            if (outcome_.found) return;
-            if (is_survey(drawn[index].contents) && report.verdict != verdict::holds) {
-                failed_survey_.emplace(drawn[index], report);
-            } else {
-                take_report(drawn[index], report);
-            }
-            is_over_ = is_over_ || (options_.is_over && options_.is_over());
-            // A cheap batch runs to its end, which keeps its workers.
-            if (index + 1 < count && (is_over_ || (outcome_.found && window < count)))
-                throw round_ended{};
-            draw(index + window);
-        };
         try {
-            if (window < count) {
-                trials_.run_ahead(requests, window, on_report);
-            } else {
-                trials_.run(requests, on_report);
-            }
+            // It runs to its end after a failure, which keeps its workers.
+            trials_.run(requests, [&](std::size_t index, const trial_report& report) {
+                if (!outcome_.found) {
+                    take_drawn(drawn[index], report);
+                } else if (drawn[index].intent.has_value()) {
+                    // Its table waits for the report, if the search goes on.
+                    window_.add(drawn[index], 0);
+                }
+                if (index + 1 < count && is_over_) throw round_ended{};
+            });
         } catch (const round_ended&) {
             // The remaining trials do not count.
         }
         // A runner that reports no trial has ended the search.
         is_over_ = is_over_ || (outcome_.trials == old_trials && !failed_survey_);
+    }
+
+    void take_drawn(const detail::drawn_trial& trial, const trial_report& report) {
+        is_surveying_ = is_surveying_ && !is_survey(trial.contents);
+        if (is_survey(trial.contents) && report.verdict != verdict::holds) {
+            failed_survey_.emplace(trial, report);
+        } else {
+            take_report(trial, report);
+        }
+        is_over_ = is_over_ || (options_.is_over && options_.is_over());
     }
 
     void take_report(const detail::drawn_trial& trial, const trial_report& report) {
@@ -274,6 +329,10 @@ class random_search {
         const detail::trial_worth worth = source_.learn(trial, report);
         if (worth.is_fresh) outcome_.last_fresh = outcome_.trials;
         show_progress();
+        if (options_.on_trial) {
+            options_.on_trial({outcome_.trials, source_.shape_name(trial), trial.drawn_after,
+                               trial.is_spare, input, report});
+        }
         if (is_excused(input, report, worth)) return;
         update_maxima(report.tally);
         // The first trial has shown that the operations work. A correct store may refuse a few.
@@ -350,6 +409,8 @@ class random_search {
     void take_failure(const detail::drawn_trial& trial, const trial_report& report) {
         schedule failing = with_named_events(trial.schedule, report);
         if (options_.is_known && options_.is_known(failing, report)) return;
+        window_.suspend();
+        spares_.clear();
         outcome_.found = std::move(failing);
         outcome_.report = report;
         if (outcome_.found_by.empty()) outcome_.found_by = source_.shape_name(trial);
@@ -406,6 +467,7 @@ class random_search {
     bool reports_effort_;
     bool has_time_limit_;
     bool is_over_ = false;
+    bool is_surveying_ = false;  // a survey has been drawn, and has not reported
     bool has_dropped_survey_ = false;
     bool has_replaced_survey_ = false;
     wanted survey_contents_ = wanted::survey;
@@ -417,6 +479,8 @@ class random_search {
     runner& trials_;
     const progress_function& progress_;
     detail::trial_source source_;
+    detail::trial_window window_;
+    std::vector<expected_trial> spares_;
     std::map<std::string, std::string> amendments_;  // later trials need not find them again
     digest_table<std::monostate> traces_;
     std::uint64_t faults_ = 0;

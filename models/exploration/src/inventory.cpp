@@ -1,16 +1,68 @@
 #include "inventory.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include <partita/text/assert.hpp>
+#include <partita/text/hash.hpp>
 
 namespace partita::detail {
+namespace {
+
+/// See search_memory::tried_points.
+std::string key_of(const fault_point& point) {
+    return point.fault + '\t' + point.sites + '\t' + point.name;
+}
+
+std::optional<fault_point> point_with_key(const std::string& key) {
+    const std::size_t first = key.find('\t');
+    const std::size_t second = key.find('\t', first + 1);
+    if (second == std::string::npos) return std::nullopt;
+    return fault_point{key.substr(0, first), key.substr(first + 1, second - first - 1),
+                       key.substr(second + 1)};
+}
+
+}  // namespace
+
+void fault_inventory::recall(const search_memory& memory, search_part part) {
+    // More would only keep a point from its turns after the program has changed.
+    constexpr std::uint32_t turns_max = 1'000;
+    PARTITA_ASSERT(entries_.empty());
+    part_ = part;
+    for (const auto& [key, turns] : memory.tried_points) {
+        if (const auto point = point_with_key(key))
+            earlier_.emplace(*point, std::clamp(turns, 1U, turns_max));
+    }
+}
+
+void fault_inventory::remember(search_memory& memory) const {
+    for (const auto& [point, id] : ids_) {
+        if (!entries_[id].is_tried) continue;
+        std::uint32_t& turns = memory.tried_points[key_of(point)];
+        turns = std::max({turns, entries_[id].turns, 1U});
+    }
+}
 
 fault_inventory::point_id fault_inventory::add(const fault_point& point, point_rank rank) {
     PARTITA_ASSERT(rank.weight > 0);
     const auto [match, is_new] = ids_.try_emplace(point, entries_.size());
-    if (is_new) entries_.push_back({.rank = rank});
+    if (!is_new) return match->second;
+    entry& added = entries_.emplace_back(entry{.rank = rank});
+    const std::uint64_t digest = mix_bits(name_hash(key_of(point)));
+    if (const auto earlier = earlier_.find(point); earlier != earlier_.end()) {
+        added.turns = earlier->second;
+        added.is_tried = added.is_only_remembered = true;
+        ++tried_;
+    } else if (rank.is_divided && digest % part_.count != part_.index) {
+        added.turns = 1;  // another part has its first turn
+    }
+    added.phase = static_cast<std::uint32_t>(digest);
+    begun_ += added.turns != 0 ? 1 : 0;
     return match->second;
+}
+
+void fault_inventory::count_turn(point_id id) {
+    if (entries_.at(id).turns++ == 0) ++begun_;
 }
 
 std::optional<fault_inventory::point_id> fault_inventory::take_turn(
@@ -53,15 +105,19 @@ void fault_inventory::return_turn(point_id id) {
 
 void fault_inventory::note_tried(point_id id) {
     if (!std::exchange(entries_.at(id).is_tried, true)) ++tried_;
+    if (std::exchange(entries_[id].is_only_remembered, false)) ++tried_again_;
 }
 
 std::vector<point_counts> fault_inventory::counts() const {
+    std::map<fault_point, bool> points;  // whether each was tried
+    for (const auto& [point, turns] : earlier_) points.emplace_hint(points.end(), point, true);
+    for (const auto& [point, id] : ids_) points.emplace(point, entries_[id].is_tried);
     std::vector<point_counts> all;
-    for (const auto& [point, id] : ids_) {
+    for (const auto& [point, is_tried] : points) {
         if (all.empty() || all.back().fault != point.fault || all.back().sites != point.sites)
             all.push_back({.fault = point.fault, .sites = point.sites, .not_reached = {}});
         ++all.back().total;
-        if (entries_[id].is_tried) {
+        if (is_tried) {
             ++all.back().tried;
         } else {
             all.back().not_reached.push_back(point.name);

@@ -27,6 +27,7 @@ struct point_rank {
     std::uint32_t weight = 1;  ///< at least 1
     /// Whether only trials with a fault have shown the class. Tests seldom reach such code.
     bool follows_fault = false;
+    bool is_divided = true;  ///< false: the other parts of its search will not meet it
 };
 
 /// The fault points that the trials of a search have shown, and what each has had. Actors and
@@ -36,6 +37,11 @@ class fault_inventory {
    public:
     /// Counts from 0, in the order of add().
     using point_id = std::size_t;
+
+    /// Takes over what earlier searches have tried. Of the other points, those of `part` get their
+    /// turns first. Call before add().
+    void recall(const search_memory&, search_part);
+    void remember(search_memory&) const;
 
     /// Returns the earlier id if the point is known.
     point_id add(const fault_point&, point_rank);
@@ -48,6 +54,8 @@ class fault_inventory {
     /// Which of `count` > 0 occurrences the point's latest turn should have.
     [[nodiscard]] std::size_t occurrence_of(point_id, std::size_t count) const;
 
+    /// Counts a turn that another inventory has chosen.
+    void count_turn(point_id);
     /// Takes back a turn whose fault has not reached the point.
     void return_turn(point_id);
 
@@ -58,7 +66,9 @@ class fault_inventory {
     /// Whether some point has not had a turn.
     [[nodiscard]] bool has_new_points() const { return begun_ < entries_.size(); }
 
-    /// By fault and sort of site.
+    /// How many points only earlier searches have tried.
+    [[nodiscard]] std::uint64_t earlier_points() const { return earlier_.size() - tried_again_; }
+    /// By fault and sort of site. Includes those points, also if no trial has shown them again.
     [[nodiscard]] std::vector<point_counts> counts() const;
 
    private:
@@ -67,12 +77,16 @@ class fault_inventory {
         std::uint32_t turns = 0;
         std::uint32_t phase = 0;  ///< where its first turn is among the occurrences, of 2^32
         bool is_tried = false;
+        bool is_only_remembered = false;  ///< that it was tried
     };
 
     std::map<fault_point, point_id> ids_;
     std::vector<entry> entries_;
     std::size_t begun_ = 0;  // entries with a turn
     std::size_t tried_ = 0;
+    std::map<fault_point, std::uint32_t> earlier_;  // with their turns
+    std::size_t tried_again_ = 0;                   // of those
+    search_part part_;
 };
 
 }  // namespace partita::detail

@@ -38,10 +38,15 @@ std::string_view trial_source::shape_name(const drawn_trial& trial) const {
 }
 
 std::optional<drawn_trial> trial_source::next_survey() {
-    std::optional<schedule> survey = shapes_->next_survey(drawn_, surveys_);
+    // Until one has shown its cost.
+    constexpr std::uint64_t usual_survey_cost = 16;
+    std::optional<drawn_trial> survey = shapes_->next_survey(drawn_, surveys_);
     if (!survey) return std::nullopt;
-    return drawn_trial{
-        .schedule = std::move(*survey), .contents = wanted::survey, .number = ++numbered_};
+    survey->contents = wanted::survey;
+    survey->cost = surveys_.trials == 0 || drawn_.trials == 0
+                       ? usual_survey_cost
+                       : surveys_.work / surveys_.trials / (drawn_.work / drawn_.trials + 1);
+    return survey;
 }
 
 /// New behaviour is only a hint at bugs, so it at most halves or doubles a weight.
@@ -65,13 +70,11 @@ drawn_trial trial_source::draw() {
         if (weights_[index] != 0) total += weights_[index] * payoff_percent(counts_[index]);
         sums_.push_back(total);
     }
-    if (total == 0)
-        return {.schedule = shapes_->draw(std::nullopt),
-                .shape = weights_.size(),
-                .number = ++numbered_};
-    const auto chosen = static_cast<std::size_t>(
-        std::ranges::upper_bound(sums_, random_.below(total)) - sums_.begin());
-    return {.schedule = shapes_->draw(chosen), .shape = chosen, .number = ++numbered_};
+    std::optional<std::size_t> chosen;
+    if (total != 0) chosen = std::ranges::upper_bound(sums_, random_.below(total)) - sums_.begin();
+    drawn_trial trial = shapes_->draw(chosen);
+    trial.shape = chosen.value_or(weights_.size());
+    return trial;
 }
 
 trial_worth trial_source::learn(const drawn_trial& trial, const trial_report& report) {

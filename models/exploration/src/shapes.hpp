@@ -1,5 +1,6 @@
 #pragma once
 
+#include <any>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -24,7 +25,10 @@ struct drawn_trial {
     /// The index of its shape. Nothing for the undisturbed trial and for surveys.
     std::optional<std::size_t> shape{};
     wanted contents = wanted::tally;
-    std::uint64_t number = 0;  ///< counts the surveys and draws of a shape_table from 1
+    std::any intent{};       ///< what its shape_table wants to know when it learns from the trial
+    std::uint64_t cost = 1;  ///< about how many usual trials take as long
+    bool is_spare = false;   ///< see spare_trials
+    std::uint64_t drawn_after = 0;  ///< this many reports; the search sets it
 };
 
 /// What a trial was worth to the generators.
@@ -35,6 +39,17 @@ struct trial_worth {
     bool disturbs_first_start = false;  ///< its only fault was in the very first start of a server
 };
 
+/// Trials that depend on no report but the first. Later draws take them in order, so workers that
+/// have nothing else to do can run them early.
+class spare_trials {
+   public:
+    /// The next ones, or fewer towards their end. Calls have no effect on the search.
+    [[nodiscard]] virtual std::vector<const schedule*> peek(std::size_t count) = 0;
+
+   protected:
+    ~spare_trials() = default;
+};
+
 /// The ways in which a kind of system draws schedules: a table of *shapes* and their generators.
 /// This is the part of the seam (see system_kind.hpp) that a random search uses. The output depends
 /// only on the seed and the sequence of calls.
@@ -43,17 +58,21 @@ class shape_table {
     virtual ~shape_table() = default;
 
     [[nodiscard]] virtual std::vector<std::string_view> names() const = 0;
-    /// Returns a schedule to run with wanted::survey, if one is due.
+    /// Returns a trial to run with wanted::survey, if one is due.
     /// The arguments are the totals so far.
-    [[nodiscard]] virtual std::optional<schedule> next_survey(const shape_counts& drawn,
-                                                              const shape_counts& surveys) = 0;
+    [[nodiscard]] virtual std::optional<drawn_trial> next_survey(const shape_counts& drawn,
+                                                                 const shape_counts& surveys) = 0;
     /// Call once before each draw. Appends the weight of each shape, or 0 if it does not apply.
     virtual void weigh(std::vector<std::uint32_t>& weights) = 0;
     /// Requires: the shape has a weight. Without one, draws another world without faults.
-    [[nodiscard]] virtual schedule draw(std::optional<std::size_t> shape) = 0;
+    [[nodiscard]] virtual drawn_trial draw(std::optional<std::size_t> shape) = 0;
     virtual trial_worth learn(const drawn_trial&, const trial_report&) = 0;
     /// Sets the members that describe the generators.
     virtual void report(explore_outcome&) const = 0;
+
+    /// Null unless most draws build on single earlier trials. The search then learns from each
+    /// report before long, however cheap the trials are.
+    spare_trials* spares = nullptr;
 };
 
 /// The table for the application; defined in models/programs/search.
@@ -72,6 +91,7 @@ class trial_source {
     [[nodiscard]] drawn_trial first() const { return {undisturbed_}; }
     /// Whether trials have had faults, so that there are others to run next to a survey.
     [[nodiscard]] bool has_drawn() const { return drawn_.trials != 0; }
+    [[nodiscard]] spare_trials* spares() const { return shapes_->spares; }
     /// Returns a trial to run with wanted::survey, if one is due.
     [[nodiscard]] std::optional<drawn_trial> next_survey();
     [[nodiscard]] drawn_trial draw();
@@ -90,7 +110,6 @@ class trial_source {
     shape_counts surveys_{"survey"};
     std::vector<std::uint32_t> weights_;  // reused by draw()
     std::vector<std::uint64_t> sums_;     // the same
-    std::uint64_t numbered_ = 0;
     random_source random_;
 };
 

@@ -123,6 +123,7 @@ bool program_generator::has_new_recoveries() const {
 
 bool program_generator::is_turn_of_first_start() const {
     return draws_ >= program_odds.first_start_after &&
+           (worlds_.judges_first_start || worlds_.can_afford_setup()) &&
            points_.has({.phases = {site_phase::first_start}});
 }
 
@@ -148,7 +149,7 @@ void program_generator::add_point(const chosen_point& point, sketch& trial) {
 }
 
 /// Draws the class before the moment, so that a rare event is as likely as a frequent one.
-std::optional<std::pair<const placement_rule*, moment>> program_generator::draw_place(
+std::optional<program_generator::rule_at_moment> program_generator::draw_place(
     const rule_list& rules, const sketch& trial, std::pair<duration, duration> time,
     bool is_timed) {
     constexpr int attempts = 4;
@@ -211,7 +212,7 @@ void program_generator::bound_lengths() {
 /// The first fault moves all later events, so the others have only a time. Many clients keep to a
 /// timetable, so the moments of the measured trial are still the best guess. Faults mask each
 /// other, so a trial has only some of the kinds (swarm testing, Groce et al., ISSTA 2012).
-void program_generator::fill(sketch& trial) {
+void program_generator::fill(sketch& trial, std::size_t turns_max) {
     timed_faults& faults = trial.faults;
     rule_list rules = rules_;
     std::erase_if(rules, [&](const auto*) { return !program_odds.kind_in_filling(random_); });
@@ -232,7 +233,7 @@ void program_generator::fill(sketch& trial) {
     // Clients that wait for their answers end later.
     const duration end = last_moment_of(*trial.origin) + (faults.last_end() - faults.last_begin());
     duration time{0};
-    for (std::size_t turn = 0; turn < program_odds.filling_max; ++turn) {
+    for (std::size_t turn = 0; turn < turns_max; ++turn) {
         const bool overlaps = program_odds.overlap_in_filling(random_);
         time = std::max(time, overlaps ? faults.last_begin() : faults.last_end()) + 1ms;
         if (time > end) break;
@@ -269,6 +270,14 @@ void program_generator::add_final_restart(sketch& trial) {
                                 : placer_.draw_length(kind).value_or(usual_recovery_time);
     std::vector<node_id> servers(writers.begin(), writers.end());
     random_.shuffle(servers);
+    // All other machines run during each restart, so their number must not grow with the cluster.
+    // The servers that have had a fault matter most.
+    if (const std::size_t count = program_odds.final_restarts_max * std::size_t{plan_.tolerance};
+        servers.size() > count) {
+        const std::set<node_id> affected = trial.faults.ever_faulty();
+        std::ranges::stable_partition(servers, [&](node_id it) { return affected.contains(it); });
+        servers.resize(count);
+    }
     trial.faults.add_last(wait_for_operations(application_, "all"));
     for (std::span<const node_id> rest = servers; !rest.empty();) {
         const auto group = rest.first(std::min<std::size_t>(rest.size(), plan_.tolerance));
@@ -279,6 +288,18 @@ void program_generator::add_final_restart(sketch& trial) {
             trial.faults.add_last(ending_of(application_, node_step(kind, each)));
         if (!rest.empty()) trial.faults.add_last(wait_step{usual_recovery_time});
     }
+}
+
+bool program_generator::fits_overlap(const timed_faults& faults, const placement_rule& rule,
+                                     std::set<node_id>& faulty, duration gap) const {
+    std::set<node_id> all = faults.faulty_at(faults.last_begin());
+    all.insert(faulty.begin(), faulty.end());
+    const bool is_first = faults.size() == 1;  // which the inventory has checked
+    if (!is_first && (gap <= 1us || all.size() > plan_.tolerance ||
+                      faults.count_until(duration::max(), rule.kind) > plan_.most_of(rule.kind)))
+        return false;
+    faulty = std::move(all);
+    return true;
 }
 
 program_draft program_generator::follow_up(sketch trial) {
@@ -336,16 +357,12 @@ program_draft program_generator::draw_several_points() {
     for (const chosen_point& each : points) {
         sketch extended = trial;
         add_point(each, extended);
-        std::set<node_id> all = extended.faults.faulty_at(extended.faults.last_begin());
-        all.insert(faulty.begin(), faulty.end());
-        const std::size_t count = extended.faults.count_until(duration::max(), each.rule->kind);
-        if (previous && (each.place->time - *previous <= 1us || all.size() > plan_.tolerance ||
-                         count > plan_.most_of(each.rule->kind))) {
+        if (!fits_overlap(extended.faults, *each.rule, faulty,
+                          previous ? each.place->time - *previous : 1s)) {
             points_.note_missed(each.id, false);
             continue;
         }
         trial = std::move(extended);
-        faulty = std::move(all);
         previous = each.place->time;
     }
     // A final restart could overlap a late fault too.
@@ -356,7 +373,7 @@ program_draft program_generator::draw_several_points() {
 program_draft program_generator::draw_filled() {
     bound_lengths();
     sketch trial = begin_at_point({.is_early = true});
-    fill(trial);
+    fill(trial, program_odds.filling_max);
     return follow_up(std::move(trial));
 }
 
@@ -370,7 +387,7 @@ program_draft program_generator::draw_together() {
     const bool is_filled = program_odds.filling_after_together(random_);
     if (is_filled) bound_lengths();
     add_together(*choice->first, choice->second, trial);
-    if (is_filled) fill(trial);
+    if (is_filled) fill(trial, program_odds.filling_max);
     return follow_up(std::move(trial));
 }
 
@@ -439,18 +456,6 @@ program_draft program_generator::draw_for_operations() {
     return finish({world.schedule.application, steps.in_order(), {}});
 }
 
-program_draft program_generator::draw_after_new_output() {
-    const trial_with_news& origin = pick(new_output_, random_);
-    const duration time = pick(origin.times, random_);
-    const duration reach = pick(program_odds.reaches_after_output, random_);
-    sketch trial{origin.trial, timed_faults(application_, *origin.trial)};
-    const auto choice = draw_place(rules_, trial, {time, time + reach}, false);
-    if (!choice) return draw_one_point();
-    trial.faults = timed_faults(application_, *origin.trial, choice->second.time);
-    trial.faults.add(placer_.draw(*choice->first, choice->second, *origin.trial, trial.faults));
-    return follow_up(std::move(trial));
-}
-
 /// The trial has no other fault, so its failure is known to need this one.
 program_draft program_generator::draw_in_first_start() {
     const chosen_point point = points_.take_turn({.phases = {site_phase::first_start}}).value();
@@ -462,6 +467,7 @@ program_draft program_generator::draw_in_first_start() {
     lines.deviations.push_back(std::get<deviation>(fault.line));
     program_draft draft = finish(std::move(lines), {{point, fault.line}});
     draft.disturbs_first_start = true;
+    draft.cost = worlds_.charge_setup();
     return draft;
 }
 
@@ -496,8 +502,19 @@ program_draft program_generator::draw_work_in_fault() {
     return follow_up(std::move(trial));
 }
 
+/// The inventory has no points for these kinds, so this shape lets them meet all others.
 program_draft program_generator::draw_other_kind() {
     sketch trial = begin_in_world();
+    add_other_kind(trial);
+    if (program_odds.second_other_kind(random_)) add_other_kind(trial);
+    if (can_place_any_ && program_odds.faults_after_other_kind(random_)) {
+        bound_lengths();
+        fill(trial, program_odds.filling_max);
+    }
+    return finish(trial.faults.to_schedule());
+}
+
+void program_generator::add_other_kind(sketch& trial) {
     const measured_trial& world = *trial.origin;
     timed_faults& faults = trial.faults;
     const fault_kind kind = pick(other_kinds_, random_);
@@ -516,14 +533,16 @@ program_draft program_generator::draw_other_kind() {
     const site_action* const action = is_at_site ? &pick(actions, random_) : nullptr;
     std::vector<const moment*> places;
     for (const moment& each : world.moments) {
-        if (each.time < world.work_begin || each.time > last_moment_of(world) ||
-            !plan_.covers(each.node))
+        const bool is_too_early =
+            faults.size() == 0 ? each.time < world.work_begin : each.time <= faults.last_begin();
+        if (is_too_early || each.time > last_moment_of(world) || !plan_.covers(each.node) ||
+            !faults.unreliable_at(each.time).empty())
             continue;
         const std::string_view label = is_at_site ? label_for(*action->form, each) : "";
         if (!is_at_site || (!label.empty() && is_site_of(action->form->place, label)))
             places.push_back(&each);
     }
-    if (places.empty()) return finish(faults.to_schedule());
+    if (places.empty()) return;
     const moment& place = *pick(places, random_);
     if (is_at_site) {
         faults.add_deviation(place.time,
@@ -535,7 +554,6 @@ program_draft program_generator::draw_other_kind() {
                                       nodes_, plan_, custom})) {
         faults.add_step(place.time, *fault, 1s * random_.between(1, 5));
     }
-    return finish(faults.to_schedule());
 }
 
 }  // namespace partita::detail

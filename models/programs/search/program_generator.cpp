@@ -11,6 +11,7 @@
 #include <partita/text/list.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "search_odds.hpp"
 #include "timed_steps.hpp"
@@ -26,13 +27,6 @@ constexpr duration time_after_work = 100ms;
 constexpr duration first_start_max = 1s;
 /// A recovery ends with the node's first reply, or after this time.
 constexpr duration recovery_time_max = 5s;
-
-template <typename Item>
-void keep_recent(std::deque<Item>& items, Item item) {
-    constexpr std::size_t items_max = 16;
-    items.push_back(std::move(item));
-    if (items.size() > items_max) items.pop_front();
-}
 
 bool has_met(const deviation& line, const schedule& trial, const trial_report& report) {
     const auto index = static_cast<std::size_t>(std::ranges::find(trial.deviations, line) -
@@ -59,15 +53,26 @@ program_generator::program_generator(const application& app, const given_lines& 
     }
 }
 
+void program_generator::configure(const explore_options& options) {
+    worlds_.judges_first_start = options.judges_first_start;
+    if (!options.memory) return;
+    earlier_trials_ = options.memory->trials;
+    points_.inventory().recall(*options.memory, options.part);
+    signs_.digests.insert(options.memory->signs.begin(), options.memory->signs.end());
+    recall_.emplace(application_, lines_.background(), *options.memory, options.part);
+}
+
 // ---- worlds ----
 
 std::optional<program_draft> program_generator::next_world() {
     // Work after the last reply may be all that the plan's faults can affect.
     if (!can_place_any_ && !rules_.empty()) ++draws_;
     const std::optional<world_purpose> purpose = worlds_.next_purpose(draws_);
+    begin_growth_if_due();
     if (!purpose) return std::nullopt;
     return program_draft{.schedule = worlds_.draw(*purpose, first_world_->work_end),
-                         .purpose = purpose};
+                         .purpose = purpose,
+                         .cost = worlds_.last_cost()};
 }
 
 program_draft program_generator::draw_other_seed() {
@@ -114,7 +119,8 @@ bool program_generator::learn_world(const shared_trial& world,
         if (phase != site_phase::work && is_routine) return std::nullopt;
         return phase;
     };
-    const bool is_fresh = points_.add(world, timed_faults(application_, *world), phase_of);
+    const bool is_fresh =
+        points_.add(world, timed_faults(application_, *world), phase_of) != nullptr;
     can_place_any_ = points_.has({});
     return is_fresh;
 }
@@ -135,20 +141,22 @@ void program_generator::learn_kinds(const measured_trial& world) {
 
 // ---- trials with faults ----
 
-bool program_generator::learn_recoveries(const shared_trial& trial, std::vector<duration> news) {
+duration program_generator::last_placed_time(const measured_trial& trial) const {
+    const timed_steps steps(application_, trial.schedule.steps);
+    return steps.tail.empty() ? duration::max() : steps.length - 1ns;
+}
+
+const moment* program_generator::learn_recoveries(const shared_trial& trial,
+                                                  const timed_faults& faults, bool is_divided) {
     // Each trial at such a point repeats all these faults.
     constexpr std::size_t earlier_faults_max = 8;
-    const timed_faults faults(application_, *trial);
-    const timed_steps steps(application_, trial->schedule.steps);
-    const duration known_end = steps.tail.empty() ? duration::max() : steps.length;
+    const duration end = last_placed_time(*trial);
     const auto can_follow = [&](duration time) {
         const std::size_t count = faults.count_until(time - 1ns);
-        return time < known_end && count != 0 && count <= earlier_faults_max;
+        return time <= end && count != 0 && count <= earlier_faults_max;
     };
-    std::erase_if(news, [&](duration it) { return !can_follow(it); });
-    if (!news.empty()) keep_recent(new_output_, {trial, std::move(news)});
     std::map<node_id, duration> last_replies;
-    return points_.add(trial, faults, [&](const moment& place) -> std::optional<site_phase> {
+    const auto phase_of = [&](const moment& place) -> std::optional<site_phase> {
         if (place.site.empty() || !can_follow(place.time)) return std::nullopt;
         const std::optional<duration> restart = faults.last_restart(place.node, place.time);
         duration& last_reply = last_replies[place.node];
@@ -160,7 +168,8 @@ bool program_generator::learn_recoveries(const shared_trial& trial, std::vector<
         if (is_recovering) return site_phase::after_restart;
         if (points_.is_usual(place.series)) return std::nullopt;
         return site_phase::after_fault;
-    });
+    };
+    return points_.add(trial, faults, phase_of, is_divided);
 }
 
 /// A point counts as tried only if the report shows that its fault has acted there.
@@ -196,36 +205,42 @@ void program_generator::credit(const program_draft& draft, const measured_trial&
     }
 }
 
-void program_generator::forget(const program_draft& draft) {
-    for (const program_draft::aim& each : draft.aims) points_.note_missed(each.point.id, false);
+void program_generator::adopt(const program_draft& draft) {
+    ++draws_;
+    for (const program_draft::aim& each : draft.aims) points_.inventory().count_turn(each.point.id);
 }
 
-bool program_generator::is_progress(const assertion_status& status) {
-    const bool is_first = status.was_true && true_assertions_.insert(status.name).second;
-    if (!status.score) return is_first;
-    const auto [best, is_new] = best_scores_.emplace(status.name, *status.score);
-    const bool is_closer = is_new || *status.score > best->second;
-    best->second = std::max(best->second, *status.score);
-    return is_first || is_closer;
-}
-
-std::vector<duration> program_generator::news_in(const trial_report& report) {
-    std::vector<duration> news;
-    for (const output_mark& each : report.tally.timeline.lines) {
-        if (wordings_.insert(each.wording).second) news.push_back(each.time);
+void program_generator::learn_work(const program_draft& draft, const trial_report& report) {
+    // A fault can multiply the events of a trial, for example through retries.
+    constexpr std::uint64_t events_margin = 2;
+    worlds_.count_work(report);
+    const std::uint64_t work = report.work - report.tally.setup_work;
+    if (!first_world_) {
+        usual_work_ = work;
+        const std::uint64_t events = std::min<std::uint64_t>(report.tally.events, work);
+        growth_bound_ = static_cast<std::uint32_t>(
+            std::min<std::uint64_t>(application_.bounds.events_max / (events_margin * events + 1),
+                                    program_odds.growth_max));
     }
-    for (const assertion_status& each : report.assertions) {
-        if (is_progress(each)) news.push_back(each.time);
+    if (draft.growth == 1) {
+        own_work_ += work;
+        return;
     }
-    return news;
+    grown_work_ = grown_work_ + work - draft.growth * usual_work_;
+    if (report.verdict == verdict::inconclusive && is_at_bound(report.violation.value()))
+        growth_bound_ = std::min(growth_bound_, std::max(draft.growth * 3 / 4, 2U));
 }
 
 bool program_generator::learn(const program_draft& draft, const schedule& trial,
                               const trial_report& report) {
-    std::vector<duration> news = news_in(report);
-    const bool has_news = !news.empty();
-    // Stalls and surveys move the sites.
+    learn_work(draft, report);
+    if (draft.recalled) recall_.value().note_run(draft.recalled->first);
+    sign_log::signs signs = signs_.read(report);
+    const bool has_news = !signs.news.empty();
+    // Stalls and surveys move the sites. A trial that has grown is too expensive to build on,
+    // unless it has shown something that no other has.
     const bool is_origin = report.verdict == verdict::holds && !draft.disturbs_first_start &&
+                           !draft.surveys_fault && (draft.growth == 1 || has_news) &&
                            stall_count(draft.schedule) == 0 && report.tally.places.empty();
     has_failed_ =
         has_failed_ || (report.verdict == verdict::violated && !draft.disturbs_first_start);
@@ -234,6 +249,7 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
         draft.schedule, report, nodes_, application_.faulty_clients, application_.host_names);
     if (!first_world_) {
         first_world_ = measured;
+        (void)signs_.claim(signs.all);
         (void)learn_world(measured, std::nullopt);
         learn_kinds(*measured);
         return true;
@@ -242,8 +258,11 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
     if (!is_origin) return has_news;
     if (draft.purpose) {
         // Another workload has come closer to an assertion.
-        if (draft.purpose == world_purpose::other_workload && has_news && can_place_any_)
-            keep_recent(new_output_, {measured, std::move(news)});
+        if (draft.purpose == world_purpose::other_workload && can_place_any_) {
+            offer_to_keep(draft, measured, std::move(signs), nullptr);
+        } else {
+            (void)signs_.claim(signs.all);
+        }
         return learn_world(measured, draft.purpose) || has_news;
     }
     // A report lists only a sample of very frequent sites, so a fault's time may be unknown.
@@ -252,7 +271,17 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
             has_met(draft.schedule.deviations[index], trial, report))
             return has_news;
     }
-    return (can_place_any_ && learn_recoveries(measured, std::move(news))) || has_news;
+    if (!can_place_any_) return has_news;
+    const moment* const new_point =
+        draft.growth != 1
+            ? nullptr
+            : learn_recoveries(measured, timed_faults(application_, *measured), !draft.recalled);
+    unsurveyed_trial offer{measured, report.tally.acting_kinds};
+    if (new_point != nullptr) offer.news = sign_sort::fault_point;
+    if (has_news) offer.news = std::ranges::max(signs.news, {}, &trial_sign::sort).sort;
+    if (draft.growth == 1 && offer.kinds != 0) offer_for_survey(std::move(offer));
+    offer_to_keep(draft, measured, std::move(signs), new_point);
+    return new_point != nullptr || has_news;
 }
 
 // ---- the report ----
@@ -308,11 +337,13 @@ void program_generator::name_times_without_faults(std::vector<std::string>& line
                     " of the undisturbed trial" +
                     (draws_workloads() ? "" : " (--with 'sleep N' extends this time)") +
                     " or in idle time after its last reply, and faults while final clients run");
-    lines.push_back("faults at more than " + std::to_string(1 + program_odds.filling_max) +
+    lines.push_back("faults at more than " +
+                    std::to_string(1 + program_odds.filling_max * growth_max_) +
                     " times in a trial, apart from a last restart");
 }
 
 void program_generator::report(explore_outcome& outcome) const {
+    if (recall_) outcome.memory = memory_after(outcome.trials);
     if (!first_world_) return;
     name_unused_kinds(outcome);
     const std::vector<std::string> values = untried_values();
@@ -325,7 +356,9 @@ void program_generator::report(explore_outcome& outcome) const {
     if (!can_place_any_) return;
     name_times_without_faults(outcome.left_out);
     outcome.inventory = points_.inventory().counts();
-    outcome.behaviours = wordings_.size() + points_.inventory().size();
+    outcome.earlier_points = points_.inventory().earlier_points();
+    outcome.growth_max = growth_max_;
+    outcome.behaviours = signs_.digests.size() + points_.inventory().size();
     // By then the search has seen other seeds, and all phases of the system.
     outcome.is_saturated = points_.inventory().is_complete() && values.empty() &&
                            measured_time_ >= program_odds.idle_time &&

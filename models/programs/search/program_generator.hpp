@@ -1,6 +1,5 @@
 #pragma once
 
-#include <deque>
 #include <map>
 #include <set>
 
@@ -8,8 +7,10 @@
 
 #include "fault_placer.hpp"
 #include "given_lines.hpp"
+#include "kept_trials.hpp"
 #include "program_points.hpp"
 #include "program_worlds.hpp"
+#include "search_recall.hpp"
 
 namespace partita::detail {
 
@@ -26,6 +27,14 @@ struct program_draft {
     std::vector<aim> aims{};
     std::optional<world_purpose> purpose{};
     bool disturbs_first_start = false;
+    bool is_extension = false;  ///< of a kept trial
+    /// It repeats a power loss of an earlier trial, so the same files must be durable.
+    bool keeps_setup = false;
+    bool surveys_fault = false;
+    std::uint32_t growth = 1;  ///< see explore_outcome::growth_max
+    std::uint64_t cost = 1;    ///< see drawn_trial
+    /// Set if an earlier search has left it; see search_recall::take().
+    std::optional<std::pair<std::uint64_t, remembered_trial>> recalled{};
 };
 
 /// Draws the faults for programs that bring their own clients. Their trials are expensive, so it
@@ -44,8 +53,11 @@ class program_generator {
     /// `trial` is the draft with the given lines. Returns whether it has shown a new fault point,
     /// a new wording of output or progress towards an assertion.
     bool learn(const program_draft&, const schedule& trial, const trial_report&);
-    /// For a draft whose trial has not run.
-    void forget(const program_draft&);
+    /// Counts the draft of another generator that has learned from the same first trial.
+    void adopt(const program_draft&);
+
+    /// Call before the first trial.
+    void configure(const explore_options&);
 
     /// Call once before each draw. Returns a trial without faults, if one is due.
     [[nodiscard]] std::optional<program_draft> next_world();
@@ -67,7 +79,9 @@ class program_generator {
     [[nodiscard]] bool can_count_operations() const;
     [[nodiscard]] bool has_recoveries() const;
     [[nodiscard]] bool has_new_recoveries() const;
-    [[nodiscard]] bool has_new_output() const { return !new_output_.empty(); }
+    [[nodiscard]] std::uint32_t weight_of_extensions() const;
+    [[nodiscard]] std::uint32_t weight_of_recalled() const;
+    [[nodiscard]] bool is_turn_of_growth() const;
     [[nodiscard]] bool is_turn_of_first_start() const;
 
     [[nodiscard]] program_draft draw_one_point();
@@ -87,9 +101,12 @@ class program_generator {
     [[nodiscard]] program_draft draw_for_operations();
     /// An earlier trial, and a point that only follows its faults.
     [[nodiscard]] program_draft draw_in_recovery();
-    /// An earlier trial, and a fault just after a line that no program had printed before, or
-    /// after progress towards an assertion.
-    [[nodiscard]] program_draft draw_after_new_output();
+    /// A kept trial, and further faults anywhere after its sign.
+    [[nodiscard]] program_draft draw_extension();
+    /// Many times the usual operations, faults and time.
+    [[nodiscard]] program_draft draw_grown();
+    /// A trial that an earlier search has left.
+    [[nodiscard]] program_draft draw_recalled();
     [[nodiscard]] program_draft draw_in_first_start();
     /// A power loss of as many nodes as the plan allows, just after the last reply to one step. The
     /// later steps are left out.
@@ -103,13 +120,18 @@ class program_generator {
     /// A fault of a kind that has no placement_rule, or in a form that its rule does not draw.
     [[nodiscard]] program_draft draw_other_kind();
 
+    /// An earlier trial whose faults have probably reached code that no survey has seen.
+    [[nodiscard]] std::optional<program_draft> take_trial_for_survey();
+
     /// Sets the inventory, and adds the kinds and times without faults to `left_out`.
     void report(explore_outcome&) const;
 
    private:
-    struct trial_with_news {
+    using rule_at_moment = std::pair<const placement_rule*, moment>;
+    struct unsurveyed_trial {
         shared_trial trial;
-        std::vector<duration> times;  ///< of its new lines
+        std::uint64_t kinds = 0;  ///< see trial_tally::acting_kinds
+        std::optional<sign_sort> news{};
     };
     /// A schedule that is being drawn.
     struct sketch {
@@ -121,13 +143,19 @@ class program_generator {
 
     // program_generator.cpp
     void learn_kinds(const measured_trial&);
-    /// Whether the assertion is true for the first time, or closer to its goal than ever.
-    [[nodiscard]] bool is_progress(const assertion_status&);
-    [[nodiscard]] std::vector<duration> news_in(const trial_report&);
+    void learn_work(const program_draft&, const trial_report&);
     void credit(const program_draft&, const measured_trial&, const schedule& trial,
                 const trial_report&);
     bool learn_world(const shared_trial&, std::optional<world_purpose>);
-    bool learn_recoveries(const shared_trial&, std::vector<duration> news);
+    /// Returns the earliest moment of a new point, or null.
+    const moment* learn_recoveries(const shared_trial&, const timed_faults&, bool is_divided);
+    /// `new_point` may be null.
+    void offer_to_keep(const program_draft&, const shared_trial&, sign_log::signs,
+                       const moment* new_point);
+    void offer_for_survey(unsurveyed_trial);
+    /// Later moments follow a step whose length is not known.
+    [[nodiscard]] duration last_placed_time(const measured_trial&) const;
+    [[nodiscard]] search_memory memory_after(std::uint64_t trials) const;
     [[nodiscard]] site_phase phase_in(const measured_trial& world, duration time) const;
     [[nodiscard]] bool is_usable(fault_kind) const;
     /// The end of the time in which clients notice a fault at once.
@@ -142,6 +170,13 @@ class program_generator {
     [[nodiscard]] std::set<node_id> writers_in(const measured_trial&) const;
     [[nodiscard]] bool draws_disk_delays() const;
 
+    // deep_shapes.cpp
+    [[nodiscard]] std::optional<rule_at_moment> draw_new_place(kept_trials::entry&,
+                                                               const timed_faults&, duration begin);
+    [[nodiscard]] std::optional<timed_faults> with_more_room(kept_trials::entry&);
+    [[nodiscard]] program_draft as_extension(const timed_faults&, const measured_trial& origin);
+    void begin_growth_if_due();
+
     // fault_shapes.cpp
     [[nodiscard]] sketch begin_in_world();
     /// Requires: the filter has a point.
@@ -149,10 +184,16 @@ class program_generator {
     void add_point(const chosen_point&, sketch&);
     /// Draws a rule, and a moment of the origin in that time at which the plan has room for it.
     /// `is_timed`: an earlier fault has moved the sites, so the moment has none.
-    [[nodiscard]] std::optional<std::pair<const placement_rule*, moment>> draw_place(
-        const rule_list&, const sketch&, std::pair<duration, duration> time, bool is_timed);
+    [[nodiscard]] std::optional<rule_at_moment> draw_place(const rule_list&, const sketch&,
+                                                           std::pair<duration, duration> time,
+                                                           bool is_timed);
     void add_together(const placement_rule&, const moment&, sketch&);
-    void fill(sketch&);
+    void fill(sketch&, std::size_t turns_max);
+    /// Whether the plan allows the latest of these faults if it overlaps all nodes in `faulty`. If
+    /// so, adds its own to them. `gap`: since the previous fault.
+    [[nodiscard]] bool fits_overlap(const timed_faults&, const placement_rule&,
+                                    std::set<node_id>& faulty, duration gap) const;
+    void add_other_kind(sketch&);
     void add_final_restart(sketch&);
     void bound_lengths();
     /// That node, and then the others that the plan covers in a random order.
@@ -175,12 +216,13 @@ class program_generator {
     shared_trial first_world_;
     shared_trial latest_world_;
     duration measured_time_{0};  // of the first world, from its first step
-    std::deque<trial_with_news> new_output_;
+    sign_log signs_;
+    kept_trials kept_trials_;
+    std::optional<search_recall> recall_;  // null unless the search has a memory
+    std::vector<unsurveyed_trial> unsurveyed_;
+    std::uint64_t surveyed_kinds_ = 0;  // since all were last covered
     /// The parameters, with their values, of the trials that have tried a point.
     std::set<std::pair<std::string, std::string>> tried_values_;
-    std::set<std::uint32_t> wordings_;
-    std::set<std::string> true_assertions_;
-    std::map<std::string, std::int64_t> best_scores_;
     std::vector<fault_kind> other_kinds_;
     std::vector<fault_kind> packet_kinds_;  // allowed, but not worth drawing
     bool can_place_any_ = false;
@@ -189,6 +231,14 @@ class program_generator {
     std::uint64_t slow_trials_ = 0;
     std::uint64_t stuck_trials_ = 0;
     std::uint64_t losses_after_replies_ = 0;
+    std::uint64_t earlier_trials_ = 0;  // of the searches that this one continues
+    // Growth.
+    std::optional<std::uint64_t> growth_begin_;  // in trials
+    std::uint32_t growth_bound_ = 1;             // so that a trial stays within its bounds
+    std::uint32_t growth_max_ = 1;
+    std::uint64_t usual_work_ = 0;  // of the first trial, after its set-up
+    std::uint64_t own_work_ = 0;    // the same, of all that have not grown
+    std::uint64_t grown_work_ = 0;  // of the others
 };
 
 }  // namespace partita::detail

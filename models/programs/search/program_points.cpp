@@ -1,6 +1,7 @@
 #include "program_points.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include <partita/text/assert.hpp>
@@ -79,7 +80,8 @@ bool program_points::is_tried_in(site_phase phase, const moment& place,
 }
 
 /// A service with few classes gets as many early turns as one with many.
-void program_points::add_point(const fault_point& name, std::size_t rivals, point entry) {
+void program_points::add_point(const fault_point& name, std::size_t rivals, point entry,
+                               bool is_divided) {
     constexpr std::size_t group_weight = 256;
     std::uint32_t weight = 0;
     for (const moment* const each : entry.first.places)
@@ -90,7 +92,7 @@ void program_points::add_point(const fault_point& name, std::size_t rivals, poin
     // A sync of several writes is a checkpoint, and seldom tested.
     if (entry.rule->name == torn_write_name && entry.first.places.front()->unsynced_writes > 1)
         weight *= 2;
-    const auto id = inventory_.add(name, {weight, entry.follows_fault});
+    const auto id = inventory_.add(name, {weight, entry.follows_fault, is_divided});
     if (id == points_.size()) {
         points_.push_back(std::move(entry));
     } else {
@@ -98,8 +100,8 @@ void program_points::add_point(const fault_point& name, std::size_t rivals, poin
     }
 }
 
-bool program_points::add(const shared_trial& trial, const timed_faults& faults,
-                         const phase_function& phase_of) {
+const moment* program_points::add(const shared_trial& trial, const timed_faults& faults,
+                                  const phase_function& phase_of, bool is_divided) {
     const std::size_t old_size = points_.size();
     for (const auto& [group, classes] : classes_in(*trial, phase_of)) {
         const auto& [service, sort, phase] = group;
@@ -119,11 +121,40 @@ bool program_points::add(const shared_trial& trial, const timed_faults& faults,
                           {.rule = rule,
                            .phase = phase,
                            .follows_fault = follows_fault,
-                           .first = {trial, std::move(places)}});
+                           .first = {trial, std::move(places)}},
+                          is_divided);
             }
         }
     }
-    return points_.size() != old_size;
+    const moment* earliest = nullptr;
+    for (const point& each : std::span(points_).subspan(old_size)) {
+        const moment* const place = each.first.places.front();
+        if (earliest == nullptr || place->time < earliest->time) earliest = place;
+    }
+    return earliest;
+}
+
+std::size_t program_points::waiting() const {
+    std::size_t count = 0;
+    for (std::size_t id = 0; id < points_.size(); ++id) {
+        if (inventory_.turns_of(id) == 0 && points_[id].phase != site_phase::first_start) ++count;
+    }
+    return count;
+}
+
+std::vector<shared_trial> program_points::origins_of_untried() const {
+    std::vector<shared_trial> all;
+    for (std::size_t id = 0; id < points_.size(); ++id) {
+        const point& each = points_[id];
+        const bool is_repeated = each.first.trial == points_.front().first.trial ||
+                                 each.phase == site_phase::first_start ||
+                                 each.phase == site_phase::late;
+        // The points of one trial are next to each other.
+        if (!is_repeated && !inventory_.is_tried(id) &&
+            (all.empty() || all.back() != each.first.trial))
+            all.push_back(each.first.trial);
+    }
+    return all;
 }
 
 bool program_points::passes(fault_inventory::point_id id, const point_filter& filter) const {

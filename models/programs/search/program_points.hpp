@@ -54,8 +54,10 @@ class program_points {
 
     /// The phase of a moment, or nothing if it is no fault point.
     using phase_function = std::function<std::optional<site_phase>(const moment&)>;
-    /// Returns whether the trial, which has these faults, has shown a new point.
-    bool add(const shared_trial&, const timed_faults&, const phase_function&);
+    /// Returns the earliest moment of a new point in the trial, which has these faults, or null.
+    /// For `is_divided`, see point_rank.
+    const moment* add(const shared_trial&, const timed_faults&, const phase_function&,
+                      bool is_divided = true);
     /// Whether an undisturbed trial has had this moment::series after its first start.
     [[nodiscard]] bool is_usual(std::uint64_t series) const { return usual_.contains(series); }
 
@@ -69,6 +71,11 @@ class program_points {
     void note_missed(fault_inventory::point_id, bool was_expected);
 
     [[nodiscard]] const fault_inventory& inventory() const { return inventory_; }
+    [[nodiscard]] fault_inventory& inventory() { return inventory_; }
+    /// How many points have not had a turn.
+    [[nodiscard]] std::size_t waiting() const;
+    /// For each point that has not been tried, a trial that a later search would not run by itself.
+    [[nodiscard]] std::vector<shared_trial> origins_of_untried() const;
 
    private:
     struct occurrences {
@@ -92,7 +99,7 @@ class program_points {
     [[nodiscard]] std::map<class_group, class_members> classes_in(const measured_trial&,
                                                                   const phase_function&);
     [[nodiscard]] bool is_tried_in(site_phase, const moment&, const placement_rule&) const;
-    void add_point(const fault_point&, std::size_t rivals, point);
+    void add_point(const fault_point&, std::size_t rivals, point, bool is_divided);
     [[nodiscard]] bool passes(fault_inventory::point_id, const point_filter&) const;
     [[nodiscard]] std::size_t occurrence_for(fault_inventory::point_id, std::size_t count);
     [[nodiscard]] const placement_rule* next_rule(const point_filter&);

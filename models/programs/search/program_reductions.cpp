@@ -101,7 +101,8 @@ class program_reductions final : public reductions {
                                       const parameter_names& fixed) const override {
         shrink_options options =
             app.has_slow_trials
-                ? shrink_options{.work_max = program_shrink_work(failing, report)}
+                ? shrink_options{.work_max = program_shrink_work(failing, report),
+                                 .rounds_durations = true}
                 : reductions_of_actors().shrink_options_for(app, failing, report, fixed);
         if (!app.runs_programs) return options;
         options.keeps_cause = [&app](const failing_schedule& smallest,

@@ -33,19 +33,40 @@ bool program_worlds::is_free(std::string_view parameter) const {
            !base_.application.parameters.contains(std::string(parameter));
 }
 
+/// Whether a seed can apply only after the set-up, which is then shared.
+bool program_worlds::has_late_seed() const {
+    return application_.prologue && is_free(late_seed_parameter);
+}
+
+void program_worlds::count_work(const trial_report& report) {
+    if (reports_++ == 0) setup_work_ = report.tally.setup_work;
+    own_work_ += report.work - report.tally.setup_work;
+}
+
+bool program_worlds::can_afford_setup() const {
+    return setup_work_ < program_odds.expensive_setup_work ||
+           (repeated_setups_ + 1) * setup_work_ * program_odds.work_per_setup_work <= own_work_;
+}
+
+std::uint64_t program_worlds::charge_setup() {
+    ++repeated_setups_;
+    return 1 + setup_work_ * reports_ / (own_work_ + 1);
+}
+
 std::optional<world_purpose> program_worlds::next_purpose(std::uint64_t trials) {
     trials_ = trials;
     if (++turns_ >= next_value_ && !values_.empty()) {
         next_value_ = turns_ + program_odds.other_values_after;
         return world_purpose::other_value;
     }
-    if (trials >= next_seed_) {
+    if (trials >= next_seed_ && (has_late_seed() || can_afford_setup())) {
         next_seed_ = trials + program_odds.trials_per_seed;
         return world_purpose::other_seed;
     }
     if (trials >= program_odds.idle_time_after && std::exchange(needs_idle_time_, false))
         return world_purpose::idle_time;
-    if (trials >= program_odds.first_start_after && std::exchange(needs_first_start_, false))
+    if (trials >= program_odds.first_start_after && (judges_first_start || can_afford_setup()) &&
+        std::exchange(needs_first_start_, false))
         return world_purpose::first_start;
     if (draws_workloads_ && turns_ % program_odds.turns_per_workload == 0)
         return world_purpose::other_workload;
@@ -61,11 +82,12 @@ void program_worlds::vary_seed(schedule& draft) {
         if (choice < values.size()) parameters.try_emplace(name, values[choice]);
     }
     const std::string seed = std::to_string(1 + random_.below(seeds));
-    if (application_.prologue && is_free(late_seed_parameter) && trials_ < next_setup_) {
+    if (has_late_seed() && (trials_ < next_setup_ || !can_afford_setup())) {
         parameters.emplace(late_seed_parameter, seed);
         return;
     }
     next_setup_ = trials_ + program_odds.trials_per_setup;
+    last_cost_ = charge_setup();
     parameters.try_emplace("seed", seed);
     if (program_odds.jitter_with_seed(random_))
         parameters.try_emplace("latency", jittering_latency);
@@ -73,6 +95,7 @@ void program_worlds::vary_seed(schedule& draft) {
 
 schedule program_worlds::draw(world_purpose purpose, duration work_end) {
     schedule draft = base_;
+    last_cost_ = 1;
     switch (purpose) {
         case world_purpose::other_workload:
             if (program_odds.latest_world(random_)) draft.application = latest_;
@@ -81,6 +104,7 @@ schedule program_worlds::draw(world_purpose purpose, duration work_end) {
         case world_purpose::other_value:
             draft.application.parameters.insert(values_.front());
             values_.pop_front();
+            last_cost_ = charge_setup();
             latest_ = draft.application;
             break;
         case world_purpose::other_seed:

@@ -32,6 +32,18 @@ class program_worlds {
     [[nodiscard]] bool draws_workloads() const { return draws_workloads_; }
     /// Call once before each trial, with the number of those that have had faults so far.
     [[nodiscard]] std::optional<world_purpose> next_purpose(std::uint64_t trials);
+    /// Call for each report.
+    void count_work(const trial_report&);
+    /// Whether the trials so far have done enough other work to repeat the set-up once more.
+    [[nodiscard]] bool has_late_seed() const;
+    [[nodiscard]] bool can_afford_setup() const;
+    /// Call for each trial that does. Returns its drawn_trial::cost.
+    std::uint64_t charge_setup();
+    /// The drawn_trial::cost of the last draw().
+    [[nodiscard]] std::uint64_t last_cost() const { return last_cost_; }
+    /// The user wants faults in the first start, at any cost.
+    bool judges_first_start = false;
+
     /// `work_end` is that of the first trial.
     [[nodiscard]] schedule draw(world_purpose, duration work_end);
 
@@ -52,6 +64,11 @@ class program_worlds {
     std::uint64_t next_value_;
     std::uint64_t next_seed_;
     std::uint64_t next_setup_;
+    std::uint64_t reports_ = 0;
+    std::uint64_t setup_work_ = 0;  // of the first trial
+    std::uint64_t own_work_ = 0;    // of all, after their set-ups
+    std::uint64_t repeated_setups_ = 0;
+    std::uint64_t last_cost_ = 1;
 };
 
 }  // namespace partita::detail

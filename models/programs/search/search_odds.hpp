@@ -39,7 +39,17 @@ struct program_search_odds {
     std::uint32_t recovery = 8;
     /// While a site that only a recovery has is waiting for its first kill.
     std::uint32_t new_recovery = 35;
-    std::uint32_t new_output = 4;
+    /// The weight of extensions rises from the first of these to the second. Half of the rise has
+    /// happened after `extension_trials`.
+    std::uint32_t first_extensions = 4;
+    std::uint32_t last_extensions = 100;
+    std::uint64_t extension_trials = 1'000;
+    /// In addition, while a sign is new in a system that seldom shows one; see kept_trials.
+    std::uint32_t extension_burst = 400;
+    std::uint32_t grown = 30;  ///< within their share of the work
+    /// The second applies while few of the points that are known wait for a turn.
+    std::uint32_t recalled = 15;
+    std::uint32_t needed_recalled = 200;
     std::uint32_t first_start = 4;
     std::uint32_t judged_first_start = 30;
     std::uint32_t other_kinds = 6;
@@ -48,6 +58,9 @@ struct program_search_odds {
     std::uint32_t idle_reset = 3;
     std::uint32_t idle_reset_of_one_node = 40;  ///< whose connections are those of clients
     std::uint32_t stalls = 10;
+    std::uint32_t stalls_in_fault = 6;
+    /// While code that only a fault reaches has had few stalls.
+    std::uint32_t new_stalls_in_fault = 40;
     // Where the search draws the workload too, which is mostly that of a store.
     std::uint32_t after_reply = 10'000;  ///< has few turns, and takes them at once
     std::uint32_t each_sync_of_store = 100;
@@ -63,12 +76,23 @@ struct program_search_odds {
     /// One in this many trials with a power loss leaves the first files of the servers unsynced.
     std::uint64_t power_losses_per_unsynced_setup = 2;
     std::uint64_t surveys_after = 32;
+    std::uint64_t bursts_after = 16;
+    std::uint64_t growth_after = 200;  ///< at the earliest
+    /// From then on, the most that a trial may grow rises by one with each of these.
+    std::uint64_t trials_per_growth = 16;
+    std::uint32_t growth_max = 100;
+    std::uint64_t work_per_grown_work = 3;
     std::uint64_t long_stalls_after = 200;
     std::uint64_t stuck_disks_after = 32;
     std::uint64_t trials_per_stuck_disk = 16;
     std::uint64_t trials_per_seed = 24;
     /// Between two worlds that repeat the set-up for another seed.
     std::uint64_t trials_per_setup = 72;
+    /// From this work on, which is about half a second, repeating a set-up has a share of the work.
+    std::uint64_t expensive_setup_work = 250'000;
+    std::uint64_t work_per_setup_work = 8;
+    /// How many trials are drawn from the first alone; see spare_trials.
+    std::size_t spares = 192;
     /// If the steps start the clients, each of these turns tries other steps.
     std::uint64_t turns_per_workload = 4;
 
@@ -92,6 +116,14 @@ struct program_search_odds {
     percent_chance nearly_all_operations{50};  ///< and not a few
     percent_chance work_within_fault{50};      ///< and not around its end
     percent_chance other_kind_at_site{67};
+    percent_chance faults_after_other_kind{40};
+    percent_chance second_other_kind{25};
+    percent_chance spare{45};            ///< of the shapes "several points" and "filled"
+    percent_chance from_first_news{20};  ///< in an extension, and not from its rarest sign
+    percent_chance early_in_extension{65};
+    percent_chance earlier_sign{25};  ///< an extension tries to reach its sign at an earlier site
+    /// Among the trials with stalls and faults. The others have places of undisturbed trials.
+    percent_chance surveyed_fault{80};
     percent_chance jitter_with_seed{50};
     /// Among the trials with stalls, until each place has had them.
     percent_chance long_stalls{35};
@@ -102,6 +134,9 @@ struct program_search_odds {
     std::uint32_t repeat_divisor = 4;
     std::int64_t points_max = 6;
     std::size_t filling_max = 16;
+    std::int64_t extension_points_max = 4;
+    /// Each restarts as many servers as the plan tolerates, after the workload.
+    std::size_t final_restarts_max = 5;
     std::int64_t repeats_min = 3;
     std::int64_t repeats_max = 10;
     std::int64_t repeat_stride_max = 3;  ///< in ordinals of the site

@@ -5,6 +5,7 @@
 
 #include <partita/faults/fault.hpp>
 #include <partita/text/assert.hpp>
+#include <partita/text/duration.hpp>
 
 #include "actors/generate.hpp"
 #include "timed_steps.hpp"
@@ -24,9 +25,18 @@ std::optional<duration> length_of(const site_action& action) {
     return is_instant ? std::optional(duration{0}) : std::nullopt;
 }
 
+deviation with_length_of_at_most(deviation line, duration length) {
+    const auto word = std::ranges::find(line.arguments, "for");
+    if (line.arguments.end() - word < 2) return line;
+    const auto old_length = parse_duration(word[1]);
+    if (old_length && *old_length > length) word[1] = to_text(length);
+    return line;
+}
+
 }  // namespace
 
-timed_faults::timed_faults(const application& app, const measured_trial& trial, duration until)
+timed_faults::timed_faults(const application& app, const measured_trial& trial, duration until,
+                           duration latest_end)
     : application_(&app), reference_(trial.schedule.application), work_end_(trial.work_end) {
     std::vector<std::pair<duration, fault_step>> steps;
     duration now{0};
@@ -45,8 +55,9 @@ timed_faults::timed_faults(const application& app, const measured_trial& trial, 
         const auto last = std::find_if(first + 1, steps.end(), [&](const auto& it) {
             return it.second == fault->ending().words;
         });
-        add_step(first->first, first->second,
-                 last == steps.end() ? std::nullopt : std::optional(last->first - first->first));
+        std::optional<duration> length;
+        if (last != steps.end()) length = std::min(last->first, latest_end) - first->first;
+        add_step(first->first, first->second, length);
     }
     for (std::size_t index = 0; index < trial.deviation_times.size(); ++index) {
         const deviation& line = trial.schedule.deviations[index];
@@ -55,7 +66,8 @@ timed_faults::timed_faults(const application& app, const measured_trial& trial, 
             add_detail(line);
         } else if (trial.deviation_times[index] != duration::max() &&
                    trial.deviation_times[index] <= until) {
-            add_deviation(trial.deviation_times[index], line, length_of(action));
+            const duration time = trial.deviation_times[index];
+            add_deviation(time, with_length_of_at_most(line, latest_end - time));
         }
     }
 }
@@ -94,6 +106,11 @@ void timed_faults::add_deviation(duration time, deviation line, std::optional<du
     deviations_.push_back(std::move(line));
 }
 
+void timed_faults::add_deviation(duration time, deviation line) {
+    const std::optional<duration> length = length_of(parse_action(line).value());
+    add_deviation(time, std::move(line), length);
+}
+
 void timed_faults::add(placed_fault fault) {
     for (deviation& each : fault.details) add_detail(std::move(each));
     if (auto* const line = std::get_if<deviation>(&fault.line)) {
@@ -101,6 +118,12 @@ void timed_faults::add(placed_fault fault) {
     } else {
         add_step(fault.time, std::get<fault_step>(fault.line), fault.length);
     }
+}
+
+std::set<node_id> timed_faults::ever_faulty() const {
+    std::set<node_id> nodes;
+    for (const timed_fault& each : faults_) nodes.insert(each.faulty.begin(), each.faulty.end());
+    return nodes;
 }
 
 std::set<node_id> timed_faults::faulty_at(duration time) const {

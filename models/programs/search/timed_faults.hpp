@@ -17,13 +17,17 @@ class timed_faults {
    public:
     /// The faults of a trial whose steps are waits, faults and starts of clients, apart from its
     /// undisturbed ones. Leaves out the faults that begin after `until`, or after a step whose
-    /// length is not known.
-    timed_faults(const application&, const measured_trial&, duration until = duration::max());
+    /// length is not known. A fault with a length is shortened, so that it ends by `latest_end`.
+    /// Requires: `until` precedes `latest_end`, if that is given.
+    timed_faults(const application&, const measured_trial&, duration until = duration::max(),
+                 duration latest_end = duration::max());
 
     /// `length`: nullopt if the fault outlasts the workload; it ends with the steps.
     void add_step(duration time, const fault_step&, std::optional<duration> length);
     /// `time` is that of its site, and `length` how long its effect lasts.
     void add_deviation(duration time, deviation, std::optional<duration> length);
+    /// With the length that its words give.
+    void add_deviation(duration time, deviation);
     /// A step or a deviation, with its details.
     void add(placed_fault);
     /// For a line that only changes the effect of another.
@@ -46,6 +50,7 @@ class timed_faults {
     [[nodiscard]] std::optional<duration> last_restart(node_id, duration time) const;
     /// How many faults have begun by that time: of that kind, or of any.
     [[nodiscard]] std::size_t count_until(duration time, std::optional<fault_kind> = {}) const;
+    [[nodiscard]] std::set<node_id> ever_faulty() const;
     [[nodiscard]] std::set<node_id> faulty_at(duration time) const;
     /// Those, and the nodes that may refuse work because they have not restarted since a disk
     /// error.

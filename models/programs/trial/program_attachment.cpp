@@ -122,8 +122,8 @@ class program_attachment final : public trial_attachment {
             parameters.is(app_.detail_parameter, all_places_value))
             threads_->list_all();
         if (contents_ >= wanted::tally) {
-            parts_.resources.output =
-                &timeline_.emplace(parts_.chooser, parts_.world, traffic_ ? &*traffic_ : nullptr);
+            parts_.resources.output = &timeline_.emplace(
+                parts_.chooser, parts_.world, parts_.resources, traffic_ ? &*traffic_ : nullptr);
             parts_.resources.on_children = [this](node_id id, bool has_children) {
                 timeline_->on_children(id, has_children);
             };
@@ -153,6 +153,8 @@ class program_attachment final : public trial_attachment {
     void add_to_tally(outcome& result, time_point steps_start) {
         trial_tally& tally = result.tally;
         if (timeline_) tally.timeline = timeline_->take(steps_start, app_.prologue != nullptr);
+        // Without a set-up, the boot of the machines is what trials share.
+        if (timeline_ && !app_.prologue) tally.setup_work = timeline_->work_before_requests();
         for (const output_mark& each : tally.timeline.lines)
             tally.behaviours.push_back(each.wording);
         for (const assertion_status& each : result.assertions) {

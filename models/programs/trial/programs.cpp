@@ -43,8 +43,15 @@ void try_other_times(power_loss_need& need, const schedule& failing, const trial
         unmet_lines += !original.met[index] && failing.deviations[index].action != "keep" ? 1 : 0;
     std::size_t holding_kills = 0;
     std::size_t failing_crashes = 0;
-    for (const schedule& each : moved) {
-        const schedule kills = with_kills_for_crashes(each, {}).front();
+    std::vector<schedule> all_kills;
+    all_kills.reserve(moved.size());
+    for (const schedule& each : moved)
+        all_kills.push_back(with_kills_for_crashes(each, {}).front());
+    std::vector<expected_trial> ahead;
+    for (std::size_t index = 0; index < moved.size(); ++index) {
+        const schedule& each = moved[index];
+        const schedule& kills = all_kills[index];
+        ahead = trials.expect_first(std::span(all_kills).subspan(index), wanted::verdict);
         const trial_report report = trials.run_one({&kills, {}, wanted::verdict});
         if (std::ranges::count(report.met, false) > unmet_lines) continue;
         if (fails_like(report, original)) {
@@ -79,10 +86,13 @@ power_loss_need power_loss_need_of(const schedule& failing, runner& trials) {
     const trial_report original = trials.run_one({&failing, {}, wanted::sites});
     const std::vector<schedule> variants = with_kills_for_crashes(failing, original.sites);
     if (!original.violation || variants.empty()) return {power_loss_role::unknown};
+    std::vector<expected_trial> ahead = trials.expect_first(variants, wanted::verdict);
     power_loss_need need{
         .role = power_loss_role::needed,
         .fails_without_loss = detail::fails_without_loss(failing, original, trials)};
-    for (const schedule& each : variants) {
+    for (std::span<const schedule> rest = variants; !rest.empty(); rest = rest.subspan(1)) {
+        const schedule& each = rest.front();
+        ahead = trials.expect_first(rest, wanted::verdict);
         const trial_report report = trials.run_one({&each, {}, wanted::verdict});
         if (report.verdict == verdict::holds && !misses_kill(each, report, original)) continue;
         if (fails_like(report, original))

@@ -12,8 +12,10 @@ action_id timeline_recorder::choose(const site& point, std::span<const action_id
     const std::string_view new_line = std::string_view(next_.labels().lines).substr(old_bytes);
     if (new_line.empty()) return answer;
     timeline_.site_times.push_back(world_.now().time_since_epoch());
-    if (traffic_ != nullptr)
-        timeline_.traffic.push_back(traffic_->at(site_parts(*label_list::iterator(new_line))));
+    if (traffic_ == nullptr) return answer;
+    timeline_.traffic.push_back(traffic_->at(site_parts(*label_list::iterator(new_line))));
+    if (work_before_requests_ == 0 && timeline_.traffic.back().request != 0)
+        work_before_requests_ = world_.trace().size() + resources_.work;
     return answer;
 }
 

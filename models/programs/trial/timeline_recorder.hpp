@@ -15,12 +15,16 @@ namespace partita::detail {
 class timeline_recorder final : public chooser, public output_observer {
    public:
     /// All must outlive this. `traffic` is null if the application reads no requests.
-    timeline_recorder(scripted_chooser& next, const world& simulation, const traffic_log* traffic)
-        : next_(next), world_(simulation), traffic_(traffic) {}
+    timeline_recorder(scripted_chooser& next, const world& simulation,
+                      const trial_resources& resources, const traffic_log* traffic)
+        : next_(next), world_(simulation), resources_(resources), traffic_(traffic) {}
 
     action_id choose(const site&, std::span<const action_id> alternatives) override;
     void on_line(node_id, std::string_view line, bool is_workload) override;
     void on_children(node_id, bool has_children);
+
+    /// The part of trial_report::work that has preceded the first request. 0 if there was none.
+    [[nodiscard]] std::uint64_t work_before_requests() const { return work_before_requests_; }
 
     /// Call once. Times count from `start`, and earlier ones become 0, except those of sites
     /// in a set-up.
@@ -29,7 +33,9 @@ class timeline_recorder final : public chooser, public output_observer {
    private:
     scripted_chooser& next_;
     const world& world_;
+    const trial_resources& resources_;
     const traffic_log* traffic_;
+    std::uint64_t work_before_requests_ = 0;
     trial_timeline timeline_;
     std::map<std::pair<node_id, std::uint32_t>, std::uint32_t> line_counts_;  // by wording
 };

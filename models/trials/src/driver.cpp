@@ -40,15 +40,23 @@ prepared_step parse_step(const prepared_schedule& schedule, const std::string& l
     return std::move(*next);
 }
 
+bool has_fault_step(const prepared_schedule& schedule) {
+    return std::ranges::any_of(schedule.steps, [](const prepared_step& each) {
+        return std::holds_alternative<read_fault>(each);
+    });
+}
+
 }  // namespace
 
 driver::driver(const prepared_schedule& schedule, venue& target, bool disturbed)
     : schedule_(schedule),
       venue_(target),
       state_(schedule.application->initial_state),
-      disturbed_(disturbed || std::ranges::any_of(schedule.steps, [](const prepared_step& each) {
-                     return std::holds_alternative<read_fault>(each);
-                 })) {}
+      disturbed_(disturbed || has_fault_step(schedule)) {}
+
+void driver::read_schedule_again() {
+    disturbed_ = !schedule_.decisions.empty() || has_fault_step(schedule_);
+}
 
 /// Only the first verdict is kept.
 void driver::set_verdict(partita::verdict verdict, partita::violation failure) {

@@ -32,6 +32,9 @@ class driver final : private live_trial {
     void run();
     [[nodiscard]] bool is_disturbed() const override { return disturbed_; }
 
+    /// Call if the schedule has been replaced before its first step.
+    void read_schedule_again();
+
     std::string_view command_text;  ///< of the latest command, for its `invoke` event
     /// The driver sets verdict, course and occurrences; the caller sets the rest.
     outcome output;

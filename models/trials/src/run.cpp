@@ -12,6 +12,7 @@
 #include <partita/trials/system_kind.hpp>
 
 #include "driver.hpp"
+#include "setup_identity.hpp"
 #include "trial_run.hpp"
 
 namespace partita {
@@ -125,6 +126,21 @@ trial_report local_runner::run_prepared(std::span<const decision> decisions, wan
 trial_report local_runner::repeat_prepared(std::span<const decision> decisions, wanted level,
                                            observer* listener) {
     return engine_->run(decisions, {.contents = level, .uses_cache = false}, listener);
+}
+
+trial_report local_runner::run_with_pause(wanted level, observer* listener, setup_pause& pause) {
+    const bool has_pause = setup_identity(level, false).has_value();
+    return engine_->run({}, {.contents = level, .pause = has_pause ? &pause : nullptr}, listener);
+}
+
+std::optional<std::string> local_runner::setup_identity(wanted level, bool uses_late_seed) const {
+    if (!engine_->base || !engine_->prepared) return std::nullopt;
+    return detail::setup_identity(*engine_->prepared, engine_->base->application, level,
+                                  uses_late_seed);
+}
+
+outcome local_runner::run_traced(const schedule& input, observer* listener) {
+    return partita::run(engine_->application, input, {.listener = listener}, engine_->space);
 }
 
 void local_runner::run(std::span<const trial_request> requests, const sink& on_report) {

@@ -33,6 +33,14 @@ class shared_beginning {
         if (sharing_) sharing_->phase = sharing_phase::other;
     }
 
+    /// Whether a fork of this process could continue the trial.
+    [[nodiscard]] bool can_be_forked() const {
+        return sharing_ && sharing_->has_processes && !sharing_->has_processes();
+    }
+
+    /// Requires: can_be_forked() has been true.
+    void end_machines() const { sharing_->end_machines(); }
+
     /// For trial_tally::unshared.
     [[nodiscard]] const std::string& unshared() const { return unshared_; }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <span>
 
+#include <partita/runtime/trial_sharing.hpp>
+
 #include "trial_run.hpp"
 
 // What a trial must record, given its schedule and the question that it answers.
@@ -40,6 +42,31 @@ inline bool skips_unobservable(const trial_query& query) {
 inline bool needs_repetition(const prepared_schedule& schedule, const trial_query& query) {
     return schedule.application->bounds.repeats_max > duration{0} ||
            (skips_unobservable(query) && query.plan->allows(fault_kind::crash));
+}
+
+inline std::uint32_t overlapping_in(const history& commands) {
+    std::uint32_t count = 0;
+    std::uint64_t last_response = 0;
+    for (const operation& each : commands) {
+        if (each.invoked_position < last_response) ++count;
+        last_response = std::max(last_response, each.responded_position);
+    }
+    return count;
+}
+
+/// A fault of messages or of a disk acts only when one passes, which the nemesis records.
+inline bool acts_at_once(const read_fault& fault) {
+    return !fault.ends && !lifts_faults(fault) && !fault.acts<on_messages>() &&
+           !fault.acts<on_disk>();
+}
+
+inline sharing_phase first_sharing_phase(const prepared_schedule& schedule,
+                                         std::span<const decision> decisions,
+                                         const trial_query& query) {
+    if (schedule.application->prologue) return sharing_phase::setup;
+    const bool is_usual =
+        schedule.decisions.empty() && decisions.empty() && !is_survey(query.contents);
+    return is_usual ? sharing_phase::undisturbed : sharing_phase::other;
 }
 
 inline decision_set concatenated(const decision_set& first, std::span<const decision> second) {

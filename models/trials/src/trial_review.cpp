@@ -1,5 +1,8 @@
-// What happens to a failure after its trial has ended.
+// When a trial runs again, and what happens to a failure after its trial has ended.
 
+#include <map>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include <partita/trials/gap_rule.hpp>
@@ -9,6 +12,32 @@
 
 namespace partita::detail {
 namespace {
+
+/// The part of run_trial() that does not look at the doubts, but only sets them.
+outcome run_unreviewed(const prepared_schedule& schedule, std::span<const decision> decisions,
+                       trial_query query, const run_options& config, workspace& space,
+                       trial_doubts& doubts) {
+    constexpr int amendments_max = 16;
+    std::optional<prepared_schedule> amended;
+    std::map<std::string, std::string> amendments;
+    for (int count = 0;; ++count) {
+        trial_attempt attempt =
+            attempt_trial(amended ? *amended : schedule, decisions, query, config, space);
+        if (!attempt.has_cache_failed) {
+            if (!attempt.amendment || count >= amendments_max) {
+                doubts = std::move(attempt.doubts);
+                if (amended) attempt.report.amendments = std::move(amendments);
+                return std::move(attempt.report);
+            }
+            const auto& [name, value] = *attempt.amendment;
+            if (!amended) amended = schedule;
+            amended->settings.set(name, value);
+            amendments[name] = value;
+        }
+        query.pause = nullptr;
+        if (config.listener != nullptr) config.listener->discard_events();
+    }
+}
 
 /// Uses the cache, so that it costs little and no program_watcher shows it to the user.
 outcome run_reference(const application& app, const schedule& input, workspace& space) {

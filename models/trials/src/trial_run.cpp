@@ -39,30 +39,6 @@ result<void> apply_custom(const prepared_schedule& schedule, world& simulation,
     return {};
 }
 
-std::uint32_t overlapping_in(const history& commands) {
-    std::uint32_t count = 0;
-    std::uint64_t last_response = 0;
-    for (const operation& each : commands) {
-        if (each.invoked_position < last_response) ++count;
-        last_response = std::max(last_response, each.responded_position);
-    }
-    return count;
-}
-
-/// A fault of messages or of a disk acts only when one passes, which the nemesis records.
-bool acts_at_once(const read_fault& fault) {
-    return !fault.ends && !lifts_faults(fault) && !fault.acts<on_messages>() &&
-           !fault.acts<on_disk>();
-}
-
-sharing_phase first_sharing_phase(const prepared_schedule& schedule,
-                                  std::span<const decision> decisions, const trial_query& query) {
-    if (schedule.application->prologue) return sharing_phase::setup;
-    const bool is_usual =
-        schedule.decisions.empty() && decisions.empty() && !is_survey(query.contents);
-    return is_usual ? sharing_phase::undisturbed : sharing_phase::other;
-}
-
 /// One trial: a world, its nemesis, and a driver that takes the steps one after the other.
 class trial_run final : private venue, private trial_control {
    public:
@@ -99,6 +75,8 @@ class trial_run final : private venue, private trial_control {
           gate_(chooser_, !schedule.application->prologue, resources_.starting),
           nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
         resources_.excuses = excuse_log(schedule.refused);
+        resources_.parameters = &schedule.settings;
+        if (query.pause != nullptr) resources_.pause_setup = [&] { pause_setup(*query.pause); };
         resources_.attach_failure = [this](auto it) { world_.attach_failure(std::move(it)); };
         resources_.is_up = [this](node_id id) { return world_.find(id) != nullptr; };
         resources_.has_disk_fault = [this](node_id id) {
@@ -181,6 +159,12 @@ class trial_run final : private venue, private trial_control {
         report.overlapping = overlapping_in(report.history);
         report.trace_hash = world_.trace().hash();
         report.work = report.counters.events + resources_.work;
+        report.tally.setup_work =
+            std::min(std::max(setup_work_, report.tally.setup_work), report.work);
+        if (continued_pause_ != nullptr && !report.violation && !has_cache_failed()) {
+            beginning_.end_machines();
+            continued_pause_->on_success(report);
+        }
         return report;
     }
 
@@ -312,6 +296,13 @@ class trial_run final : private venue, private trial_control {
         }
     }
 
+    void pause_setup(setup_pause& pause) {
+        if (!beginning_.can_be_forked() || !pause.on_pause(resources_.has_used_late_seed)) return;
+        continued_pause_ = &pause;
+        chooser_.start_again(schedule_.decisions, salt_of(schedule_));
+        driver_.read_schedule_again();
+    }
+
     void begin_step() {
         only_repeats_ = false;
         if (player_) player_->begin_step();
@@ -371,7 +362,10 @@ class trial_run final : private venue, private trial_control {
     }
 
     void allow_deviations(bool allowed) override {
-        if (allowed && !std::exchange(has_begun_steps_, true)) steps_start_ = world_.now();
+        if (allowed && !std::exchange(has_begun_steps_, true)) {
+            steps_start_ = world_.now();
+            setup_work_ = world_.trace().size() + resources_.work;
+        }
         if (allowed) beginning_.end_setup();
         gate_.is_open = allowed;
         if (!allowed) nemesis_.waits().end_all();
@@ -555,6 +549,8 @@ class trial_run final : private venue, private trial_control {
     time_point last_fault_step_{};
     bool has_begun_steps_ = !schedule_.application->prologue;
     shared_beginning beginning_;
+    setup_pause* continued_pause_ = nullptr;  // null unless it has replaced the schedule
+    std::uint64_t setup_work_ = 0;
     std::optional<std::string> bad_argument_;
     bool only_repeats_ = false;     // quiescent except for periodic timers
     std::uint64_t step_kinds_ = 0;  // the kind_bit() of each fault step that has acted at once
@@ -563,38 +559,18 @@ class trial_run final : private venue, private trial_control {
 
 }  // namespace
 
-outcome run_unreviewed(const prepared_schedule& schedule, std::span<const decision> decisions,
-                       const trial_query& query, const run_options& config, workspace& space,
-                       trial_doubts& doubts) {
-    constexpr int amendments_max = 16;
-    std::optional<prepared_schedule> amended;
-    std::map<std::string, std::string> amendments;
-    for (int attempt = 0;; ++attempt) {
-        std::optional<trial_judge::amendment> change;
-        {
-            const prepared_schedule& current = amended ? *amended : schedule;
-            trial_run trial(current, decisions, query, config, space);
-            outcome report = trial.run();
-            if (trial.has_cache_failed()) {
-                trial.drop_cache();
-                if (config.listener != nullptr) config.listener->discard_events();
-                continue;
-            }
-            if (report.verdict == verdict::inconclusive && attempt < amendments_max)
-                change = schedule.system.judge->amend(*schedule.application, trial.events(),
-                                                      current.settings);
-            if (!change) {
-                if (report.violation) doubts = trial.doubts_about(*report.violation);
-                if (query.with_trace || doubts.behind_gap) report.trace = trial.take_trace();
-                if (amended) report.amendments = std::move(amendments);
-                return report;
-            }
-        }
-        if (!amended) amended = schedule;
-        amended->settings.set(change->first, change->second);
-        amendments[change->first] = change->second;
-        if (config.listener != nullptr) config.listener->discard_events();
-    }
+trial_attempt attempt_trial(const prepared_schedule& schedule, std::span<const decision> decisions,
+                            const trial_query& query, const run_options& config, workspace& space) {
+    trial_run trial(schedule, decisions, query, config, space);
+    trial_attempt result{.report = trial.run(), .has_cache_failed = trial.has_cache_failed()};
+    outcome& report = result.report;
+    if (result.has_cache_failed) trial.drop_cache();
+    if (report.verdict == verdict::inconclusive)
+        result.amendment =
+            schedule.system.judge->amend(*schedule.application, trial.events(), schedule.settings);
+    if (report.violation) result.doubts = trial.doubts_about(*report.violation);
+    if (query.with_trace || result.doubts.behind_gap) report.trace = trial.take_trace();
+    return result;
 }
 
 }  // namespace partita::detail

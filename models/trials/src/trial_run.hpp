@@ -4,6 +4,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <utility>
 
 #include <partita/trials/run.hpp>
 #include <partita/trials/venue.hpp>
@@ -22,8 +23,9 @@ struct trial_query {
     // The available choices, for wanted::offers.
     const fault_plan* plan = nullptr;
     std::span<const action_id> alternatives{};
-    rehearsal* copies = nullptr;  ///< null: all orders count
-    race_log* races = nullptr;    ///< memory for trials that offer waits
+    rehearsal* copies = nullptr;   ///< null: all orders count
+    race_log* races = nullptr;     ///< memory for trials that offer waits
+    setup_pause* pause = nullptr;  ///< may replace the prepared schedule, in its place
 };
 
 /// Simulates one trial. The decisions are added to those of the schedule.
@@ -37,9 +39,16 @@ struct trial_doubts {
     std::set<std::string> warnings{};  ///< see trial_resources::warnings
 };
 
-/// The part of run_trial() that does not look at the doubts, but only sets them.
-[[nodiscard]] outcome run_unreviewed(const prepared_schedule&, std::span<const decision>,
-                                     const trial_query&, const run_options&, workspace&,
-                                     trial_doubts&);
+/// One run of a trial. Another follows if the cache has failed, or with the amendment.
+struct trial_attempt {
+    outcome report;
+    bool has_cache_failed = false;
+    std::optional<std::pair<std::string, std::string>> amendment{};  ///< see application::amend
+    trial_doubts doubts{};
+};
+
+/// The part of run_trial() that simulates.
+[[nodiscard]] trial_attempt attempt_trial(const prepared_schedule&, std::span<const decision>,
+                                          const trial_query&, const run_options&, workspace&);
 
 }  // namespace partita::detail

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <sys/socket.h>
 
 #include <span>
 #include <utility>
@@ -51,6 +52,16 @@ process_pool::member& process_pool::start(const worker::life& body, worker_role 
 
 void process_pool::wait() {
     constexpr int unwatched_slice_ms = 100;
+    wait_for(watchdog_ ? worker::slice_ms(*watchdog_) : unwatched_slice_ms);
+}
+
+void process_pool::dismiss(member& idle) {
+    ::shutdown(idle.process_.pipe().descriptor(), SHUT_WR);
+    (void)idle.process_.collect();
+    members_.remove_if([&](const member& it) { return &it == &idle; });
+}
+
+void process_pool::wait_for(int milliseconds) {
     std::vector<pollfd> descriptors;
     std::vector<position> awaited;
     for (auto it = members_.begin(); it != members_.end(); ++it) {
@@ -59,8 +70,7 @@ void process_pool::wait() {
         descriptors.push_back({it->process_.pipe().descriptor(), events, 0});
         awaited.push_back(it);
     }
-    const int slice_ms = watchdog_ ? worker::slice_ms(*watchdog_) : unwatched_slice_ms;
-    if (::poll(descriptors.data(), descriptors.size(), slice_ms) < 0) return;
+    if (::poll(descriptors.data(), descriptors.size(), milliseconds) < 0) return;
     for (std::size_t index = 0; index < descriptors.size(); ++index) {
         member& each = *awaited[index];
         std::optional<worker_end> end;

@@ -17,6 +17,8 @@
 #include <partita/workers/twin.hpp>
 #include <partita/workers/worker.hpp>
 
+#include "traced_frames.hpp"
+#include "trial_queue.hpp"
 #include "trial_server.hpp"
 
 namespace partita::engine {
@@ -46,7 +48,9 @@ struct process_runner::pool {
         : application_(application),
           options_(options),
           plan_(plan),
+          machines_(warm_scope::include(application, options.jobs)),
           local_(application, std::move(plan)),
+          queue_(application, local_, options),
           workers_(options.watchdog),
           deadline_(options.deadline) {
         if (options.jobs < 1 || options.jobs > jobs_max) {
@@ -57,6 +61,8 @@ struct process_runner::pool {
 
     void run(std::span<const trial_request> requests, std::size_t window, const sink& done) {
         if (leak_) return;
+        if (requests.size() == 1 && is_for_queue(requests.front()))
+            return run_single(requests.front(), done);
         window_ = window;
         requests_ = requests;
         done_ = &done;
@@ -67,8 +73,7 @@ struct process_runner::pool {
         idle_deaths_ = 0;
         try {
             while (delivered_ < requests_.size()) {
-                if (interruptions::came() != 0) throw interrupted();
-                if (std::chrono::steady_clock::now() >= deadline_) throw interrupted("out of time");
+                throw_if_stopped();
                 dispatch();
                 if (!any_outstanding()) break;  // dispatch has stopped at a leak
                 workers_.wait();
@@ -80,8 +85,23 @@ struct process_runner::pool {
             first_number_ += requests.size();
             throw;
         }
-        diagnose_leak();
+        if (leak_at_ != no_trial) diagnose_leak(requests_[leak_at_ - first_number_]);
         first_number_ += requests.size();
+    }
+
+    [[nodiscard]] outcome run_traced(const schedule& input) {
+        // The trial of an actor may damage the memory of its process.
+        if (!budgets().shares_worker) return run_isolated(application_, input, options_);
+        const auto trial = queue_.await(input, wanted::sites, true, [this] {
+            if (interruptions::is_overdue()) throw interrupted();
+            if (std::chrono::steady_clock::now() >= options_.deadline)
+                throw interrupted("out of time");
+        });
+        outcome result = std::move(trial->result);
+        trial->is_taken = true;
+        if (const std::optional<worker_end>& death = trial->death)
+            judge_lost_trial(application_, input, options_, *death, trial->crash_source, result);
+        return result;
     }
 
    private:
@@ -90,7 +110,9 @@ struct process_runner::pool {
     const application& application_;
     isolation_options options_;
     fault_plan plan_;
+    std::shared_ptr<void> machines_;  ///< outlives all workers
     local_runner local_;  ///< runs trials in the workers; in the parent it only stores labels
+    trial_queue queue_;   ///< for single trials, with workers of its own
     process_pool workers_;
     std::optional<nondeterminism> leak_;
     std::uint64_t casualties_ = 0;
@@ -116,9 +138,36 @@ struct process_runner::pool {
         std::deque<range> outstanding;            ///< unreported trials, in the order sent
     };
 
-    void diagnose_leak() {
-        if (leak_at_ == no_trial) return;
-        const schedule leaking = local_.describe(requests_[leak_at_ - first_number_]);
+    [[nodiscard]] partita::detail::system_budgets budgets() const {
+        return partita::detail::system_of(application_).budgets;
+    }
+
+    void throw_if_stopped() const {
+        if (interruptions::came() != 0) throw interrupted();
+        if (std::chrono::steady_clock::now() >= deadline_) throw interrupted("out of time");
+    }
+
+    // ---- single trials ----
+
+    [[nodiscard]] bool is_for_queue(const trial_request& request) const {
+        return request.decisions.empty() && request.what != wanted::offers &&
+               (budgets().shares_worker || queue_.is_expected(*request.base, request.what));
+    }
+
+    void run_single(const trial_request& request, const sink& done) {
+        const auto trial =
+            queue_.await(*request.base, request.what, false, [this] { throw_if_stopped(); });
+        std::optional<trial_report> lost;
+        if (trial->death) lost = report_loss(request, *trial->death, trial->result.trace_hash);
+        const trial_report& report = lost ? *lost : static_cast<const trial_report&>(trial->result);
+        refuse_unusable_output(request, report);
+        sample(first_number_++, request, report);
+        done(0, report);
+        if (trial->has_leak) diagnose_leak(request);
+    }
+
+    void diagnose_leak(const trial_request& request) {
+        const schedule leaking = local_.describe(request);
         const divergence unlocated{0, "the trace hash of the first run",
                                    "a different trace hash; two further runs were equal"};
         leak_ = nondeterminism{
@@ -210,8 +259,7 @@ struct process_runner::pool {
             order_.decisions.assign(each.decisions.begin(), each.decisions.end());
             encode(trials, order_);
         }
-        const bool spares_first =
-            detail::system_of(application_).budgets.shares_worker && !options_.repeats_first;
+        const bool spares_first = budgets().shares_worker && !options_.repeats_first;
         slot.process->send(
             work_order{first_number_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
                        options_.sentinel_every, spares_first},
@@ -258,8 +306,8 @@ struct process_runner::pool {
         for (std::size_t left = count; left > 0; --left) {
             if (interruptions::came() != 0) throw interrupted();
             reader.take(report_);
-            refuse_unusable_output();
-            sample();
+            refuse_unusable_output(requests_[delivered_], report_);
+            sample(first_number_ + delivered_, requests_[delivered_], report_);
             (*done_)(delivered_, report_);
             ++delivered_;
         }
@@ -267,33 +315,29 @@ struct process_runner::pool {
 
     /// A search cannot judge clients that print no history. A candidate of a shrink or a repair
     /// only does not fail.
-    void refuse_unusable_output() const {
-        const trial_request& request = requests_[delivered_];
+    static void refuse_unusable_output(const trial_request& request, const trial_report& report) {
         const bool is_search = request.what >= wanted::tally || request.what == wanted::offers ||
                                !request.decisions.empty();
-        if (is_search && report_.verdict == verdict::inconclusive &&
-            has_kind(report_, violation_kind::bad_output))
-            throw std::invalid_argument(report_.violation->explanation);
+        if (is_search && report.verdict == verdict::inconclusive &&
+            has_kind(report, violation_kind::bad_output))
+            throw std::invalid_argument(report.violation->explanation);
     }
 
     /// Samples the first trials, then exponentially fewer.
-    void sample() {
-        const std::uint64_t number = first_number_ + delivered_;
+    void sample(std::uint64_t number, const trial_request& request, const trial_report& report) {
         const bool is_selected =
             number < 2 || (std::has_single_bit(number) && std::countr_zero(number) % 2 == 0);
         const bool comparable =
-            !has_kind(report_, violation_kind::hang, violation_kind::broken_process,
+            !has_kind(report, violation_kind::hang, violation_kind::broken_process,
                       violation_kind::bad_schedule, violation_kind::bad_argument);
         // Searches end some trials early; those are inconclusive.
-        if (!is_selected || !comparable || report_.verdict == verdict::inconclusive) return;
+        if (!is_selected || !comparable || report.verdict == verdict::inconclusive) return;
         // The twin runs ordinary trials, from which a survey may differ.
-        if (is_survey(requests_[delivered_].what)) return;
+        if (is_survey(request.what)) return;
         if (sample_.empty()) first_sample_time_ = std::time(nullptr);
         // A full sample has the first trials and the latest.
-        if (sample_.size() == detail::system_of(application_).budgets.twin_samples_max)
-            sample_.pop_back();
-        sample_.push_back(
-            {local_.describe(requests_[delivered_]), report_.trace_hash, report_.output_hash});
+        if (sample_.size() == budgets().twin_samples_max) sample_.pop_back();
+        sample_.push_back({local_.describe(request), report.trace_hash, report.output_hash});
     }
 
     // ---- when a worker ends ----
@@ -429,6 +473,10 @@ decision process_runner::renamed(const decision& one, const name_map& names) con
 std::size_t process_runner::batch_size() const {
     return std::min(pool_->options_.jobs * batch_per_job, batch_max);
 }
+
+trial_lookahead* process_runner::ahead() { return &pool_->queue_; }
+
+outcome process_runner::run_traced(const schedule& input) { return pool_->run_traced(input); }
 
 const std::optional<nondeterminism>& process_runner::leak() const { return pool_->leak_; }
 

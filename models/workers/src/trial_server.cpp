@@ -15,24 +15,6 @@ namespace {
 constexpr std::size_t reply_bytes_max = 128u << 10;
 constexpr std::chrono::milliseconds reply_time_max{20};
 
-/// Publishes the hash of the trace so far after every event, for a trial that does not return.
-class hash_publisher final : public observer {
-   public:
-    explicit hash_publisher(heartbeat& pulse) : pulse_(pulse) { publish(); }
-    event_id record(const trace_event& event) override {
-        const event_id id = trace_.append(event);
-        publish();
-        return id;
-    }
-    void discard_events() override { trace_ = trace(trace_detail::notes); }
-
-   private:
-    void publish() { pulse_.trace_hash.store(trace_.hash(), std::memory_order_relaxed); }
-
-    heartbeat& pulse_;
-    trace trace_{trace_detail::notes};
-};
-
 /// The main loop of a worker.
 class trial_server {
    public:
@@ -68,16 +50,10 @@ class trial_server {
 
     void run_one(std::uint64_t number, std::uint32_t sentinel_every) {
         const trial_report report = run_guarded(number);
-        // Check only the bulk trials of a search. Where a hang is noticed depends on real time.
-        // A survey is slow to repeat, and may differ from an ordinary trial of its schedule.
-        if (sentinel_every != 0 && number % sentinel_every == 0 && request_.what != wanted::sites &&
-            !is_survey(request_.what) && !has_kind(report, violation_kind::hang)) {
-            // Smaller than in check_determinism, because this runs often.
-            const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
-            if (!is_same_run(run_guarded(number, true), report)) {
-                reply_.leak = std::min(reply_.leak, number);
-            }
-        }
+        if (sentinel_every != 0 && number % sentinel_every == 0 &&
+            is_worth_repeating(request_.what, report) &&
+            !repeats_alike(number, report, [&] { return run_guarded(number, true); }))
+            reply_.leak = std::min(reply_.leak, number);
         pulse_.end();
         encode(reports_, report);
         ++reply_.count;
@@ -154,6 +130,19 @@ trial_report lost_report(const trial_request& request, violation problem,
     report.violation = std::move(problem);
     report.met.assign(request.base->deviations.size() + request.decisions.size(), true);
     return report;
+}
+
+bool repeats_alike(std::uint64_t number, const trial_report& first,
+                   const std::function<trial_report()>& repeat) {
+    // Smaller than in check_determinism, because this runs often.
+    const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
+    return is_same_run(repeat(), first);
+}
+
+// Only the bulk trials of a search are checked.
+bool is_worth_repeating(wanted contents, const trial_report& report) {
+    return contents != wanted::sites && !is_survey(contents) &&
+           !has_kind(report, violation_kind::hang);
 }
 
 void serve_trials(local_runner& trials, const pipe_end& pipe, heartbeat& pulse) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -48,6 +49,32 @@ PARTITA_MESSAGE(work_done, first, count, elapsed_ns, leak, labels)
 /// that of the partial trace. Searches skip that hash for speed and use a digest of the violation
 /// kind and the decisions, which does not depend on how far the trial got.
 [[nodiscard]] trial_report lost_report(const trial_request&, violation, std::uint64_t trace_hash);
+
+/// Publishes the hash of the trace so far after every event, for a trial that does not return.
+class hash_publisher final : public observer {
+   public:
+    explicit hash_publisher(heartbeat& pulse) : pulse_(pulse) { publish(); }
+    event_id record(const trace_event& event) override {
+        const event_id id = trace_.append(event);
+        publish();
+        return id;
+    }
+    void discard_events() override { trace_ = trace(trace_detail::notes); }
+
+   private:
+    void publish() { pulse_.trace_hash.store(trace_.hash(), std::memory_order_relaxed); }
+
+    heartbeat& pulse_;
+    trace trace_{trace_detail::notes};
+};
+
+/// Runs a trial under another layout of the heap, and returns whether it is the same run.
+[[nodiscard]] bool repeats_alike(std::uint64_t number, const trial_report& first,
+                                 const std::function<trial_report()>& repeat);
+
+/// Whether the result of such a repetition says anything. Where a hang is noticed depends on real
+/// time. A survey is slow to repeat, and may differ from an ordinary trial of its schedule.
+[[nodiscard]] bool is_worth_repeating(wanted, const trial_report&);
 
 /// Runs chunks in a worker until the parent closes the pipe.
 void serve_trials(local_runner&, const pipe_end&, heartbeat&);

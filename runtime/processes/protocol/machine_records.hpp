@@ -107,14 +107,11 @@ struct list_waits {
 
 /// Turns the real processes into a snapshot, if they can be forked. Allowed in place of the answer
 /// to `idle`, `start_ended` or `body_begun`. The answer is `frozen`.
+///
+/// A snapshot receives no further records. Any process asks it for a fork with a byte that carries
+/// the fork's socket, and gets `forked` on that socket.
 struct freeze {
     static constexpr record_kind kind = machine_record(22);
-};
-
-/// Asks a snapshot for a fork. It follows one byte that carries the fork's socket. Data: the real
-/// descriptors that any snapshot with the same table of descriptors needs, as ascending int32_t.
-struct fork_snapshot {
-    static constexpr record_kind kind = machine_record(23);
 };
 
 // ---- to the simulator ----
@@ -124,22 +121,18 @@ struct start_ended {
     static constexpr record_kind kind = machine_record(8);
 };
 
-enum class fork_obstacle : std::uint8_t { none, private_view, old_linux };
+enum class fork_obstacle : std::uint8_t { none, private_view };
 
-/// A real descriptor that a snapshot needs.
+/// A file in real memory that a snapshot has.
 struct frozen_file {
-    std::int64_t descriptor = 0;
     std::uint64_t inode = 0;
-    std::uint64_t bytes = 0;  ///< of real memory; 0 unless the file is in memory
+    std::uint64_t bytes = 0;
 };
 
-/// Data: a frozen_file for each descriptor.
+/// Data: each frozen_file.
 struct frozen {
     static constexpr record_kind kind = machine_record(24);
     fork_obstacle obstacle = fork_obstacle::none;  ///< with one, the guest kernel continues
-    /// Real processes that share descriptors must have forks that do so too, which is possible only
-    /// with the table of the snapshot.
-    std::uint8_t shares_descriptors = 0;
 };
 
 struct forked_process {

@@ -70,7 +70,7 @@ std::uint64_t tree_digester::content_digest(inode_number file, const sparse_cont
     for (content_extent& extent : content.extents({0, content.size()})) {
         std::vector<known_extent>& versions = extents_[{file, extent.offset}];
         auto version = std::ranges::find_if(versions, [&](const known_extent& it) {
-            return it.extent.buffer == extent.buffer && it.extent.start == extent.start &&
+            return it.extent.has_memory_of(extent) && it.extent.start == extent.start &&
                    it.extent.length == extent.length;
         });
         if (version == versions.end()) {

@@ -108,8 +108,12 @@ void simulated_volume::read(inode_number file, const content_reader& reader) con
 
 void simulated_volume::read_blocks(inode_number file, const part_reader& reader) const {
     const sparse_content& content = state_of(file).content;
-    for (const content_extent& each : content.extents({0, content.size()}))
-        reader(each.offset, {each.bytes(), each.is_block ? each.buffer : nullptr});
+    // An extent in a block can have any length, but a part must fit into one record.
+    constexpr std::uint64_t part_bytes_max = 256 << 10;
+    for (const content_extent& each : content.extents({0, content.size()})) {
+        for (std::uint64_t done = 0; done < each.length; done += part_bytes_max)
+            reader(each.offset + done, {each.bytes().substr(done, part_bytes_max), each.block});
+    }
 }
 
 // ---- labels ------------------------------------------------------------------------------------

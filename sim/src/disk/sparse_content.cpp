@@ -25,7 +25,7 @@ content_extent content_extent::within(byte_range range) const {
             .buffer = buffer,
             .start = static_cast<std::uint32_t>(start + (first - offset)),
             .length = static_cast<std::uint32_t>(std::min(end(), range.end) - first),
-            .is_block = is_block};
+            .block = block};
 }
 
 std::size_t sparse_content::read(std::uint64_t offset, std::span<char> buffer) const {
@@ -64,10 +64,10 @@ void sparse_content::write(std::uint64_t offset, std::string_view bytes,
     write_copy(offset, bytes.substr(0, sectors.begin - offset));
     bytes.remove_prefix(sectors.begin - offset);
     const content_extent middle{.offset = sectors.begin,
-                                .buffer = std::const_pointer_cast<std::string>(block),
+                                .buffer = nullptr,
                                 .start = static_cast<std::uint32_t>(bytes.data() - block->data()),
                                 .length = static_cast<std::uint32_t>(sectors.end - sectors.begin),
-                                .is_block = true};
+                                .block = block};
     assign(sectors, {&middle, 1});
     write_copy(sectors.end, bytes.substr(middle.length));
 }
@@ -96,7 +96,7 @@ void sparse_content::write_piece(std::uint64_t offset, std::string_view bytes) {
 
     content_extent added{.offset = offset, .buffer = nullptr};
     const auto previous = offset % buffer_bytes_max == 0 ? extents_.end() : extents_.find(offset);
-    if (previous != extents_.end() && !previous->second.is_block &&
+    if (previous != extents_.end() && !previous->second.block &&
         previous->second.start + previous->second.length == previous->second.buffer->size()) {
         added.buffer = previous->second.buffer;
         added.start = static_cast<std::uint32_t>(added.buffer->size());
@@ -118,7 +118,7 @@ void sparse_content::write_piece(std::uint64_t offset, std::string_view bytes) {
 
 void sparse_content::insert(content_extent added) {
     const auto previous = extents_.find(added.offset);
-    if (previous != extents_.end() && previous->second.buffer == added.buffer &&
+    if (previous != extents_.end() && previous->second.has_memory_of(added) &&
         previous->second.start + previous->second.length == added.start) {
         auto joined = extents_.extract(previous);
         joined.mapped().length += added.length;

@@ -34,12 +34,18 @@ struct byte_range {
 struct content_extent {
     std::uint64_t offset = 0;  ///< in the file
     std::shared_ptr<std::string> buffer;
-    std::uint32_t start = 0;  ///< in the buffer
+    std::uint32_t start = 0;  ///< in the buffer or the block
     std::uint32_t length = 0;
-    bool is_block = false;  ///< the buffer is a shared_block, and must not even grow
+    detail::shared_block block{};  ///< takes the place of the buffer, which is null then
 
     [[nodiscard]] std::uint64_t end() const { return offset + length; }
-    [[nodiscard]] std::string_view bytes() const { return {buffer->data() + start, length}; }
+    [[nodiscard]] std::string_view bytes() const {
+        return {(block ? block->data() : buffer->data()) + start, length};
+    }
+    /// Whether the starts of both refer to the same buffer or block.
+    [[nodiscard]] bool has_memory_of(const content_extent& other) const {
+        return buffer == other.buffer && block == other.block;
+    }
     /// Requires: the range overlaps this extent.
     [[nodiscard]] content_extent within(byte_range) const;
 };

@@ -9,6 +9,7 @@
 
 #include <partita/corpus/counterexample.hpp>
 #include <partita/schedules/excuses.hpp>
+#include <partita/schedules/search_memory.hpp>
 
 /// Campaign results, as values and as files. A campaign is a list of searches, split into units of
 /// work that do not depend on the number of shards. Each unit is one deterministic command that can
@@ -70,6 +71,7 @@ struct campaign_results {
     std::vector<counterexample> found;  ///< in order of id
     /// The files that the programs under test have read: the digest of each, by its path.
     std::map<std::string, std::string> inputs{};
+    search_memories learned{};  ///< by its searches of programs, and by those that it continues
     bool operator==(const campaign_results&) const = default;
 };
 

@@ -99,10 +99,10 @@ void actor_shapes::weigh(std::vector<std::uint32_t>& weights) {
         inventory.has_new_points() ? chances.first_weight : chances.weight);
 }
 
-schedule actor_shapes::draw(std::optional<std::size_t> shape) {
-    if (points_ && shape == shape_of_actor_points) return points_->draw();
-    return shape ? shapes_of_actors.at(*shape).draw(generator_)
-                 : generator_.draw_other_world(undisturbed_);
+drawn_trial actor_shapes::draw(std::optional<std::size_t> shape) {
+    if (points_ && shape == shape_of_actor_points) return {points_->draw()};
+    return {shape ? shapes_of_actors.at(*shape).draw(generator_)
+                  : generator_.draw_other_world(undisturbed_)};
 }
 
 trial_worth actor_shapes::learn(const drawn_trial& trial, const trial_report& report) {

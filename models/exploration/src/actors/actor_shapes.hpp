@@ -13,12 +13,12 @@ class actor_shapes final : public shape_table {
     explicit actor_shapes(const search_setting&);
 
     [[nodiscard]] std::vector<std::string_view> names() const override;
-    [[nodiscard]] std::optional<schedule> next_survey(const shape_counts&,
-                                                      const shape_counts&) override {
+    [[nodiscard]] std::optional<drawn_trial> next_survey(const shape_counts&,
+                                                         const shape_counts&) override {
         return std::nullopt;
     }
     void weigh(std::vector<std::uint32_t>& weights) override;
-    [[nodiscard]] schedule draw(std::optional<std::size_t> shape) override;
+    [[nodiscard]] drawn_trial draw(std::optional<std::size_t> shape) override;
     trial_worth learn(const drawn_trial&, const trial_report&) override;
     void report(explore_outcome&) const override;
 

@@ -161,7 +161,8 @@ class failure_search {
         const traced_trial traced = [this](const schedule& it) { return run_traced(it); };
         stored_failure moved = stored_;
         moved.schedule = by_packets(result.replayed);
-        neighbourhood_outcome found = nearby::search_within(budget, app_, moved, traced);
+        neighbourhood_outcome found =
+            nearby::search_within(budget, app_, moved, traced, options_.traced_ahead);
         if (fails_differently && !found.failing) return;
         result.neighbours += found.neighbours;
         result.undecided += found.undecided;

@@ -47,6 +47,7 @@ class metered_runner final : public runner {
         return next_.describe(request);
     }
     [[nodiscard]] std::size_t batch_size() const override { return next_.batch_size(); }
+    [[nodiscard]] trial_lookahead* ahead() override { return next_.ahead(); }
 
     /// Counts a trial, which may have run elsewhere.
     void count(const schedule& input, const trial_report& report) {

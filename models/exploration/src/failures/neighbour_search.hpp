@@ -8,8 +8,10 @@
 
 namespace partita::detail::nearby {
 
-/// search_neighbourhood(), with a budget in place of the options that give one.
+/// search_neighbourhood(), with a budget in place of the options that give one. The lookahead
+/// belongs to the workers of the traced trials.
 [[nodiscard]] neighbourhood_outcome search_within(work_budget&, const application&,
-                                                  const stored_failure&, const traced_trial&);
+                                                  const stored_failure&, const traced_trial&,
+                                                  trial_lookahead* = nullptr);
 
 }  // namespace partita::detail::nearby

@@ -119,7 +119,7 @@ bool is_same_place(std::span<const landmark> one, std::span<const landmark> othe
 class neighbourhood_search {
    public:
     neighbourhood_search(const application& app, const stored_failure& stored,
-                         const traced_trial& trial, work_budget& budget)
+                         const traced_trial& trial, work_budget& budget, trial_lookahead* workers)
         : app_(app),
           moves_among_events_(
               reductions_of(app).scope_near(app, stored.schedule).moves_among_events),
@@ -127,6 +127,7 @@ class neighbourhood_search {
           expected_(stored.violation),
           trial_(trial),
           budget_(budget),
+          workers_(workers),
           order_(decode_points(stored.landmarks, points_.all().size())),
           has_landmarks_(!order_.empty()) {}
 
@@ -134,6 +135,7 @@ class neighbourhood_search {
         if (budget_.is_spent() || (!moves_among_events_ && !depends_on_time())) return {};
         begin();
         while (!tasks_.empty() && !result_.failing && !budget_.is_spent()) {
+            expect_next_tasks();
             const task next = std::move(tasks_.extract(tasks_.begin()).mapped());
             if (next.place == seed_place) {
                 try_seed(next);
@@ -161,6 +163,7 @@ class neighbourhood_search {
         std::size_t rank = 0;
         std::uint64_t weight = 1;  ///< the cost of each further rank
         std::uint64_t cost = 1;
+        expected_trial ahead{};  ///< of its first trial
     };
     static constexpr std::size_t seed_place = SIZE_MAX;
     /// How far a probe looks beyond the stored time of a point.
@@ -203,6 +206,7 @@ class neighbourhood_search {
 
     void add_next_rank(task next) {
         ++next.rank;
+        next.ahead = nullptr;
         next.cost = next.weight * (next.rank + 1);
         add(std::move(next));
     }
@@ -232,6 +236,39 @@ class neighbourhood_search {
             const bool is_urgent = summary.fits[place] == fit::differs && !follows_difference;
             follows_difference = follows_difference || is_urgent;
             add({parent, place, 0, weight, is_urgent ? base : 2 * weight});
+        }
+    }
+
+    /// The trial that the task would run first, if it were the next. Nothing if it needs none.
+    [[nodiscard]] std::optional<schedule> first_trial_of(const task& next) const {
+        variant values = next.parent ? *next.parent : points_.original();
+        if (next.place == seed_place) {
+            values.seed = std::to_string(next.rank + 1);
+        } else {
+            schedule probe = points_.schedule_of(probe_for(values, next.place));
+            const auto places = placements_.find({next.place, to_text(probe)});
+            if (places == placements_.end()) {
+                const bool has_probe = point_at(next.place).kind != point::form::awaited;
+                return has_probe ? std::optional(std::move(probe)) : std::nullopt;
+            }
+            if (next.rank >= places->second.size()) return std::nullopt;
+            values = moved(std::move(values), point_at(next.place), places->second[next.rank]);
+        }
+        schedule input = points_.schedule_of(values);
+        if (summaries_.contains(to_text(input))) return std::nullopt;
+        return input;
+    }
+
+    /// A trial adds tasks that may be cheaper than these, which then only wait a little longer.
+    void expect_next_tasks() {
+        if (workers_ == nullptr || workers_->candidates_max() == 1) return;
+        const std::size_t count = std::min(2 * workers_->candidates_max(), budget_.trials_left());
+        std::size_t index = 0;
+        for (auto it = tasks_.begin(); it != tasks_.end() && index < count; ++it, ++index) {
+            task& next = it->second;
+            if (next.ahead) continue;
+            if (const auto input = first_trial_of(next))
+                next.ahead = workers_->expect_traced(*input);
         }
     }
 
@@ -428,6 +465,7 @@ class neighbourhood_search {
     const violation& expected_;
     const traced_trial& trial_;
     work_budget& budget_;
+    trial_lookahead* workers_;            // may be null
     std::vector<described_point> order_;  // as in the stored run, or else in the first one
     bool has_landmarks_;
     // Of the run of the stored schedule.
@@ -443,8 +481,9 @@ class neighbourhood_search {
 }  // namespace
 
 neighbourhood_outcome search_within(work_budget& budget, const application& app,
-                                    const stored_failure& stored, const traced_trial& trial) {
-    return neighbourhood_search(app, stored, trial, budget).run();
+                                    const stored_failure& stored, const traced_trial& trial,
+                                    trial_lookahead* workers) {
+    return neighbourhood_search(app, stored, trial, budget, workers).run();
 }
 
 }  // namespace detail::nearby

@@ -98,12 +98,11 @@ class cluster_actor final : public process_actor {
     }
 
     void on_start(context& self) override {
-        if (options_.tolerates_disk_exits) {
-            resources_.on_disk_error[self.node()] = [this, self]() mutable {
-                if (has_processes_ && !std::exchange(is_impaired_, true))
-                    self.note(disk_error_met{});
-            };
-        }
+        resources_.on_disk_error[self.node()] = [this, self]() mutable {
+            if (options_.is_one_program || !parameters().is(disk_exits_parameter, "restart"))
+                return;
+            if (has_processes_ && !std::exchange(is_impaired_, true)) self.note(disk_error_met{});
+        };
         for (auto& [port, is_open] : resources_.ports[self.node()]) is_open = false;
         if (options_.check) self.note(*options_.check);
         if (options_.template_node) accept_errands(self);
@@ -154,7 +153,9 @@ class cluster_actor final : public process_actor {
             const job_id job = group_ ? group_->oldest() : 0;
             note_waits(self, job != 0 ? inspect_job(self, job) : inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
-            if (options_.syncs_first_files && sync_disk(self)) grant(excuse::setup_sync);
+            const bool syncs =
+                options_.is_one_program || parameters().is(setup_sync_parameter, "on");
+            if (syncs && sync_disk(self)) grant(excuse::setup_sync);
             apply_late_seed();
             resources_.has_ended_setup = true;
         } else if (type == message_type_of<probe_timeout>) {
@@ -173,6 +174,8 @@ class cluster_actor final : public process_actor {
 
    private:
     [[nodiscard]] const cluster_host& host() const { return options_.host; }
+
+    [[nodiscard]] const settings& parameters() const { return *resources_.parameters; }
 
     bool grant(excuse id) { return resources_.excuses.grant(id, host().address.name); }
 
@@ -208,7 +211,10 @@ class cluster_actor final : public process_actor {
     }
 
     void apply_late_seed() {
-        if (options_.late_seed != 0) reseed(options_.late_seed);
+        if (!options_.has_late_seed) return;
+        resources_.has_used_late_seed = true;
+        if (const std::uint64_t seed = parameters().number(late_seed_parameter); seed != 0)
+            reseed(seed);
     }
 
     void start_finals(context& self) {

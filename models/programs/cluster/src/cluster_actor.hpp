@@ -171,12 +171,11 @@ struct cluster_actor_options {
     bool is_first_start = true;
     bool waits_for_setup = false;  ///< a client starts only at start_client
     bool logs = false;
-    bool prints_history = true;         ///< if it is a client
-    bool has_checks = false;            ///< the commands of a template print a history
-    bool tolerates_disk_exits = false;  ///< `disk-exits=restart`
-    bool syncs_first_files = true;      ///< `setup-sync=on`
-    bool has_start_sites = false;       ///< `first-start=on`, in a file with a set-up
-    std::uint64_t late_seed = 0;        ///< `late-seed`, in such a file
+    bool prints_history = true;    ///< if it is a client
+    bool has_checks = false;       ///< the commands of a template print a history
+    bool has_start_sites = false;  ///< `first-start=on`, in a file with a set-up
+    bool is_one_program = false;   ///< it then has none of the parameters of a set-up
+    bool has_late_seed = false;    ///< `late-seed` applies, as the file has a set-up
 };
 /// Throws bound_reached outside a simulated trial.
 [[nodiscard]] supervised_resources& resources_of(const node&);

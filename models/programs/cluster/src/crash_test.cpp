@@ -362,6 +362,7 @@ application crash_test() {
                 return "prints " + without_controls(it.line, logged_bytes_max);
             }));
     app.runs_programs = true;
+    app.share_machines = share_machines;
     app.read_requests = make_request_reader;  // explanations are then those of programs
     app.host_names = crash_hosts();
     app.log_parameter = "logs";

@@ -231,6 +231,7 @@ void run_setup(live_trial& trial, const cluster_layout& cluster, const settings&
     const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
     if (!cluster.has_clients() && resources_of(trial, cluster).finished.size() == servers.size())
         throw bound_reached{"nothing to test: each server has exited with 0 during the set-up"};
+    if (const auto& pause = resources_of(trial, cluster).pause_setup) pause();
     request<sync_files>(trial, servers);
     trial.take("wait 1ms");  // lets the actors handle the request
     act_on(trial, (servers.empty() ? nodes : servers).front(),

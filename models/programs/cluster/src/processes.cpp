@@ -110,12 +110,9 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
             .prints_history =
                 !cluster.is_one_program && (each.tests.commands.empty() || !cluster.checks.empty()),
             .has_checks = !cluster.checks.empty(),
-            .tolerates_disk_exits =
-                !cluster.is_one_program && parameters.is(disk_exits_parameter, "restart"),
-            .syncs_first_files =
-                cluster.is_one_program || parameters.is(setup_sync_parameter, "on"),
             .has_start_sites = cluster.has_setup && parameters.is(first_start_parameter, "on"),
-            .late_seed = cluster.has_setup ? parameters.number(late_seed_parameter) : 0};
+            .is_one_program = cluster.is_one_program,
+            .has_late_seed = cluster.has_setup};
         options.host.tests = selected_template(each.tests, parameters);
         apply_settings(parameters, options.host.program);
         if (cluster.is_one_program) apply_test_settings(parameters, options.host.program);
@@ -316,6 +313,7 @@ application cluster_application(const shared_file& file) {
             }));
     app.outside_nodes = [nodes = client_nodes(cluster)](const settings&) { return nodes; };
     app.runs_programs = true;
+    app.share_machines = share_machines;
     app.named_property = [hosts = host_names_of(cluster)](const std::string& name) {
         return one_assertion(name, hosts);
     };

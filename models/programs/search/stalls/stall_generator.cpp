@@ -291,6 +291,10 @@ void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
     }
     if (draft.deviations.size() == others) add_at_places(table, draft);
     add_at_exit(table, draft);
+    bound_stalls(draft, others);
+}
+
+void stall_generator::bound_stalls(schedule& draft, std::size_t others) {
     const std::size_t allowed = plan_.most_of(fault_kind::stall);
     while (draft.deviations.size() - others > allowed) {
         const auto index = others + random_.below(draft.deviations.size() - others);
@@ -298,6 +302,34 @@ void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
     }
     bound_delay(draft, others);
     draft = canonical(std::move(draft));
+}
+
+// ---- trials with faults ----
+
+bool stall_generator::is_fault_survey_due() const {
+    constexpr std::uint64_t trials_per_survey = 12;
+    return surveys_ != 0 && plan_.allows(fault_kind::stall) &&
+           trials_ >=
+               program_odds.surveys_after + fault_surveys_ * (trials_per_survey + fault_surveys_);
+}
+
+void stall_generator::learn_in_fault(const schedule& faults, const trial_report& report) {
+    ++fault_surveys_;
+    std::vector<place_visits> places = report.tally.places;
+    std::erase_if(places, [this](const place_visits& it) {
+        return !plan_.covers(node_id(it.node)) || it.place.starts_with(loopback_prefix);
+    });
+    if (report.verdict == verdict::holds) in_faults_.add(faults, places, tables_.front());
+}
+
+schedule stall_generator::draw_in_fault() {
+    const auto [faults, table] = in_faults_.take_turn(random_);
+    schedule draft = faults;
+    const std::size_t others = draft.deviations.size();
+    if (random_.chance(1, 3)) add_interleaving(table, trial_purpose::test, draft);
+    if (draft.deviations.size() == others) add_at_places(table, draft);
+    bound_stalls(draft, others);
+    return draft;
 }
 
 stall_coverages stall_generator::coverage() const {

@@ -9,6 +9,7 @@
 
 #include "delay_ladder.hpp"
 #include "exchange_sweep.hpp"
+#include "fault_places.hpp"
 #include "interleaving.hpp"
 #include "inventory.hpp"
 #include "place_table.hpp"
@@ -29,6 +30,13 @@ class stall_generator {
     /// Returns a schedule that should be surveyed before the next batch, if there is one.
     [[nodiscard]] std::optional<schedule> next_survey();
     void learn(const schedule&, const trial_report&);
+    /// In place of learn(), for the survey of a trial with drawn faults.
+    void learn_in_fault(const schedule& faults, const trial_report&);
+    /// Whether such a survey should be next. The gaps between them grow.
+    [[nodiscard]] bool is_fault_survey_due() const;
+    [[nodiscard]] const fault_places& places_in_faults() const { return in_faults_; }
+    /// Returns the schedule of one of those surveys, with stalls. Requires: it has had places.
+    [[nodiscard]] schedule draw_in_fault();
 
     /// Whether a survey has seen a place for one of the plan's kinds.
     [[nodiscard]] bool has_places() const { return !tables_.front().empty(); }
@@ -39,12 +47,14 @@ class stall_generator {
     [[nodiscard]] stall_coverages coverage() const;
 
    private:
-    /// By node.
-    using node_tables = std::map<std::string, place_table>;
+    using node_tables = fault_places::node_tables;
 
     [[nodiscard]] const node_tables::value_type& draw_node(const node_tables&);
     void add_stalls(schedule&, trial_purpose);
     void vary_world(schedule&, bool keeps_world);
+    /// Keeps the stalls that follow `others` other deviations within the plan and the bound of
+    /// their delay.
+    void bound_stalls(schedule&, std::size_t others);
     void add_at_places(const place_table&, schedule&);
     void add_interleaving(const place_table&, trial_purpose, schedule&);
     void add_at_accesses(const place_table&, schedule&);
@@ -68,6 +78,8 @@ class stall_generator {
     std::optional<delay_ladder> ladder_;  // only for a single program, and lengths that are drawn
     std::uint64_t trials_ = 0;
     std::uint64_t surveys_ = 0;
+    std::uint64_t fault_surveys_ = 0;
+    fault_places in_faults_;
     std::set<std::pair<std::string, std::string>> used_;  // nodes and places
     // The calls, locks and atomic instructions of each thread, for add_in_turn().
     fault_inventory exchanges_;

@@ -1,6 +1,7 @@
 #include <partita/workloads/drawing.hpp>
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <utility>
 
@@ -17,6 +18,8 @@ namespace partita::workloads {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr std::size_t usual_calls = 20;
 
 std::uint64_t sample(const rc::Gen<std::uint64_t>& generator, random_source& random) {
     return generator(rc::Random(random.next()), rc::kNominalSize).value();
@@ -109,7 +112,6 @@ std::vector<const operation*> draw_mix(const repertoire& offer, random_source& r
 
 std::vector<step> usual_steps(const repertoire& offer) {
     // Ten seconds, in which a cluster can elect a leader and still have work.
-    constexpr std::size_t calls = 20;
     constexpr duration gap = 500ms;
     // Together these cross the borders of pages, and stay cheap.
     constexpr std::uint64_t size_step = 500;
@@ -118,7 +120,7 @@ std::vector<step> usual_steps(const repertoire& offer) {
     const std::vector<const operation*> mix =
         in_rounds(offer, std::vector<std::uint64_t>(offer.workload->operations.size(), 1));
     const std::size_t servers = std::max<std::size_t>(offer.servers.size(), 1);
-    for (std::size_t index = 0; index < std::max(calls, servers); ++index) {
+    for (std::size_t index = 0; index < std::max(usual_calls, servers); ++index) {
         // With a shift in each round, no function stays with one client or server.
         const std::size_t turn = index + index / mix.size();
         const operation* const next = mix[index % mix.size()];
@@ -132,18 +134,26 @@ std::vector<step> usual_steps(const repertoire& offer) {
     return steps.take();
 }
 
-std::vector<step> draw_steps(const repertoire& offer, random_source& random) {
+std::vector<step> draw_steps(const repertoire& offer, random_source& random, std::uint32_t growth) {
     const std::vector<const operation*> mix = draw_mix(offer, random);
     // Short workloads are cheap; long ones reach checkpoints and compactions.
     const std::uint64_t calls_max = sample(weighted({{3, 8}, {4, 24}, {1, 96}}), random);
-    const std::uint64_t calls = sample(from_to(calls_max / 3, calls_max), random);
+    const std::uint64_t calls =
+        growth == 1 ? sample(from_to(calls_max / 3, calls_max), random) : usual_calls * growth;
     // Without gaps the clients overlap; with long ones, the timers of servers expire between calls.
     const std::uint64_t gap_ms_max =
         sample(weighted({{1, 0}, {1, 10}, {2, 200}, {3, 1'000}, {1, 3'000}}), random);
+    // A workload that has grown writes no more bytes than the largest usual one.
+    constexpr std::uint64_t bytes_max = 96'000'000;
     const std::uint64_t size_max = std::min(
-        offer.size_max,
-        sample(weighted({{3, 0}, {2, 500}, {2, 10'000}, {1, 100'000}, {1, 1'000'000}}), random));
-    const std::uint64_t clients = sample(from_to(1, offer.clients), random);
+        {offer.size_max, bytes_max / calls,
+         sample(weighted({{3, 0}, {2, 500}, {2, 10'000}, {1, 100'000}, {1, 1'000'000}}), random)});
+    // The cost of checking a history grows quickly with its concurrency.
+    const std::uint64_t clients_max =
+        offer.clients *
+        (offer.may_add_clients ? static_cast<std::uint64_t>(std::bit_width(growth)) : 1);
+    const std::uint64_t clients =
+        sample(from_to(growth == 1 ? 1 : offer.clients, clients_max), random);
     const std::uint64_t server_last = std::max<std::size_t>(offer.servers.size(), 1) - 1;
     // A client that stays with its server sees one side of a partition.
     const bool keeps_server = sample(from_to(0, 1), random) == 1;

@@ -3,15 +3,15 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <string>
 #include <string_view>
 
 #include <partita/runtime/volume_port.hpp>
 
 namespace partita::detail {
 
-/// Bytes that never change, so that the disks of many trials can refer to them.
-using shared_block = std::shared_ptr<const std::string>;
+/// Bytes that never change, so that the disks of many trials can refer to them. The pointer owns
+/// their memory, which may be a mapped file.
+using shared_block = std::shared_ptr<const std::string_view>;
 
 struct block_part {
     std::string_view bytes;

@@ -23,6 +23,11 @@ struct trial_sharing {
     /// Keeps the present state of all machines for later trials, and returns trial_tally::unshared.
     /// Empty until a machine has started. Call between two events.
     std::function<std::string()> keep_setup;
+    /// Whether a machine has a real process, which a fork of the simulator could not share. Empty
+    /// until then too, like the next.
+    std::function<bool()> has_processes;
+    /// Does for all machines what the end of the trial would, for a process that exits instead.
+    std::function<void()> end_machines;
 };
 
 [[nodiscard]] inline std::shared_ptr<trial_sharing> sharing_in(trial_cache& cache) {

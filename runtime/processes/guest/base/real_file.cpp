@@ -20,6 +20,7 @@ constexpr long chunked_file_bytes_max = 64L << 30;
 struct real_file_table {
     std::set<long> descriptors;
     std::uint64_t generation = 0;  ///< the number of forks since the boot
+    ledger_member member = first_member;
 };
 constinit shared_state<real_file_table> real_files;
 
@@ -71,11 +72,14 @@ void real_file::acquire(long descriptor) {
     descriptor_ = descriptor;
     generation_ = real_files->generation;
     real_files->descriptors.insert(descriptor);
+    enter_descriptor(descriptor, real_files->member);
 }
 
 void real_file::release() {
     real_files->descriptors.erase(descriptor_);
-    if (generation_ == real_files->generation) real(SYS_close, descriptor_);
+    if (generation_ != real_files->generation) return;
+    if (real_files->member != first_member) remove_descriptor(descriptor_);
+    real(SYS_close, descriptor_);
 }
 
 real_file::~real_file() {
@@ -144,7 +148,12 @@ void real_file::punch_hole(long offset, long bytes) {
 
 const std::set<long>& real_descriptors() { return real_files->descriptors; }
 
-void inherit_real_files() { ++real_files->generation; }
+void inherit_real_files(ledger_member fork) {
+    ++real_files->generation;
+    real_files->member = fork;
+}
+
+ledger_member own_ledger_member() { return real_files->member; }
 
 long check_real_descriptor(long outcome) {
     if (outcome == -EMFILE || outcome == -ENFILE)

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "abi.hpp"
+#include "descriptor_ledger.hpp"
 
 namespace partita::guest {
 
@@ -52,7 +53,8 @@ class real_file {
 /// The descriptors of all real_file objects.
 const std::set<long>& real_descriptors();
 /// Call in each fork of a snapshot: all present files count as inherited.
-void inherit_real_files();
+void inherit_real_files(ledger_member fork);
+ledger_member own_ledger_member();
 
 /// Returns its argument, the result of a real open(). Ends the trial if the real machine has run
 /// out of descriptors or memory.

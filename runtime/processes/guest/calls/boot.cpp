@@ -4,6 +4,7 @@
 
 #include <protocol/watch_records.hpp>
 
+#include "../base/descriptor_ledger.hpp"
 #include "../base/heap.hpp"
 #include "../files/descriptor_table.hpp"
 #include "../files/pipe.hpp"
@@ -264,6 +265,7 @@ void receive_machine_record(const protocol::record& next) {
 extern "C" [[noreturn]] void start_kernel(const long* first_stack) {
     find_processor_features(first_stack);
     create_heap();
+    begin_ledger();
     for (const auto add : {add_descriptor_calls, add_event_calls, add_file_calls,
                            add_identity_calls, add_machine_calls, add_memory_calls, add_path_calls,
                            add_poll_calls, add_process_calls, add_scheduling_calls,

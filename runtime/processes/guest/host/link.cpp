@@ -222,6 +222,7 @@ long receive_socket() {
     message.msg_control = control.data();
     message.msg_controllen = control.size();
     if (real(SYS_recvmsg, own_socket(), &message) <= 0) exit_real_process();
+    if (message.msg_controllen == 0) return -1;
     int socket = -1;
     std::memcpy(&socket, control.data() + CMSG_LEN(0), sizeof socket);
     return socket;

@@ -51,8 +51,8 @@ void receive_configuration();
 /// that can change, or shared memory. ask() calls it too.
 void end_start();
 
-/// Forks the real process as a child of the simulator that dies with it. Returns the child's id, or
-/// 0 in the child.
+/// Forks the real process as a child of its own parent, with which it dies. Returns the child's id,
+/// or 0 in the child.
 long fork_real_process(bool shares_descriptors);
 /// Starts the real SIGPROF that finds loops. It continues in every fork.
 void start_ticks(long interval);
@@ -63,7 +63,7 @@ void announce_carrier_end();
 
 /// Writes an encoded record ahead of the buffered ones.
 void write_at_once(std::string_view record);
-/// Waits for a socket, and returns its real descriptor.
+/// Waits for a socket, and returns its real descriptor, or -1 if no number was free.
 long receive_socket();
 /// The record is valid until the next one is received.
 protocol::record receive_record();

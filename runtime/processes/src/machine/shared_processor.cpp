@@ -36,4 +36,10 @@ void shared_processor::add(int process) const {
     if (is_pinned_) sched_setaffinity(process, sizeof chosen_, &chosen_);
 }
 
+void shared_processor::add_new(int process) const {
+    const sched_param no_priority{};
+    if (is_batch_) sched_setscheduler(process, SCHED_BATCH, &no_priority);
+    add(process);
+}
+
 }  // namespace partita::detail

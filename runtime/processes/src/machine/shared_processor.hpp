@@ -19,8 +19,10 @@ class shared_processor {
     shared_processor& operator=(const shared_processor&) = delete;
     ~shared_processor();
 
-    /// Moves an earlier child to the processor.
+    /// Moves a process that this thread has not started to the processor.
     void add(int process) const;
+    /// Also gives it the policy that a child of this thread would have.
+    void add_new(int process) const;
 
    private:
     shared_processor();

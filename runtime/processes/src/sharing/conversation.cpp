@@ -1,11 +1,11 @@
 #include "conversation.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/progress.hpp>
-#include <partita/text/hash.hpp>
 
 #include "../../protocol/machine_records.hpp"
 #include "../../protocol/thread_records.hpp"
@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t buffered_bytes_max = 256 << 10;
 /// After the set-up, so that one conversation does not displace all others.
 constexpr std::size_t added_bytes_max = 64 << 20;
+/// Other processes repeat exchanges that take less time about as quickly as they could get them.
+constexpr std::chrono::milliseconds shelved_cost_min(5);
 
 std::string in_mebibytes(std::size_t bytes) {
     constexpr std::size_t mebibyte = 1 << 20;
@@ -29,19 +31,36 @@ conversation::conversation(trial_cache* cache, std::string host, bool is_new)
     if (cache == nullptr) return;
     sharing_ = sharing_in(*cache);
     if (!sharing_->records) {
-        const auto tree = std::make_shared<conversation_tree>();
+        std::shared_ptr<machine_keeper> keeper = machine_keeper::join();
+        if (!keeper) give_up_cache();
+        const auto tree = std::make_shared<conversation_tree>(std::move(keeper));
         sharing_->records = tree;
         sharing_->keep_setup = [tree] { return keep_setup(*tree); };
+        sharing_->has_processes = [tree] {
+            return std::ranges::any_of(tree->open_conversations(), [](const conversation* it) {
+                return it->machine_.process != nullptr;
+            });
+        };
+        sharing_->end_machines = [tree] {
+            for (conversation* const each : tree->open_conversations()) each->finish();
+        };
     }
     tree_ = std::static_pointer_cast<conversation_tree>(sharing_->records);
     position_ = tree_->open(*this);
 }
 
 conversation::~conversation() {
+    finish();
+    if (tree_) tree_->close(*this);
+}
+
+void conversation::finish() {
     // Otherwise the trial has ended in the middle of the answers.
     if (details_.can_freeze) end_exchange();
     machine_.process.reset();
-    if (tree_) tree_->close(*this);
+    // A file has its own copy of all data, also of that which a restarted machine has only read.
+    if (std::exchange(added_cost_, {}) >= shelved_cost_min && added_data_bytes_ <= added_bytes_max)
+        tree_->shelve(position_, false);
 }
 
 // ---- records ----
@@ -103,7 +122,7 @@ protocol::record conversation::receive() {
 }
 
 block_part conversation::part_with(std::string_view bytes) {
-    block_pool& blocks = tree_->memory().blocks();
+    block_pool& blocks = tree_->blocks();
     const std::size_t old_bytes = blocks.bytes();
     block_part part = blocks.part_with(bytes);
     added_bytes_ += blocks.bytes() - old_bytes;
@@ -114,20 +133,18 @@ bool conversation::has_room() const {
     const std::size_t bytes = input_.memory_bytes() + output_.memory_bytes();
     const bool is_of_setup = phase() == sharing_phase::setup;
     return (is_of_setup || added_bytes_ + bytes <= added_bytes_max) &&
-           tree_->memory().has_room_for_records(bytes, is_of_setup);
+           tree_->has_room_for_records(bytes, is_of_setup);
 }
 
 // ---- exchanges ----
 
 void conversation::begin_exchange() {
-    if (is_recorded_ && phase() == sharing_phase::setup)
-        setup_digest_ = mix_bits(setup_digest_ ^ hash_of_input(input_.all()));
     if (is_recorded_ && !machine_.process && tree_->follow(position_, input_.all())) {
         cached_output_ = position_.place->output(position_.length - 1);
         return;
     }
     if (is_recorded_ && machine_.process && position_.last_exchange().can_freeze) {
-        if (wants_snapshot()) keep_snapshot();
+        if (wants_snapshot()) keep_snapshot(false);
         has_job_ended_ = false;
     }
     need_process();
@@ -141,6 +158,10 @@ void conversation::end_exchange() {
         if (!details_.can_freeze) details_.cost = real_time() - start_;
         tree_->extend(position_, input_.all(), output_.all(), details_);
         machine_.saving += details_.cost;
+        added_cost_ += details_.cost;
+        for (const record_list* const each : {&input_, &output_}) {
+            for (const block_part& part : each->parts) added_data_bytes_ += part.bytes.size();
+        }
         added_bytes_ += input_.memory_bytes() + output_.memory_bytes() + sizeof(exchange);
     }
     input_.clear();
@@ -152,7 +173,7 @@ void conversation::end_exchange() {
 
 void conversation::need_process() {
     if (machine_.process) return;
-    if (position_.length == 0) {
+    if (!tree_) {
         machine_.process = guest_process::start();
         return;
     }
@@ -169,15 +190,12 @@ bool conversation::wants_snapshot() const {
     // Other parameters may change the next job of a set-up, or that job may prevent snapshots.
     const bool is_likely_needed = is_after_start_ || phase() == sharing_phase::undisturbed ||
                                   (phase() == sharing_phase::setup && has_job_ended_);
-    return is_new_ && is_likely_needed && machine_.is_worth_snapshot() &&
-           tree_->memory().has_room_for_snapshot();
+    return is_new_ && is_likely_needed && machine_.is_worth_snapshot();
 }
 
-strand::kept_snapshot& conversation::keep_snapshot() {
+protocol::fork_obstacle conversation::keep_snapshot(bool ends_setup) {
     try {
-        strand::kept_snapshot& entry = tree_->keep_snapshot(position_, machine_);
-        entry.is_of_setup = entry.is_of_setup || phase() == sharing_phase::setup;
-        return entry;
+        return tree_->keep_snapshot(position_, machine_, ends_setup);
     } catch (const bound_reached&) {
         give_up_cache();
     }
@@ -186,6 +204,7 @@ strand::kept_snapshot& conversation::keep_snapshot() {
 void conversation::give_up_cache() {
     cache_->has_failed = true;
     is_recorded_ = false;
+    added_cost_ = {};
     position_ = {};
     cannot_simulate("process lost: the node's earlier run could not be repeated");
 }
@@ -195,47 +214,37 @@ void conversation::give_up_cache() {
 std::string conversation::keep_setup(conversation_tree& tree) {
     std::string reason;
     std::vector<tree_position> ends;
-    std::uint64_t digest = 0;
     bool has_run = false;
     for (conversation* const each : tree.open_conversations()) {
         if (!each->is_new_ || each->position_.place == nullptr) continue;
-        has_run = has_run || each->machine_.process ||
-                  !each->position_.place->snapshots.contains(each->position_.length);
+        has_run = has_run || each->machine_.process || !tree.has_tried_snapshot(each->position_);
         const std::string own_reason = each->keep_own_setup();
         if (reason.empty()) reason = own_reason;
         ends.push_back(each->position_);
-        digest = mix_bits(digest ^ each->setup_digest_);
     }
     if (ends.empty()) return {};
-    const bool was_displaced = tree.memory().pin_setup(digest, std::move(ends));
-    if (!reason.empty() || !was_displaced || !has_run) return reason;
-    return "a worker cannot keep the set-ups for all these seeds and parameters together";
+    const bool is_repeated = tree.end_setup(ends, has_run);
+    if (!reason.empty() || !is_repeated || !has_run) return reason;
+    return "the memory cannot keep the set-ups for all these seeds and parameters together";
 }
 
 std::string conversation::keep_own_setup() {
     end_exchange();
-    added_bytes_ = 0;
+    added_bytes_ = added_data_bytes_ = 0;
+    added_cost_ = {};
     if (!is_recorded_) {
         return "what the programs write and send exceeds the " +
-               in_mebibytes(setup_record_bytes_max()) + " that a worker keeps";
+               in_mebibytes(tree_->keeper()->limits().setup_record_bytes_max) +
+               " that a search keeps";
     }
     if (position_.length == 0 || !position_.last_exchange().can_freeze)
         return host_ + " is in the middle of a system call when the set-up ends";
     const bool was_following = !machine_.process;
-    if (!position_.place->snapshots.contains(position_.length)) need_process();
-    const protocol::fork_obstacle obstacle = keep_snapshot().obstacle;
+    if (!tree_->has_tried_snapshot(position_)) need_process();
+    const protocol::fork_obstacle obstacle = keep_snapshot(true);
     if (was_following) machine_ = {};  // the tree may have its next exchanges too
-    switch (obstacle) {
-        case protocol::fork_obstacle::private_view:
-            return host_ +
-                   " cannot be copied while it runs or privately maps a file that it has written";
-        case protocol::fork_obstacle::old_linux:
-            return host_ +
-                   " has several processes, and copying them needs close_range of Linux 5.9";
-        case protocol::fork_obstacle::none:
-            break;
-    }
-    return {};
+    if (obstacle == protocol::fork_obstacle::none) return {};
+    return host_ + " cannot be copied while it runs or privately maps a file that it has written";
 }
 
 }  // namespace partita::detail

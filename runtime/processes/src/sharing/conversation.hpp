@@ -53,7 +53,9 @@ class conversation {
     void begin_exchange();
     void end_exchange();
     void need_process();
-    strand::kept_snapshot& keep_snapshot();
+    protocol::fork_obstacle keep_snapshot(bool ends_setup);
+    /// Ends the real process, and shares what it has answered.
+    void finish();
     [[noreturn]] void give_up_cache();
 
     trial_cache* cache_;
@@ -62,9 +64,11 @@ class conversation {
     std::shared_ptr<trial_sharing> sharing_;   // null without a cache
     std::shared_ptr<conversation_tree> tree_;  // the same
     bool is_recorded_ = false;
-    tree_position position_;          // after the last exchange that is in the tree
-    std::size_t added_bytes_ = 0;     // to the tree, since the set-up
-    std::uint64_t setup_digest_ = 0;  // of its inputs
+    tree_position position_;  // after the last exchange that is in the tree
+    // Of the exchanges that it has added to the tree since the set-up.
+    std::size_t added_bytes_ = 0;
+    std::size_t added_data_bytes_ = 0;  // in blocks, also in those that the tree had
+    std::chrono::nanoseconds added_cost_{0};
     running_machine machine_;
     bool is_after_start_ = false;  // the last record was start_ended or body_begun
     bool has_job_ended_ = false;   // since all threads last waited

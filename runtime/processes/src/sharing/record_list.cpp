@@ -9,7 +9,7 @@
 namespace partita::detail {
 namespace {
 
-using weak_block = std::weak_ptr<const std::string>;
+using weak_block = std::weak_ptr<const std::string_view>;
 
 void append_without_data(std::string& bytes, const protocol::record& record) {
     const protocol::record_header header{record.kind,
@@ -33,19 +33,20 @@ struct block_pool::table {
 
 struct block_pool::entry {
     entry(std::shared_ptr<table> pool, std::size_t key, std::string_view bytes)
-        : owner(std::move(pool)), hash(key), block(bytes) {
-        owner->bytes += bytes_of(block);
+        : owner(std::move(pool)), hash(key), text(bytes) {
+        owner->bytes += sizeof *this + text.size();
     }
     entry(const entry&) = delete;
     entry& operator=(const entry&) = delete;
     ~entry() {
-        owner->bytes -= bytes_of(block);
+        owner->bytes -= sizeof *this + text.size();
         owner->blocks_by_hash.erase(hash);
     }
 
     std::shared_ptr<table> owner;
     std::size_t hash;
-    std::string block;
+    std::string text;
+    std::string_view block = text;
 };
 
 block_pool::block_pool() : table_(std::make_shared<table>()) {}
@@ -62,7 +63,6 @@ block_part block_pool::part_with(std::string_view bytes) {
 }
 
 std::size_t block_pool::bytes() const { return table_->bytes; }
-std::size_t block_pool::bytes_of(const std::string& block) { return sizeof(entry) + block.size(); }
 
 bool needs_block(protocol::record_kind kind, std::size_t data_bytes) {
     constexpr std::size_t block_bytes_min = 1 << 10;

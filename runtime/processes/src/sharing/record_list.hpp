@@ -19,7 +19,6 @@ class block_pool {
     [[nodiscard]] block_part part_with(std::string_view bytes);
     /// The memory of all its blocks.
     [[nodiscard]] std::size_t bytes() const;
-    [[nodiscard]] static std::size_t bytes_of(const std::string& block);
 
    private:
     struct table;

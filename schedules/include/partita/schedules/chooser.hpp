@@ -164,6 +164,10 @@ class scripted_chooser final : public chooser {
         thinned_after_ = count;
     }
 
+    /// Continues with the decisions and the salt of another base schedule. Requires: no site has
+    /// been met.
+    void start_again(decision_set, std::uint64_t salt);
+
     [[nodiscard]] action_id choose(const site&, std::span<const action_id> alternatives) override;
 
     /// For each decision, whether its site was met.

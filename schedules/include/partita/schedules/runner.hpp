@@ -3,9 +3,11 @@
 #include <cstddef>
 #include <exception>
 #include <functional>
+#include <memory>
 #include <span>
 #include <stdexcept>
 #include <utility>
+#include <vector>
 
 #include <partita/schedules/trial.hpp>
 
@@ -23,6 +25,32 @@ struct interrupted : std::exception {
 /// Thrown when a search observes that a trial is not a function of its schedule.
 struct trial_diverged : std::logic_error {
     using logic_error::logic_error;
+};
+
+/// In which order idle workers take the trials that are expected.
+enum class urgency : std::uint8_t {
+    candidate,  ///< of a shrink or a replay: needed next, unless an earlier one succeeds
+    in_turn,    ///< of a search, in the order of the calls
+    spare       ///< only for workers that would otherwise be idle
+};
+
+/// A trial may run ahead for as long as a copy of this exists.
+using expected_trial = std::shared_ptr<void>;
+
+/// Starts trials before they are asked for. A caller still asks for one trial after the other, and
+/// decides by each report, so its result depends neither on this nor on the number of workers.
+class trial_lookahead {
+   public:
+    /// runner::run() will probably be asked for this trial alone, without decisions.
+    [[nodiscard]] virtual expected_trial expect(const schedule&, wanted, urgency) = 0;
+    /// The same for a candidate that will be asked for with its full trace.
+    [[nodiscard]] virtual expected_trial expect_traced(const schedule&) = 0;
+    [[nodiscard]] virtual std::size_t workers() const = 0;
+    /// How many candidates can run without slowing the first down.
+    [[nodiscard]] virtual std::size_t candidates_max() const = 0;
+
+   protected:
+    ~trial_lookahead() = default;
 };
 
 /// Runs trials of one application for searches, shrinks and replays. Implementations run them in
@@ -53,6 +81,13 @@ class runner {
 
     /// How many requests keep this runner busy: searches hand over batches of this size.
     [[nodiscard]] virtual std::size_t batch_size() const = 0;
+
+    /// Null if it has no workers.
+    [[nodiscard]] virtual trial_lookahead* ahead() { return nullptr; }
+
+    /// Expects as many of the first candidates as can run at once. Assign the result to that of the
+    /// last call, so that the candidates of both keep running.
+    [[nodiscard]] std::vector<expected_trial> expect_first(std::span<const schedule>, wanted);
 
     /// Runs one trial. Throws trial_diverged if the runner has stopped because of nondeterminism.
     [[nodiscard]] trial_report run_one(const trial_request&);

@@ -70,6 +70,7 @@ struct progress {
     /// In a random search of programs: the operations of their clients, and the faults that acted.
     std::uint64_t operations = 0;
     std::uint64_t faults = 0;
+    std::uint64_t shrink_trials = 0;  ///< of the failure that is being shrunk; 0 if none is
 };
 using progress_function = std::function<void(const progress&)>;
 

@@ -183,6 +183,8 @@ struct trial_tally {
     std::uint64_t start_work = 0;   ///< see trial_resources
     std::uint64_t wakeups = 0;      ///< the same
     bool has_acknowledged = false;  ///< see supervised_resources
+    /// The part of trial_report::work that precedes the first step. Trials share it.
+    std::uint64_t setup_work = 0;
 };
 
 /// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator

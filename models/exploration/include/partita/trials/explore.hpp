@@ -4,17 +4,31 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include <partita/faults/plan.hpp>
 #include <partita/schedules/search.hpp>
+#include <partita/schedules/search_memory.hpp>
 #include <partita/trials/application.hpp>
 #include <partita/trials/assertion_counts.hpp>
 #include <partita/trials/shrinking.hpp>
 #include <partita/trials/stalls.hpp>
 
 namespace partita {
+
+struct explore_outcome;
+
+/// A trial that a search has just learned from. It is valid only during the call that gets it.
+struct searched_trial {
+    std::uint64_t number;  ///< from 1
+    std::string_view shape;
+    std::uint64_t drawn_after;  ///< this many trials had been learned from
+    bool is_spare;              ///< it needs only the first trial, so a worker may run it earlier
+    const partita::schedule& schedule;
+    const trial_report& report;
+};
 
 struct explore_options {
     std::uint64_t seed = 0;
@@ -45,6 +59,15 @@ struct explore_options {
     bool judges_first_start = false;
     /// Whether the search ends once many trials have all been the same, without a fault.
     bool ends_if_idle = false;
+    /// What earlier searches with this application, base and plan have learned. With it, even if it
+    /// is empty, the outcome has what is known after this one. See can_continue_searches().
+    std::optional<search_memory> memory{};
+    /// Searches that start from one memory divide its untried points in this way.
+    search_part part{};
+    /// Called after each trial. If it returns true, `on_checkpoint` gets the outcome so far.
+    std::function<bool()> is_checkpoint_due{};
+    std::function<void(const explore_outcome&)> on_checkpoint{};
+    std::function<void(const searched_trial&)> on_trial{};
 };
 
 /// What the trials of one shape of schedule have cost and shown.
@@ -123,6 +146,10 @@ struct explore_outcome {
     /// Whether the first survey was dropped even without breakpoints, so that no stall was drawn.
     bool lacks_survey = false;
     excuse_counts excuses{};
+    std::optional<search_memory> memory{};  ///< see explore_options::memory
+    /// The tried points of `inventory` that only earlier searches have tried.
+    std::uint64_t earlier_points = 0;
+    std::uint32_t growth_max = 1;  ///< how many times longer than usual a trial was drawn
 
     void add_shortfall(const std::string& text) {
         left_out.push_back(text);
@@ -133,6 +160,9 @@ struct explore_outcome {
 /// Counts the trial under excuse::first_start, and lists it unless one with its failure is listed.
 /// Few users rank such a failure among their bugs, and it would hide the others.
 void list_first_start_failure(explore_outcome&, const schedule&, const trial_report&);
+
+/// Whether a search reads explore_options::memory: its clients must be programs.
+[[nodiscard]] bool can_continue_searches(const application&);
 
 /// Guided random search. Generates schedules, runs them until one fails, and mutates those that
 /// showed new behaviour. Workloads follow the application's model. Faults follow the plan: fault

@@ -33,6 +33,7 @@ struct failure_replay_options {
     traced_trial traced{};  ///< empty: such trials run in this process
     /// The report of the stored schedule with its sites, if the caller has run it.
     std::optional<trial_report> first{};
+    trial_lookahead* traced_ahead = nullptr;  ///< of the workers that `traced` uses; may be null
 };
 
 struct failure_replay {

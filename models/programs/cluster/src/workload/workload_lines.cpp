@@ -98,6 +98,7 @@ result<void> set_workload_option(layout_builder& builder, const std::string& nam
     std::ranges::replace(value, ',', ' ');
     const word_list items = words_in(lower_case(value));
     if (name == "clients") {
+        repertoire.may_add_clients = false;
         repertoire.clients =
             parse_number<std::uint32_t>(value, 1, workload_clients_max).value_or(0);
         if (repertoire.clients == 0) return refuse("1 to " + std::to_string(workload_clients_max));
@@ -304,7 +305,8 @@ result<void> apply_workload(layout_builder& builder, const cluster_line& line) {
                                ": expected one of " +
                                joined_names(workloads::table(), &workloads::workload::name));
     }
-    draft.workload.repertoire = {.workload = row, .clients = workload_clients_usual};
+    draft.workload.repertoire = {
+        .workload = row, .clients = workload_clients_usual, .may_add_clients = true};
     draft.workload.checker = &row->checker();
     builder.layout.has_setup = true;
     return add_workload_hosts(builder).and_then(

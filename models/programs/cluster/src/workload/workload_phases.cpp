@@ -94,6 +94,10 @@ void add_workload(application& app, const cluster_workload& workload) {
     app.draw_workload = [repertoire = workload.repertoire](schedule& draft, random_source& random) {
         draft.steps = workloads::draw_steps(repertoire, random);
     };
+    app.grow_workload = [repertoire = workload.repertoire](schedule& draft, std::uint32_t growth,
+                                                           random_source& random) {
+        draft.steps = workloads::draw_steps(repertoire, random, growth);
+    };
     app.minor_messages.insert(app.minor_messages.end(),
                               {"start_first_read", "start_operation", "start_final_calls"});
 }

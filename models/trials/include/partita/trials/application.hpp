@@ -466,6 +466,13 @@ struct application {
     std::function<std::optional<std::pair<time_point, time_point>>(const trace&)> workload_time;
     /// By parameter, the values other than its default that a random search tries.
     std::map<std::string, std::vector<std::string>> varied_values;
+    /// Like `draw_workload`, with about this many times the operations, and with more clients. May
+    /// be null although that is not.
+    std::function<void(schedule&, std::uint32_t growth, random_source&)> grow_workload;
+    /// While the result exists, this process and its later forks boot each world only once between
+    /// them, within one budget of memory for `jobs` workers. The files of the programs must not
+    /// change in that time. May be null.
+    std::function<std::shared_ptr<void>(std::size_t jobs)> share_machines;
 
     application();
     application(const application&);

@@ -107,6 +107,21 @@ struct run_options {
 /// The same, reusing the memory of a workspace.
 [[nodiscard]] outcome run(const application&, const schedule&, const run_options&, workspace&);
 
+/// Lets a process keep a trial shortly before the end of its set-up, and continue it any number of
+/// times in forks. Only a trial whose machines have no real process at that time has such a pause.
+class setup_pause {
+   public:
+    /// Returns true if the runner has been prepared with another schedule in the meantime, whose
+    /// trial this then becomes. Requires: both have the same local_runner::setup_identity().
+    [[nodiscard]] virtual bool on_pause(bool has_used_late_seed) = 0;
+    /// Called if that other trial holds, when its machines have ended. May exit, which saves taking
+    /// the trial apart.
+    virtual void on_success(const trial_report&) = 0;
+
+   protected:
+    ~setup_pause() = default;
+};
+
 /// Runs trials sequentially in this process, reusing memory. All searches build on it. Invalid
 /// schedules are reported as in run().
 class local_runner final : public runner {
@@ -130,6 +145,13 @@ class local_runner final : public runner {
     /// The same, but programs run from their beginning, without the cache of earlier trials.
     [[nodiscard]] trial_report repeat_prepared(std::span<const decision>, wanted,
                                                observer* listener = nullptr);
+    /// Like run_prepared() without decisions, and with a pause if the trial has a setup_identity().
+    [[nodiscard]] trial_report run_with_pause(wanted, observer* listener, setup_pause&);
+    /// Equal for the prepared schedules whose trials are equal until their pause. Nothing if the
+    /// trial has no pause.
+    [[nodiscard]] std::optional<std::string> setup_identity(wanted, bool uses_late_seed) const;
+    /// As partita::run(), with the memory of this runner.
+    [[nodiscard]] outcome run_traced(const schedule&, observer* listener);
     /// The names of the sites and actions offered or reached so far.
     [[nodiscard]] vocabulary& words();
 

@@ -53,6 +53,12 @@ struct supervised_resources : trial_resources {
     /// Whether an update of a generated workload has succeeded, or another client has had a reply.
     bool has_acknowledged = false;
     excuse_log excuses{};
+    /// The parameters of the trial. Those for the end of the set-up can change in `pause_setup`, so
+    /// no actor may keep their values.
+    const settings* parameters = nullptr;
+    /// Call between two steps, just before the end of the set-up. May be empty; see setup_pause.
+    std::function<void()> pause_setup{};
+    bool has_used_late_seed = false;  ///< a machine has read that parameter
 };
 
 /// The command_definition::run of a command with command_effect::progress. A fiber sees only its

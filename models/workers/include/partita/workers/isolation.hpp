@@ -38,6 +38,25 @@ struct nondeterminism {
     divergence where;
 };
 
+/// While this exists, all workers of this process share what their programs have booted, also those
+/// of different runners; see application::share_machines. A command has one, because no file of a
+/// program changes during it. Otherwise only the workers of one runner do.
+class warm_scope {
+   public:
+    warm_scope();
+    ~warm_scope();
+    warm_scope(const warm_scope&) = delete;
+    warm_scope& operator=(const warm_scope&) = delete;
+
+    /// Begins that sharing now, so that it includes the tasks that this process starts next. It
+    /// lasts as long as the result or the scope.
+    static std::shared_ptr<void> include(const application&, std::size_t jobs);
+
+   private:
+    warm_scope* outer_;
+    std::shared_ptr<void> machines_;
+};
+
 /// Distributes trials over forked worker processes, which share the application, and survives the
 /// death of any of them. Reports arrive in index order and do not depend on the number of jobs.
 class process_runner final : public runner {
@@ -52,6 +71,12 @@ class process_runner final : public runner {
     [[nodiscard]] schedule describe(const trial_request&) const override;
     [[nodiscard]] decision renamed(const decision&, const name_map&) const override;
     [[nodiscard]] std::size_t batch_size() const override;
+
+    [[nodiscard]] trial_lookahead* ahead() override;
+
+    /// As run_isolated(), but the trial of programs shares their start with other trials. The
+    /// deadline does not apply to it.
+    [[nodiscard]] outcome run_traced(const schedule&);
 
     /// From this time on, run() abandons its trials and throws interrupted.
     void set_deadline(std::chrono::steady_clock::time_point);
@@ -73,11 +98,15 @@ class process_runner final : public runner {
 
 /// One trial in a worker process of its own. When the worker dies or hangs, the outcome is violated
 /// ("no failures" / "signal SIGSEGV", "signal SIGABRT", "hang", "exit 3") and its trace holds all
-/// events up to the end (the worker streams them). Throws interrupted soon after a signal.
+/// events up to the end (the worker streams them). Throws interrupted soon after a signal. Programs
+/// run from their beginning, as a check of determinism needs it.
 [[nodiscard]] outcome run_isolated(const application&, const schedule&, const isolation_options&);
 
-/// Calls `done` with the outcome of each schedule, as from run_isolated(), until it returns false.
-/// The trials of programs share one worker, and with it what they have in common.
+/// The same through process_runner::run_traced().
+[[nodiscard]] outcome run_warm(const application&, const schedule&, const isolation_options&);
+
+/// Calls `done` with the outcome of each schedule, as from run_warm(), until it returns false. The
+/// trials of programs use all jobs.
 void run_each_isolated(const application&, std::span<const schedule>, const isolation_options&,
                        const std::function<bool(std::size_t index, const outcome&)>& done);
 

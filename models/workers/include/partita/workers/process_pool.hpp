@@ -65,6 +65,11 @@ class process_pool {
 
     /// Calls the listeners. Returns when something has arrived, or after a fraction of a second.
     void wait();
+    /// The same, but returns at once.
+    void poll() { wait_for(0); }
+
+    /// Lets an idle member exit by itself, and removes it without a call of its listeners.
+    void dismiss(member&);
 
     /// Kills all members, without a call of their listeners.
     void clear() { members_.clear(); }
@@ -72,6 +77,7 @@ class process_pool {
    private:
     using position = std::list<member>::iterator;
 
+    void wait_for(int milliseconds);
     void finish(position, const worker_end&);
 
     std::optional<std::chrono::milliseconds> watchdog_;

@@ -299,5 +299,7 @@ class process_actor : public behaviour {
 [[nodiscard]] bool carries_data(const message_type&);
 /// For application::read_requests.
 [[nodiscard]] std::unique_ptr<request_reader> make_request_reader();
+/// For application::share_machines.
+[[nodiscard]] std::shared_ptr<void> share_machines(std::size_t jobs);
 
 }  // namespace partita

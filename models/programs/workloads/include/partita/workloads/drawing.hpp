@@ -18,12 +18,15 @@ struct repertoire {
     std::uint32_t clients = 1;
     /// The names for `server=`, the default first. Empty if the choice has no effect.
     std::vector<std::string> servers{};
-    std::uint64_t size_max = 0;  ///< 0 if `size=` has no effect
+    std::uint64_t size_max = 0;    ///< 0 if `size=` has no effect
+    bool may_add_clients = false;  ///< the file has not set their number
 };
 
 /// The steps of the undisturbed schedule. They use each function, client and server.
 [[nodiscard]] std::vector<step> usual_steps(const repertoire&);
-/// Draws the mix, number, size and timing of the calls, and then the calls.
-[[nodiscard]] std::vector<step> draw_steps(const repertoire&, random_source&);
+/// Draws the mix, number, size and timing of the calls, and then the calls. With `growth`, they are
+/// about that many times as many as the usual steps have, and may have more clients.
+[[nodiscard]] std::vector<step> draw_steps(const repertoire&, random_source&,
+                                           std::uint32_t growth = 1);
 
 }  // namespace partita::workloads

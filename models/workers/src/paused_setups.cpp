@@ -1,0 +1,123 @@
+#include "paused_setups.hpp"
+
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <system_error>
+#include <utility>
+
+namespace partita::engine {
+namespace {
+
+/// A fork of a worker and its end take a few milliseconds.
+constexpr std::chrono::milliseconds paused_time_min(10);
+constexpr std::size_t paused_copies_max = 4;
+
+/// Returns as fork() does. The child dies with its parent.
+pid_t fork_dependent() {
+    const pid_t parent = getpid();
+    const pid_t child = fork();
+    if (child != 0) return child;
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) _exit(EXIT_FAILURE);
+    return 0;
+}
+
+bool exits_normally(pid_t process) {
+    int status = 0;
+    return TEMP_FAILURE_RETRY(waitpid(process, &status, 0)) == process && status == 0;
+}
+
+/// Nothing once the other end is closed. Requires: it sends no frame unasked.
+template <typename Value>
+std::optional<Value> read_value(const pipe_end& pipe) {
+    frame_buffer frames;
+    while (pipe.read_more(frames.incoming())) {
+        if (const auto frame = frames.next()) return frame_reader(*frame).take<Value>();
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+// It first reaps its last fork, whose processor time then counts as that of the command.
+paused_setups::paused_copy::~paused_copy() {
+    if (process <= 0) return;
+    shutdown(pipe.descriptor(), SHUT_RDWR);
+    (void)exits_normally(process);
+}
+
+trial_report paused_setups::run(const single_order& order, observer* listener) {
+    if (std::optional<trial_report> report = run_in_copy(order)) return std::move(*report);
+    contents_ = order.contents;
+    start_ = std::chrono::steady_clock::now();
+    try {
+        trial_report report = trials_.run_with_pause(order.contents, listener, *this);
+        if (to_worker_) on_success(report);
+        return report;
+    } catch (...) {
+        if (to_worker_) _exit(EXIT_FAILURE);  // the worker runs the trial again, and reports it
+        throw;
+    }
+}
+
+std::optional<trial_report> paused_setups::run_in_copy(const single_order& order) {
+    const auto copy = std::ranges::find_if(copies_, [&](const paused_copy& it) {
+        return trials_.setup_identity(order.contents, it.uses_late_seed) == it.identity;
+    });
+    if (copy == copies_.end()) return std::nullopt;
+    copies_.splice(copies_.begin(), copies_, copy);
+    std::optional<single_reply> reply;
+    if (copy->pipe.write_all(frame_of(order.schedule).bytes()))
+        reply = read_value<single_reply>(copy->pipe);
+    if (!reply) {
+        copies_.pop_front();
+        return std::nullopt;
+    }
+    for (auto& [site, label] : reply->labels) trials_.words().add(site, std::move(label));
+    return std::move(reply->report);
+}
+
+bool paused_setups::on_pause(bool has_used_late_seed) try {
+    if (std::chrono::steady_clock::now() - start_ < paused_time_min) return false;
+    if (copies_.size() == paused_copies_max) copies_.pop_back();
+    pipe_pair ends = make_pipe();
+    const pid_t process = fork_dependent();
+    if (process == 0) {
+        ends.ours.close();
+        to_worker_ = std::move(ends.workers);
+        serve_forks();
+        return true;
+    }
+    if (process < 0) return false;
+    paused_copy& copy = copies_.emplace_front();
+    copy.identity = trials_.setup_identity(contents_, has_used_late_seed).value();
+    copy.uses_late_seed = has_used_late_seed;
+    copy.process = process;
+    copy.pipe = std::move(ends.ours);
+    return false;
+} catch (const std::system_error&) {
+    return false;  // no descriptor is left, so later trials repeat the set-up
+}
+
+void paused_setups::serve_forks() {
+    while (const std::optional<schedule> next = read_value<schedule>(*to_worker_)) {
+        const pid_t process = fork_dependent();
+        if (process == 0) return trials_.prepare(*next);
+        if (process < 0 || !exits_normally(process)) break;
+    }
+    _exit(0);
+}
+
+void paused_setups::on_success(const trial_report& report) {
+    const single_reply reply{report, trials_.words().take_fresh()};
+    _exit(to_worker_.value().write_all(frame_of(reply).bytes()) ? 0 : EXIT_FAILURE);
+}
+
+}  // namespace partita::engine
