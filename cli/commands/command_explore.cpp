@@ -8,6 +8,7 @@
 #include <cli/searches/code_report.hpp>
 #include <cli/searches/extension.hpp>
 #include <cli/searches/search_report.hpp>
+#include <models/replaying/files.hpp>
 #include <models/searching/exploration.hpp>
 #include <models/searching/findings.hpp>
 #include <models/wording/outcome_text.hpp>
@@ -16,6 +17,8 @@
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
 #include "explore_report.hpp"
+#include "search_file.hpp"
+#include "trial_log.hpp"
 
 namespace partita::cli {
 namespace {
@@ -28,7 +31,7 @@ constexpr std::uint64_t search_work_usual = 12'000'000;
 
 exploration search(const session& invocation, const subject& target, const fault_plan& plan,
                    const explore_arguments& args, const search_extension::preparation& setup,
-                   findings& store) {
+                   const std::optional<search_file>& continued, findings& store) {
     explore_options draws = args.options;
     draws.seed = *args.seed;
     // The usual number would end a search of programs long before its budget.
@@ -37,21 +40,39 @@ exploration search(const session& invocation, const subject& target, const fault
     } else if (!detail::system_of(target.app).budgets.shares_worker) {
         draws.work_max = args.budget || setup.budget ? UINT64_MAX : search_work_usual;
     }
+    std::optional<trial_log> log;
+    if (args.log_file) {
+        log.emplace(*args.log_file);
+        draws.on_trial = [&](const searched_trial& it) { log->add(it); };
+    }
     std::optional<known_bugs> skipped = skipped_bugs(invocation, target, args);
     progress_bar bar(args.progress);
-    exploration result = search_at_random(
-        {.target = target,
-         .plan = plan,
-         .isolation = isolation_of(args.workers),
-         .budget = setup.budget ? setup.budget : args.budget,
-         .overrun = setup.overrun,
-         .keeps_going = args.keeps_going,
-         .shrinks = !args.no_shrink,
-         .judges_first_start = args.options.judges_first_start,
-         .skipped = skipped ? &*skipped : nullptr,
-         .store = &store,
-         .on_progress = [&](const progress& it) { bar.show(it); }},
-        {.draws = draws, .named = named_kinds(args.plan, target), .suspect = setup.suspect});
+    search_request request{.target = target,
+                           .plan = plan,
+                           .isolation = isolation_of(args.workers),
+                           .budget = setup.budget ? setup.budget : args.budget,
+                           .overrun = setup.overrun,
+                           .keeps_going = args.keeps_going,
+                           .shrinks = !args.no_shrink,
+                           .judges_first_start = args.options.judges_first_start,
+                           .skipped = skipped ? &*skipped : nullptr,
+                           .store = &store,
+                           .on_progress = [&](const progress& it) { bar.show(it); }};
+    // The shrink of actors ends before anyone could read this.
+    if (detail::system_of(target.app).budgets.search_time) {
+        request.on_shrink_trial = [&](std::uint64_t trials) { bar.show_shrink(trials); };
+        request.on_failure = [&](const schedule& failing, const trial_report& report) {
+            if (!args.json) bar.announce(explored::format_unshrunk(target.app, failing, report));
+        };
+    }
+    random_options source{
+        .draws = draws, .named = named_kinds(args.plan, target), .suspect = setup.suspect};
+    if (continued) {
+        source.draws.memory = continued->start();
+        source.on_checkpoint = [&](const exploration& it) { continued->save(it); };
+    }
+    exploration result = search_at_random(request, source);
+    if (continued) continued->save(result);
     for (const excuse each : setup.excuses) result.excuses.grant(each, target.base, result.trials);
     if (args.all_occur && !result.facts.lack)
         result.facts.lack = explored::missed_condition(target.app, result.outcome);
@@ -91,6 +112,9 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (args.options.commands_max != 0 && !can_draw_commands(target.app))
         warn_of_idle_option("--commands", "the search draws no commands for this target");
     check_files(args);
+    for (const auto& report : {args.junit, args.html, args.log_file}) {
+        if (report && args.continued_file) check_distinct(*report, *args.continued_file);
+    }
     check_first_start(target.app, target.base, args.options.judges_first_start);
     if (args.prints) {
         print(args.json ? to_json(target.base) + "\n"
@@ -110,11 +134,14 @@ int explore_with(const session& invocation, explore_arguments args) {
     findings store(target.app, isolation,
                    {args.corpus, !args.no_save, 1, "random", std::to_string(*args.seed),
                     screen_of(extension), origin_of(target, plan)});
+    std::optional<search_file> continued;
+    if (args.continued_file) continued.emplace(*args.continued_file, target, plan);
     const auto setup = extension != nullptr ? extension->prepare(target, isolation)
                                             : search_extension::preparation{};
     if (!args.json) print(target.note + "seed: " + std::to_string(*args.seed) + "\n");
+    if (!args.json && continued) print(continued->start_in_words());
     const interruptions signal_guard;
-    const exploration result = search(invocation, target, plan, args, setup, store);
+    const exploration result = search(invocation, target, plan, args, setup, continued, store);
     const search_report common{invocation, args, target, result, store};
     const auto& leak = result.leak;
 
@@ -167,6 +194,10 @@ void add_explore(declaration& parser, session& invocation, detail::code_mapper m
         {"--budget", "DURATION",
          "Stop after this real time, such as 60s (default for programs, without --trials: 3m)"},
         {1ms, 24h * 365}, args.budget);
+    command.word(
+        {"--continue", "FILE",
+         "Start from what earlier searches of programs have stored in FILE, and add to it"},
+        args.continued_file);
     declare_delay_max(command, args.trial.delay_max);
     declare_failures(command, args, "Continue after a failure, and group the failures by cause");
     declare_first_start(command, args.options.judges_first_start);
@@ -179,6 +210,8 @@ void add_explore(declaration& parser, session& invocation, detail::code_mapper m
                    args.all_occur);
     declare_results(command, args);
     declare(command, args.code, mapper);
+    command.word({"--trial-log", "FILE", "Also write one line of JSON for each trial"},
+                 args.log_file);
     command.toggle("--verbose", "Also print all bounds, settings and counters", args.is_verbose);
 }
 

@@ -37,6 +37,8 @@ struct progress_report : progress {
         report_on<depth_report>(deviations_next + deviations_completed != 0 ? this : nullptr)};
     std::optional<std::uint64_t> operations = only_if(has_effort(*this), progress::operations);
     std::optional<std::uint64_t> faults = only_if(has_effort(*this), progress::faults);
+    std::optional<std::uint64_t> shrink_trials =
+        only_if(progress::shrink_trials != 0, progress::shrink_trials);
     std::optional<double> seconds_left =
         only_if(trials_per_second > 0 && trials_total >= trials,
                 seconds_for(trials_total.value_or(trials) - trials));
@@ -46,7 +48,7 @@ struct progress_report : progress {
     }
 };
 PARTITA_PARTIAL_MESSAGE(progress_report, trials, failing, decisions, seconds, trials_per_second,
-                        depth, trials_total, seconds_left, operations, faults)
+                        depth, trials_total, seconds_left, operations, faults, shrink_trials)
 
 constexpr double long_search = 10;  // seconds
 constexpr std::uint64_t trials_for_rate = 100;
@@ -88,11 +90,17 @@ static std::string effort_text(const progress& status) {
            counted(status.faults, "fault");
 }
 
+static std::string shrink_text(const progress& status) {
+    return "shrinking, " + counted(status.shrink_trials, "trial") + " so far";
+}
+
 /// `[##### ] 45,000 of 262,144 trials, 12 failing, depth 3, 81,000/s, 3 s left`. The depth is the
 /// number of decisions in the current schedules.
 static std::string progress_line(const progress_report& status, std::size_t columns_max) {
-    if (has_effort(status))
-        return (rough_duration(status.seconds) + ": " + effort_text(status)).substr(0, columns_max);
+    if (status.shrink_trials || has_effort(status)) {
+        const std::string text = status.shrink_trials ? shrink_text(status) : effort_text(status);
+        return (rough_duration(status.seconds) + ": " + text).substr(0, columns_max);
+    }
     std::string line = status.trials_total ? bar(status) : "";
     line += grouped(status.trials);
     if (status.trials_total) line += " of " + grouped(*status.trials_total);
@@ -134,6 +142,23 @@ void progress_bar::show_completed(const progress& status) {
 void progress_bar::show(const progress& status) {
     if (status.deviations_completed > completed_) show_completed(status);
     if (has_effort(status)) log(effort_text(status));
+    last_ = status;
+    draw(status);
+}
+
+void progress_bar::show_shrink(std::uint64_t trials) {
+    last_.shrink_trials = trials;
+    log(shrink_text(last_));
+    draw(last_);
+}
+
+void progress_bar::announce(const std::string& text) {
+    if (!as_line_) return;
+    if (std::exchange(drawn_, false)) std::cerr << "\r\x1b[K" << std::flush;
+    complain(text);
+}
+
+void progress_bar::draw(const progress& status) {
     if (!is_enabled_ || clock::now() < due_) return;
     due_ = clock::now() + refresh;
     const progress_report report{status, seconds()};

@@ -30,18 +30,24 @@ class progress_bar {
     progress_bar& operator=(const progress_bar&) = delete;
 
     void show(const progress&);
+    /// The search rests while a failure is shrunk. That has taken this many trials so far.
+    void show_shrink(std::uint64_t trials);
+    /// Prints lines that stay, unless the form is JSON or none.
+    void announce(const std::string& text);
     /// Without a terminal, prints the time and this text, at most once in ten seconds.
     void log(const std::string& text);
     [[nodiscard]] double seconds() const;
 
    private:
     void show_completed(const progress&);
+    void draw(const progress&);
 
     bool as_json_;
     bool as_line_;
     bool is_enabled_;
     clock::time_point begin_;
     clock::time_point due_;  ///< time of the next update
+    progress last_{};        ///< of the search
     bool drawn_ = false;
     std::uint32_t lines_printed_ = 0;  ///< without a terminal
     std::uint32_t completed_ = 0;      ///< deviations

@@ -223,6 +223,8 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
             {name, {{"trials", trials}, {"work", work}, {"new", fresh}, {"finds", finds}}});
     }
     report.inventory = result.inventory;
+    report.earlier_points = result.earlier_points;
+    report.growth_max = result.growth_max;
     report.last_new_behaviour = result.last_fresh;
     report.virtual_ms_max = result.most.time / std::chrono::milliseconds(1);
     report.clients_max = result.most.clients;
@@ -298,6 +300,8 @@ std::string reached_text(const coverage_report& report) {
     }
     std::vector<std::string> parts;
     if (points != 0) parts.push_back(grouped(tried) + " of " + counted(points, "fault point"));
+    if (points != 0 && report.earlier_points != 0)
+        parts.back() += ", " + grouped(report.earlier_points) + " of them only in earlier searches";
     if (places != 0)
         parts.push_back(grouped(used) + " of " + counted(places, "place") + " for stalls");
     return joined(parts, "; ");

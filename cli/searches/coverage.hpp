@@ -32,6 +32,8 @@ struct coverage_report {
     std::uint64_t disturbed_trials = 0;  ///< in which a fault met a running workload
     std::vector<std::string> kinds{};    ///< of which a fault has acted
     std::vector<point_counts> inventory{};
+    std::uint64_t earlier_points = 0;  ///< tried points that only earlier searches have tried
+    std::uint32_t growth_max = 1;      ///< how many times longer than usual a trial was drawn
     // Only the summary has these.
     std::vector<std::string> idle_kinds{};  ///< that the plan allows, but that have not acted
     std::vector<std::string> kinds_off{};
@@ -39,7 +41,8 @@ struct coverage_report {
 };
 PARTITA_PARTIAL_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour,
                         saturated, virtual_ms_max, clients_max, not_tried, operations, stall_places,
-                        work, shapes, disturbed_trials, kinds, inventory)
+                        work, shapes, disturbed_trials, kinds, inventory, earlier_points,
+                        growth_max)
 
 [[nodiscard]] coverage_report coverage_of(const subject&, const fault_plan&,
                                           const explore_outcome&);
