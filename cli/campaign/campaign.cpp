@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include <cli/campaign/unit_outcome.hpp>
 #include <cli/campaign/working_directory.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/searches/crash_test_options.hpp>
@@ -13,7 +14,9 @@
 #include <cli/searches/search_options.hpp>
 #include <models/replaying/files.hpp>
 #include <models/replaying/input_files.hpp>
+#include <models/replaying/known_bugs.hpp>
 #include <models/replaying/stored_inputs.hpp>
+#include <partita/corpus/search_store.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -286,6 +289,20 @@ campaign parse_campaign(const session& invocation, std::string_view text, const 
 
 campaign read_campaign(const session& invocation, const fs::path& file) {
     return parse_campaign(invocation, read_text_file(file).text, file.string(), file.parent_path());
+}
+
+bool continue_from(campaign& work, const fs::path& file) {
+    earlier_searches& start = work.continued.emplace();
+    start.learned = value_or_throw(read_search_memories(file));
+    for (auto& [system, memory] : start.learned) memory.drop_spent();
+    for (const stored_schedule& each : entries_in(file)) start.bugs.push_back(each.finding.value());
+    payload bytes;
+    encode(bytes, start.learned);
+    std::string all = work.digest;
+    all.append(reinterpret_cast<const char*>(bytes.bytes().data()), bytes.size());
+    for (const counterexample& each : start.bugs) all += to_text(each);
+    work.digest = content_digest(all);
+    return fs::exists(file);
 }
 
 unit_position unit_at(const campaign& work, std::uint64_t number) {

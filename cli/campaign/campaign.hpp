@@ -80,6 +80,12 @@ struct campaign_line {
     std::uint64_t units = 0;
 };
 
+/// What `--continue` names.
+struct earlier_searches {
+    search_memories learned;
+    std::vector<counterexample> bugs;  ///< their paths are relative to the campaign
+};
+
 struct campaign {
     std::vector<campaign_line> lines;
     std::filesystem::path directory;  ///< absolute; the paths in the lines are relative to it
@@ -89,7 +95,12 @@ struct campaign {
     /// or whitespace.
     std::string digest;
     std::uint64_t units = 0;
+    std::optional<earlier_searches> continued{};
 };
+
+/// Lets the campaign start from the file, and adds that to its digest. Returns false if the file is
+/// missing, so that the campaign starts from nothing. Throws failure if it is unusable.
+bool continue_from(campaign&, const std::filesystem::path&);
 
 /// Reads and validates a campaign. Paths in it are relative to its directory. Throws failure with
 /// the file and line. Runs one trial for each system of programs.

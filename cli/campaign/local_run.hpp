@@ -5,7 +5,6 @@
 #include <optional>
 
 #include <cli/campaign/shard.hpp>
-#include <partita/workers/resume_file.hpp>
 
 namespace partita::cli {
 
@@ -15,14 +14,9 @@ struct local_run_options {
     std::optional<std::chrono::nanoseconds> budget{};
 };
 
-struct local_results {
-    campaign_results results;  ///< a unit that has not run within the budget is cut short
-    bool is_complete = true;
-};
-
-/// Runs the units that the file does not have yet, and adds each to it. Throws failure if a shard
-/// fails, and interrupted after a signal. Requires: an `interruptions` object exists.
-[[nodiscard]] local_results run_locally(const session&, const campaign&, const local_run_options&,
-                                        resume_file&);
+/// Runs the units that have not finished, and adds their outcomes to the progress. Throws failure
+/// if a shard fails. Returns early after a signal or the budget. Requires: an `interruptions`
+/// object exists.
+void run_locally(const session&, const campaign&, const local_run_options&, unit_progress&);
 
 }  // namespace partita::cli

@@ -17,6 +17,7 @@
 
 #include <models/exhausting/exhaustion.hpp>
 #include <models/replaying/input_files.hpp>
+#include <models/searching/continuing.hpp>
 #include <models/searching/exploration.hpp>
 #include <models/searching/findings.hpp>
 #include <models/suites/test_search.hpp>
@@ -125,32 +126,97 @@ finding_options unsaved(std::string strategy, std::string seed, search_origin or
 
 // ---- the kinds of searches ---------------------------------------------------------------------
 
-unit_outcome run_unit(const session& invocation, const random_search& search,
-                      const unit_position& position, isolation_options isolation) {
+struct unit_context {
+    const session& invocation;
+    const campaign& work;
+    unit_position position;
+    const isolation_options& isolation;
+    const unit_outcome* checkpoint;  ///< of an earlier command; may be null
+    std::function<void(unit_outcome)> on_checkpoint;
+};
+
+/// The bugs that the search only counts, because the file of `--continue` has them.
+known_bugs earlier_bugs(const unit_context& context, const subject& target) {
+    std::vector<stored_schedule> entries;
+    if (context.work.continued) {
+        for (const counterexample& each : context.work.continued->bugs)
+            entries.push_back(as_stored(each, each.id, ""));
+    }
+    return {context.invocation, entries_about(target.app, target.base, std::move(entries)),
+            context.isolation};
+}
+
+search_memory memory_under(const std::string& key, const search_memories& memories) {
+    const auto entry = memories.find(key);
+    return entry == memories.end() ? search_memory{} : entry->second;
+}
+
+/// The rest of the search, after the checkpoint of a unit that was stopped.
+void skip_to_checkpoint(explore_options& draws, const unit_outcome& checkpoint,
+                        const std::string& key) {
+    // In fewer trials, some kinds of fault may never act, which makes a search inconclusive.
+    constexpr std::uint64_t trials_min = 100;
+    const std::uint64_t trials = std::min(checkpoint.unit.trials, draws.trials_max);
+    draws.seed ^= mix_bits(checkpoint.unit.digest);
+    draws.trials_max = std::max(draws.trials_max - trials, std::min(draws.trials_max, trials_min));
+    if (draws.memory) draws.memory->merge(memory_under(key, checkpoint.learned));
+}
+
+unit_outcome run_unit(const unit_context& context, const random_search& search) {
+    const unit_position& position = context.position;
     const std::uint64_t seed = search.first_seed + position.index;
     const subject& target = search.target;
     const bool uses_twin = position.index == 0;  // a twin takes up to a second
+    isolation_options isolation = context.isolation;
     isolation.repeats_first = !uses_twin;
     findings store(target.app, isolation,
                    unsaved("random", std::to_string(seed), origin_of(target, search.plan)));
-    const exploration result = search_at_random(
-        {.target = target,
-         .plan = search.plan,
-         .isolation = isolation,
-         .keeps_going = search.keeps_going,
-         .judges_first_start = search.judges_first_start,
-         .uses_twin = uses_twin,
-         .store = &store},
-        {.draws = {.seed = seed, .trials_max = search.trials, .commands_max = search.commands},
-         .named = search.named});
-    return unit_of(
-        result, store,
-        command_of(*position.line, {"--seeds", "--seed"}, {"--seed", std::to_string(seed)}),
-        listed_failures(invocation, target, result, seed));
+    known_bugs skipped = earlier_bugs(context, target);
+
+    const std::string key = memory_key(target, search.plan);
+    const auto& continued = context.work.continued;
+    const search_memory start = continued ? memory_under(key, continued->learned) : search_memory{};
+    random_options source{
+        .draws = {.seed = seed, .trials_max = search.trials, .commands_max = search.commands},
+        .named = search.named};
+    if (can_continue_searches(target.app)) source.draws.memory = start;
+    if (continued) {
+        source.draws.part = {static_cast<std::uint32_t>(position.index),
+                             static_cast<std::uint32_t>(position.line->units)};
+    }
+    if (context.checkpoint != nullptr) skip_to_checkpoint(source.draws, *context.checkpoint, key);
+
+    const auto outcome_of = [&](const exploration& result) {
+        unit_outcome outcome = unit_of(
+            result, store,
+            command_of(*position.line, {"--seeds", "--seed"}, {"--seed", std::to_string(seed)}),
+            listed_failures(context.invocation, target, result, seed));
+        // Only the baseline of a gate can accept a bug.
+        for (const counterexample& each : skipped.met()) {
+            outcome.found.push_back({each});
+            ++outcome.unit.failing;
+        }
+        if (result.outcome.memory && !result.leak)
+            outcome.learned[key] = result.outcome.memory->changes_since(start);
+        return context.checkpoint == nullptr
+                   ? outcome
+                   : resumed_outcome(*context.checkpoint, std::move(outcome));
+    };
+    source.on_checkpoint = [&](const exploration& it) { context.on_checkpoint(outcome_of(it)); };
+    return outcome_of(search_at_random({.target = target,
+                                        .plan = search.plan,
+                                        .isolation = isolation,
+                                        .keeps_going = search.keeps_going,
+                                        .judges_first_start = search.judges_first_start,
+                                        .uses_twin = uses_twin,
+                                        .skipped = continued ? &skipped : nullptr,
+                                        .store = &store},
+                                       source));
 }
 
-unit_outcome run_unit(const session&, const exhaustive_search& search,
-                      const unit_position& position, const isolation_options& isolation) {
+unit_outcome run_unit(const unit_context& context, const exhaustive_search& search) {
+    const unit_position& position = context.position;
+    const isolation_options& isolation = context.isolation;
     const subject& target = search.target;
     const search_part part{static_cast<std::uint32_t>(position.index),
                            static_cast<std::uint32_t>(search.parts)};
@@ -178,8 +244,10 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
     return outcome;
 }
 
-unit_outcome run_unit(const session& invocation, const crash_state_search& crashes,
-                      const unit_position& position, const isolation_options& isolation) {
+unit_outcome run_unit(const unit_context& context, const crash_state_search& crashes) {
+    const session& invocation = context.invocation;
+    const unit_position& position = context.position;
+    const isolation_options& isolation = context.isolation;
     const subject& target = crashes.target;
     findings store(target.app, isolation,
                    unsaved(crash_strategy, "", {.inputs = crashes.states.inputs()}));
@@ -189,8 +257,10 @@ unit_outcome run_unit(const session& invocation, const crash_state_search& crash
     return unit_of(result, store, shell_line(position.line->words), "");
 }
 
-unit_outcome run_unit(const session& invocation, const regression_search& search,
-                      const unit_position& position, const isolation_options& isolation) {
+unit_outcome run_unit(const unit_context& context, const regression_search& search) {
+    const session& invocation = context.invocation;
+    const unit_position& position = context.position;
+    const isolation_options& isolation = context.isolation;
     stored_schedule input = search.schedules[position.index];
     (void)resolve(invocation, input);  // replay_stored() reports an error
     const replayed trial = replay_stored(invocation, input, isolation);
@@ -215,8 +285,10 @@ unit_outcome run_unit(const session& invocation, const regression_search& search
     return result;
 }
 
-unit_outcome run_unit(const session& invocation, const suite_search& suite,
-                      const unit_position& position, const isolation_options& isolation) {
+unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
+    const session& invocation = unit.invocation;
+    const unit_position& position = unit.position;
+    const isolation_options& isolation = unit.isolation;
     const listed_test& test = suite.tests[position.index % suite.tests.size()];
     const std::uint64_t seed = suite.first_seed + position.index / suite.tests.size();
     const suite_context context = context_of(invocation, suite.options);
@@ -274,47 +346,72 @@ unit_outcome run_unit(const session& invocation, const suite_search& suite,
     return result;
 }
 
-}  // namespace
-
 campaign_results empty_results(const campaign& campaign, const campaign_shard& shard) {
     campaign_results all{campaign.digest, program_identity(), searches_of(campaign), {}, {}, {}};
     if (shard.count > 1) all.shards = {shard};
     for (const auto& [machine, digests] : campaign.images)
         all.inputs["image of " + machine] = digests;
+    if (campaign.continued) all.learned = campaign.continued->learned;
     return all;
 }
 
+/// Requires: its number is greater than all others.
 void add_outcome(campaign_results& all, unit_outcome outcome) {
     for (const auto& [path, digest] : outcome.inputs) {
         if (all.inputs.try_emplace(path, digest).first->second != digest)
             throw failure(escaped(path) + " has changed while the campaign ran");
     }
+    merge(all.learned, outcome.learned);
     add_unit(all, std::move(outcome.unit), {outcome.found.begin(), outcome.found.end()});
 }
 
-void run_units(const session& invocation, const campaign& campaign,
-               std::span<const std::uint64_t> numbers, const isolation_options& isolation,
-               const std::function<void(unit_outcome)>& on_unit) {
-    const working_directory within(campaign.directory);
-    input_recorder inputs(campaign.directory);
-    for (const std::uint64_t number : numbers) {
-        const unit_position position = unit_at(campaign, number);
-        unit_outcome result = std::visit(
-            [&](const auto& search) { return run_unit(invocation, search, position, isolation); },
-            position.line->search);
-        if (interruptions::came() != 0) throw interrupted{};
-        result.inputs = inputs.take_new();
-        result.unit.number = number;
-        on_unit(std::move(result));
+}  // namespace
+
+campaign_results results_of(const campaign& work, const campaign_shard& shard,
+                            const unit_progress& progress) {
+    campaign_results all = empty_results(work, shard);
+    for (const std::uint64_t number : units_of(shard, work.units)) {
+        unit_outcome outcome;
+        if (const unit_outcome* const stored = progress.outcome_of(number); stored != nullptr) {
+            outcome = *stored;
+        } else {
+            outcome.unit.number = number;
+            outcome.unit.command = shell_line(unit_at(work, number).line->words);
+        }
+        if (!progress.is_finished(number)) outcome.unit.end = unit_end::not_run;
+        add_outcome(all, std::move(outcome));
     }
+    return all;
 }
 
-campaign_results run_shard(const session& invocation, const campaign& campaign,
-                           const campaign_shard& shard, const isolation_options& isolation) {
-    campaign_results all = empty_results(campaign, shard);
-    run_units(invocation, campaign, units_of(shard, campaign.units), isolation,
-              [&](unit_outcome it) { add_outcome(all, std::move(it)); });
-    return all;
+void run_units(const session& invocation, const campaign& campaign, const campaign_shard& shard,
+               const unit_progress& progress, const isolation_options& isolation,
+               const std::function<void(unit_outcome)>& on_outcome) {
+    const working_directory within(campaign.directory);
+    input_recorder inputs(campaign.directory);
+    for (const std::uint64_t number : units_of(shard, campaign.units)) {
+        if (progress.is_finished(number)) continue;
+        const auto send = [&](unit_outcome outcome, bool is_checkpoint) {
+            if (interruptions::came() != 0) throw interrupted{};
+            outcome.inputs = inputs.take_new();
+            outcome.unit.number = number;
+            outcome.is_checkpoint = is_checkpoint;
+            on_outcome(std::move(outcome));
+        };
+        // A copy, because the next checkpoint may replace it.
+        std::optional<unit_outcome> checkpoint;
+        if (const unit_outcome* const stored = progress.outcome_of(number)) checkpoint = *stored;
+        const unit_context context{
+            .invocation = invocation,
+            .work = campaign,
+            .position = unit_at(campaign, number),
+            .isolation = isolation,
+            .checkpoint = checkpoint ? &*checkpoint : nullptr,
+            .on_checkpoint = [&](unit_outcome it) { send(std::move(it), true); }};
+        send(std::visit([&](const auto& search) { return run_unit(context, search); },
+                        context.position.line->search),
+             false);
+    }
 }
 
 std::string program_identity() {

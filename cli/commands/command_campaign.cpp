@@ -19,6 +19,7 @@
 #include <models/replaying/input_files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
 
@@ -33,6 +34,7 @@ struct campaign_arguments {
     std::optional<std::string> shard;
     std::optional<std::uint64_t> shards;
     std::optional<std::string> out;
+    std::optional<std::string> continued_file;
     std::vector<std::string> baselines;
     std::optional<std::chrono::nanoseconds> budget;
     std::optional<std::string> junit;
@@ -85,6 +87,29 @@ void write_results(const fs::path& file, const campaign_results& results) {
     write_file(file, value_or_throw(to_corpus_bytes(results)));
 }
 
+fs::path progress_path(const fs::path& results) { return results.string() + ".progress"; }
+
+std::unique_ptr<resume_file> open_progress(const campaign& work, const fs::path& results) {
+    const fs::path path = progress_path(results);
+    auto file =
+        resume_file::open(path, work.digest + program_identity(), resume_file::foreign::replace);
+    if (!file) throw failure(path.string() + ": " + file.error().message);
+    return std::move(*file);
+}
+
+/// Applies `--continue`. The campaign writes `results`.
+void start_from_earlier(campaign& work, const campaign_arguments& args, const fs::path& results) {
+    if (!args.continued_file) return;
+    // Otherwise the same command could not tell a new night from one that it must finish.
+    if (fs::weakly_canonical(*args.continued_file) == fs::weakly_canonical(results))
+        throw failure("--continue " + escaped(*args.continued_file) +
+                      ": expected another file than the results; use --out");
+    check_distinct(results, *args.continued_file);
+    if (!continue_from(work, *args.continued_file))
+        complain(escaped(*args.continued_file) +
+                 " does not exist: the campaign starts from nothing");
+}
+
 engine_shard select_shard(const campaign_arguments& args) {
     if (args.shard) return {parse_shard("--shard", *args.shard), ""};
     const auto found = shard_of_engine([](const char* name) {
@@ -126,9 +151,10 @@ void print_shard(const shard_report& report, std::string_view engine, bool json)
 }
 
 int run_one_shard(const session& invocation, const campaign_arguments& args) {
-    const campaign work = read_campaign(invocation, args.file);
+    campaign work = read_campaign(invocation, args.file);
     const auto [shard, engine] = select_shard(args);
     const fs::path file = result_path(args, shard);
+    start_from_earlier(work, args, file);
     const auto images = only_if(!work.images.empty(), work.images);
     if (is_done(file, work, shard)) {
         print_shard({file.string(), to_text(shard), {}, images}, engine, args.json);
@@ -136,8 +162,13 @@ int run_one_shard(const session& invocation, const campaign_arguments& args) {
     }
     check_writable(file);
     const interruptions signal_guard;
-    const campaign_results result = run_shard(invocation, work, shard, isolation_of(args.workers));
+    const std::unique_ptr<resume_file> units = open_progress(work, file);
+    unit_progress progress(*units, work.directory);
+    run_units(invocation, work, shard, progress, isolation_of(args.workers),
+              [&](unit_outcome it) { progress.add(std::move(it)); });
+    const campaign_results result = results_of(work, shard, progress);
     write_results(file, result);
+    units->remove();
     const shard_work done{result.units.size(), result.found.size()};
     print_shard({file.string(), to_text(shard), {done}, images}, engine, args.json);
     return exit_code::holds;  // a finding is no reason to run it again
@@ -178,33 +209,33 @@ int print_results(const session& invocation, const campaign_report& report,
     return exit_code_of(report);
 }
 
-/// Writes the results to `file`. `progress` remains unless they are complete.
+/// Writes the results to `file`. Its file of progress remains unless they are complete.
 void run_all_units(const session& invocation, const campaign& work, const campaign_arguments& args,
-                   const fs::path& file, const fs::path& progress) {
+                   const fs::path& file) {
     std::error_code ignored;
     fs::create_directories(file.parent_path(), ignored);
     check_writable(file);
-    const auto units = resume_file::open(progress, work.digest + program_identity(),
-                                         resume_file::foreign::replace);
-    if (!units) throw failure(progress.string() + ": " + units.error().message);
+    const std::unique_ptr<resume_file> units = open_progress(work, file);
+    unit_progress progress(*units, work.directory);
     const std::uint64_t shards = std::clamp<std::uint64_t>(
         args.shards.value_or(args.workers.jobs), 1, std::max<std::uint64_t>(1, work.units));
     const interruptions signal_guard;
-    const local_results all = run_locally(
-        invocation, work,
-        {.shards = shards, .isolation = isolation_of(args.workers), .budget = args.budget},
-        **units);
-    write_results(file, all.results);
-    if (all.is_complete) (*units)->remove();
+    run_locally(invocation, work,
+                {.shards = shards, .isolation = isolation_of(args.workers), .budget = args.budget},
+                progress);
+    const campaign_results all = results_of(work, {}, progress);
+    write_results(file, all);
+    if (std::ranges::count(all.units, unit_end::not_run, &campaign_unit::end) == 0) units->remove();
 }
 
 int run_campaign(const session& invocation, const campaign_arguments& args) {
-    const campaign work = read_campaign(invocation, args.file);
+    campaign work = read_campaign(invocation, args.file);
     const fs::path file = result_path(args, {1, 1});
-    const fs::path progress = file.string() + ".progress";
-    check_reports(args, {args.file, file, progress});
+    check_reports(args, {args.file, file, progress_path(file)});
+    if (args.continued_file) check_reports(args, {*args.continued_file});
+    start_from_earlier(work, args, file);
     if (!is_done(file, work, {1, 1})) {
-        run_all_units(invocation, work, args, file, progress);
+        run_all_units(invocation, work, args, file);
     } else if (!args.json) {
         print(file.string() + " is up to date\n");
     }
@@ -255,6 +286,11 @@ void add_campaign(declaration& parser, session& invocation) {
         parent.output({"--html", "FILE", "Also write a page that explains the first new failure"},
                       args->html, "<");
     };
+    const auto declare_start = [&](declaration& parent) {
+        parent.word({"--continue", "FILE",
+                     "Start from what an earlier campaign has learned, and go on past its bugs"},
+                    args->continued_file);
+    };
     declaration command =
         group.sub("run", "Run a whole campaign on this machine", "nightly.campaign");
     command.runs(invocation, run_campaign, args);
@@ -265,6 +301,7 @@ void add_campaign(declaration& parser, session& invocation) {
     command.word(
         {"--out", "FILE|DIR", "Output file or directory (default: the campaign's name with .db)"},
         args->out);
+    declare_start(command);
     command.duration(
         {"--budget", "DURATION", "Stop after this real time; the same command continues"},
         {1ms, 24h * 365}, args->budget);
@@ -281,6 +318,7 @@ void add_campaign(declaration& parser, session& invocation) {
     command.word(
         {"--out", "FILE|DIR", "Output file or directory (default: a name like nightly-3-of-8.db)"},
         args->out);
+    declare_start(command);
     declare(command, args->workers, true);
     command.toggle("--json", "Print JSON", args->json);
 
