@@ -14,7 +14,14 @@ add_custom_command(
     OUTPUT small_stores DEPENDS programs/small_stores.cpp VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -g -static-libstdc++ -static-libgcc
             ${CMAKE_CURRENT_SOURCE_DIR}/programs/small_stores.cpp -o small_stores)
-add_custom_target(partita_process_programs ALL DEPENDS edited_store random_calls small_stores)
+foreach(name chain takeover)
+    add_custom_command(
+        OUTPUT ${name} DEPENDS programs/${name}.cpp VERBATIM
+        COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -O1 -static
+                ${CMAKE_CURRENT_SOURCE_DIR}/programs/${name}.cpp -o ${name})
+endforeach()
+add_custom_target(
+    partita_process_programs ALL DEPENDS chain edited_store random_calls small_stores takeover)
 
 # Adds a test for each class of check_NAME.py that has test cases. CTest reports the whole
 # class as skipped if one case is, so a case that may be skipped has a class of its own.
@@ -40,6 +47,7 @@ partita_add_process_tests(steps)
 partita_add_process_tests(operations)
 partita_add_process_tests(reviews)
 partita_add_process_tests(sharing)
+partita_add_process_tests(depth ${CMAKE_CURRENT_BINARY_DIR})
 partita_add_process_tests(clues)
 partita_add_process_tests(excuses)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
@@ -81,7 +89,7 @@ partita_add_process_tests(runtimes)
 function(partita_add_short_form name class case)
     add_test(NAME processes.${name}.${class}.short
              COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_${name}.py
-                     $<TARGET_FILE:partita_program> ${class}.test_${case})
+                     $<TARGET_FILE:partita_program> ${ARGN} ${class}.test_${case})
     set_tests_properties(
         processes.${name}.${class}.short
         PROPERTIES LABELS processes TIMEOUT 600 SKIP_REGULAR_EXPRESSION "OK \\(skipped")
@@ -93,5 +101,6 @@ partita_add_short_form(searches SharedPrefixes
 partita_add_short_form(searches SeveralBugs failures_are_grouped_by_cause)
 partita_add_short_form(threads Searches a_race_in_python_is_found)
 partita_add_short_form(faults Searches a_crash_between_two_writes_needs_no_power_loss)
+partita_add_short_form(depth KilledShards finished_units_are_not_lost ${CMAKE_CURRENT_BINARY_DIR})
 
 add_subdirectory(calls)

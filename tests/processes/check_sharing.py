@@ -60,6 +60,20 @@ class SharedSetup(ClusterCase):
                                    f"--trials={it}") for it in (4, 16))
         self.assertEqual(few, many)
 
+    def test_neither_more_jobs_nor_neighbours_repeat_the_setup(self) -> None:
+        write("fixture", "1")
+        lines = ["setup db: cat fixture", "node db: python3 server.py", "ready db: sleep 3"]
+        file = self.cluster(*lines, "client: sleep 2")
+        one, many = (self.opens_of("fixture", "explore", file, "--kinds=kill,freeze", "--trials=16",
+                                   "--set=seed=1", f"--jobs={it}") for it in (1, 8))
+        self.assertEqual(one, many)
+
+        file = self.cluster(*lines, "client: sh -c 'sleep 1; python3 fetch.py db'")
+        self.report("explore", file, "--kinds=kill", "--set=seed=1", code=1)
+        self.cluster(*lines, "client: sh -c 'sleep 1; python3 fetch.py db; true'")
+        few, many = (self.opens_of("fixture", "regress", f"--neighbours={it}") for it in (2, 12))
+        self.assertEqual(few, many)
+
     def test_a_trial_sees_only_its_own_changes_to_large_files(self) -> None:
         write("editor.py", EDITOR)
         file = self.cluster("setup db: true", "node db: python3 editor.py", "client: sleep 4")

@@ -41,6 +41,36 @@ TEST(fault_inventory, repeats_are_spread_over_the_occurrences) {
     EXPECT_EQ(fifths.size(), 5U);
 }
 
+TEST(fault_inventory, a_later_search_begins_with_the_points_that_are_left) {
+    const fault_point old_point{"kill", "requests", "old"};
+    fault_inventory first;
+    random_source random(1);
+    first.add(old_point, {});
+    first.note_tried(first.take_turn(random).value());
+    search_memory memory;
+    first.remember(memory);
+
+    fault_inventory second;
+    second.recall(memory, {});
+    second.add(old_point, {.weight = 1'000});
+    const auto left = second.add({"kill", "requests", "new"}, {});
+    EXPECT_EQ(second.take_turn(random), left);
+    EXPECT_EQ(second.earlier_points(), 1U);
+}
+
+TEST(fault_inventory, the_parts_of_a_search_begin_with_different_points) {
+    std::set<std::size_t> chosen;
+    for (std::uint32_t part = 0; part < 2; ++part) {
+        fault_inventory points;
+        random_source random(1);
+        points.recall({}, {part, 2});
+        for (int each = 0; each < 100; ++each)
+            points.add({"kill", "requests", std::to_string(each)}, {});
+        for (int turn = 0; turn < 30; ++turn) chosen.insert(points.take_turn(random).value());
+    }
+    EXPECT_EQ(chosen.size(), 60U);
+}
+
 TEST(site_names, numbers_and_random_words_are_left_out) {
     EXPECT_EQ(file_class_of("db/000012.log"), "db/*.log");
     EXPECT_EQ(file_class_of("segment12.idx"), "segment*.idx");

@@ -28,6 +28,19 @@ TEST(timed_faults, the_steps_wait_for_the_beginning_and_the_end_of_each_fault) {
     EXPECT_EQ(faults.last_end(), 3s);
 }
 
+TEST(timed_faults, the_faults_of_a_trial_can_end_early) {
+    detail::measured_trial trial = measure(replicated_write());
+    timed_faults faults = no_faults();
+    faults.add_step(1s, {"freeze", {"n1"}}, 5s);
+    faults.add_deviation(1500ms, {"kill", site_label("n2 at sync log #1"), {"for", "9s"}});
+    faults.add_step(3s, {"freeze", {"n3"}}, 1s);
+    trial.schedule = faults.to_schedule();
+    trial.deviation_times = {1500ms};
+    EXPECT_THAT(lines_of(timed_faults(app, trial, 1900ms, 2s).to_schedule()),
+                ElementsAre("wait 1s", "fault freeze n1", "wait 1s", "fault thaw n1", "wait 100ms",
+                            "kill n2 at sync log #1 for 500ms"));
+}
+
 TEST(timed_faults, a_node_is_faulty_while_a_fault_that_counts_lasts) {
     timed_faults faults = no_faults();
     faults.add_deviation(12ms, {"kill", site_label("n1 at sync log #1"), {"for", "1s"}}, 1s);

@@ -355,4 +355,20 @@ TEST(shrink, returns_the_report_of_the_smallest_schedule) {
               "the explanation of " + to_text(outcome.smallest));
 }
 
+TEST(shrink, rounded_durations_end_at_a_millisecond) {
+    recording_trial trial([](const schedule& input) { return !input.deviations.empty(); });
+    const auto outcome = shrink(schedule_of("kill n1 at a #1 for 2345ms\n"), std::ref(trial),
+                                {.rounds_durations = true});
+    EXPECT_EQ(lines_of(outcome.smallest), "kill n1 at a #1 for 1ms\n");
+    EXPECT_LE(trial.count(), 4U);
+}
+
+TEST(shrink, a_rounded_duration_is_the_least_round_one_that_fails) {
+    const auto waits_long = [](const schedule& input) {
+        return !input.steps.empty() &&
+               std::get<partita::wait_step>(input.steps.front()).duration > 130ms;
+    };
+    EXPECT_EQ(shrunk("wait 7654321us\n", waits_long, {.rounds_durations = true}), "wait 200ms\n");
+}
+
 }  // namespace shrink_test
