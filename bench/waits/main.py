@@ -1,0 +1,53 @@
+"""Measures what a user waits for, what more cores bring, and how deep a search gets.
+
+The whole takes several hours with --compare.
+"""
+
+import argparse
+import sys
+from pathlib import Path
+
+sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
+
+import depth  # noqa: E402
+import many_jobs  # noqa: E402
+import sizes  # noqa: E402
+import whole_wait  # noqa: E402
+from measuring import Plan  # noqa: E402
+from searching import executable, pattern, positive  # noqa: E402
+
+SHOP = ["python3-flask", "python3-redis", "python3-requests", "redis-server"]
+PARTS = {"wait": (whole_wait.run, [*SHOP, "etcd-client", "etcd-server", "python3-kazoo",
+                                   "zookeeper"]),
+         "jobs": (many_jobs.run, [*SHOP, "postgresql"]),
+         "model": (many_jobs.run_model, [*SHOP, "postgresql"]),
+         "disk": (sizes.run_disk, []),
+         "machines": (sizes.run_machines, []),
+         "chains": (depth.run_chains, []),
+         "nights": (depth.run_nights, SHOP)}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="tools/bench waits", description=__doc__)
+    parser.add_argument("--program", type=executable, help=argparse.SUPPRESS)
+    parser.add_argument("--packages", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--part", action="append", choices=PARTS, help="default: all")
+    parser.add_argument("--compare", type=executable, metavar="PROGRAM",
+                        help="another build of partita, which takes turns with this one")
+    parser.add_argument("--only", type=pattern, default="", metavar="REGEX",
+                        help="in wait, jobs and model: the systems whose name contains it")
+    parser.add_argument("--seeds", type=positive, default=3, metavar="N", help="default: 3")
+    parser.add_argument("--quick", action="store_true", help="fewer systems and shorter searches")
+    options = parser.parse_args()
+    parts = options.part or list(PARTS)
+    if options.packages:
+        print(*sorted({name for it in parts for name in PARTS[it][1]}))
+        return
+    builds = [("this", options.program)] + ([("other", options.compare)] if options.compare else [])
+    for name in parts:
+        print(f"== {name}", flush=True)
+        PARTS[name][0](Plan(builds, range(1, options.seeds + 1), options.only, options.quick))
+
+
+if __name__ == "__main__":
+    main()
