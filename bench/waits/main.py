@@ -5,6 +5,7 @@ The whole takes several hours with --compare.
 
 import argparse
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
@@ -17,14 +18,15 @@ from measuring import Plan  # noqa: E402
 from searching import executable, pattern, positive  # noqa: E402
 
 SHOP = ["python3-flask", "python3-redis", "python3-requests", "redis-server"]
-PARTS = {"wait": (whole_wait.run, [*SHOP, "etcd-client", "etcd-server", "python3-kazoo",
-                                   "zookeeper"]),
-         "jobs": (many_jobs.run, [*SHOP, "postgresql"]),
-         "model": (many_jobs.run_model, [*SHOP, "postgresql"]),
-         "disk": (sizes.run_disk, []),
-         "machines": (sizes.run_machines, []),
-         "chains": (depth.run_chains, []),
-         "nights": (depth.run_nights, SHOP)}
+# Each with the packages that it needs.
+PARTS: dict[str, tuple[Callable[[Plan], None], list[str]]] = {
+    "wait": (whole_wait.run, [*SHOP, "etcd-client", "etcd-server", "python3-kazoo", "zookeeper"]),
+    "jobs": (many_jobs.run, [*SHOP, "postgresql"]),
+    "model": (many_jobs.run_model, [*SHOP, "postgresql"]),
+    "disk": (sizes.run_disk, []),
+    "machines": (sizes.run_machines, []),
+    "chains": (depth.run_chains, []),
+    "nights": (depth.run_nights, SHOP)}
 
 
 def main() -> None:

@@ -211,12 +211,13 @@ class system_identities {
     const std::string& of(const application& app, const schedule& input) {
         const schedule system{input.application, {}, {}};
         const auto [entry, is_new] = identities_.try_emplace(to_json(system));
-        if (is_new) entry->second = system_identity(app, input, {});
+        if (is_new) entry->second = system_identity(app, input, {.jobs = jobs});
         for (const auto& [machine, digest] : images_of(app, input)) images[machine].insert(digest);
         return entry->second;
     }
 
     std::map<std::string, std::set<std::string>> images;  ///< their digests, by machine
+    std::size_t jobs = 1;
 
    private:
     std::map<std::string, std::string> identities_;  // by application and parameters
@@ -258,11 +259,12 @@ std::string external_input(const session& invocation, const campaign_line& line,
 }  // namespace
 
 campaign parse_campaign(const session& invocation, std::string_view text, const std::string& source,
-                        const fs::path& directory) {
+                        const fs::path& directory, std::size_t jobs) {
     campaign result;
     result.directory = fs::canonical(directory.empty() ? "." : directory);
     const working_directory within(result.directory);
     system_identities systems;
+    systems.jobs = jobs;
     std::string all;
     for (const word_line& each : value_or_throw(shell_words(text, source))) {
         try {
@@ -287,8 +289,9 @@ campaign parse_campaign(const session& invocation, std::string_view text, const 
     return result;
 }
 
-campaign read_campaign(const session& invocation, const fs::path& file) {
-    return parse_campaign(invocation, read_text_file(file).text, file.string(), file.parent_path());
+campaign read_campaign(const session& invocation, const fs::path& file, std::size_t jobs) {
+    return parse_campaign(invocation, read_text_file(file).text, file.string(), file.parent_path(),
+                          jobs);
 }
 
 bool continue_from(campaign& work, const fs::path& file) {

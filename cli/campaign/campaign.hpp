@@ -103,12 +103,14 @@ struct campaign {
 bool continue_from(campaign&, const std::filesystem::path&);
 
 /// Reads and validates a campaign. Paths in it are relative to its directory. Throws failure with
-/// the file and line. Runs one trial for each system of programs.
-[[nodiscard]] campaign read_campaign(const session&, const std::filesystem::path&);
+/// the file and line. Runs one trial for each system of programs. Its machines are kept for as
+/// many `jobs` as will run the campaign.
+[[nodiscard]] campaign read_campaign(const session&, const std::filesystem::path&,
+                                     std::size_t jobs = 1);
 /// Like read_campaign, but parses `text`. `source` names it in errors.
 [[nodiscard]] campaign parse_campaign(const session&, std::string_view text,
                                       const std::string& source,
-                                      const std::filesystem::path& directory);
+                                      const std::filesystem::path& directory, std::size_t jobs = 1);
 
 /// A unit of work: a line and an index within it.
 struct unit_position {

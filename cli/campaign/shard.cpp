@@ -135,15 +135,34 @@ struct unit_context {
     std::function<void(unit_outcome)> on_checkpoint;
 };
 
-/// The bugs that the search only counts, because the file of `--continue` has them.
-known_bugs earlier_bugs(const unit_context& context, const subject& target) {
+/// The counterexamples of the target that the file of `--continue` has.
+std::vector<stored_schedule> earlier_bugs(const campaign& work, const subject& target) {
     std::vector<stored_schedule> entries;
-    if (context.work.continued) {
-        for (const counterexample& each : context.work.continued->bugs)
-            entries.push_back(as_stored(each, each.id, ""));
+    if (!work.continued) return entries;
+    entries.reserve(work.continued->bugs.size());
+    for (const counterexample& each : work.continued->bugs)
+        entries.push_back(as_stored(each, each.id, ""));
+    return entries_about(target.app, target.base, std::move(entries));
+}
+
+/// Replays them as `regress` does. Tonight's trials may not meet a bug, but only a fix or the
+/// baseline of a gate may remove it from the results.
+unit_outcome replay_earlier_bugs(const unit_context& context, std::vector<stored_schedule> bugs) {
+    constexpr std::size_t short_id = 4;
+    unit_outcome outcome;
+    for (stored_schedule& each : bugs) {
+        (void)resolve(context.invocation, each);  // replay_stored() reports an error
+        const replayed trial = replay_stored(context.invocation, each, context.isolation);
+        const counterexample& finding = each.finding.value();
+        const counterexample_status status = status_of(trial);
+        if (status != counterexample_status::reproduces)
+            outcome.unit.note.append(to_text(status))
+                .append(": " + finding.id.substr(0, short_id) + "\n");
+        if (status == counterexample_status::stale) outcome.unit.end = unit_end::cut_short;
+        if (status != counterexample_status::fixed)
+            outcome.found.emplace_back(sent_finding{finding}).status = status;
     }
-    return {context.invocation, entries_about(target.app, target.base, std::move(entries)),
-            context.isolation};
+    return outcome;
 }
 
 search_memory memory_under(const std::string& key, const search_memories& memories) {
@@ -154,8 +173,8 @@ search_memory memory_under(const std::string& key, const search_memories& memori
 /// The rest of the search, after the checkpoint of a unit that was stopped.
 void skip_to_checkpoint(explore_options& draws, const unit_outcome& checkpoint,
                         const std::string& key) {
-    // In fewer trials, some kinds of fault may never act, which makes a search inconclusive.
-    constexpr std::uint64_t trials_min = 100;
+    // In fewer trials, no fault may act, which makes a search inconclusive.
+    constexpr std::uint64_t trials_min = 8;
     const std::uint64_t trials = std::min(checkpoint.unit.trials, draws.trials_max);
     draws.seed ^= mix_bits(checkpoint.unit.digest);
     draws.trials_max = std::max(draws.trials_max - trials, std::min(draws.trials_max, trials_min));
@@ -171,7 +190,11 @@ unit_outcome run_unit(const unit_context& context, const random_search& search) 
     isolation.repeats_first = !uses_twin;
     findings store(target.app, isolation,
                    unsaved("random", std::to_string(seed), origin_of(target, search.plan)));
-    known_bugs skipped = earlier_bugs(context, target);
+    const std::vector<stored_schedule> bugs = earlier_bugs(context.work, target);
+    known_bugs skipped(context.invocation, bugs, isolation);
+    const unit_outcome carried = position.index == 0 && context.checkpoint == nullptr
+                                     ? replay_earlier_bugs(context, bugs)
+                                     : unit_outcome{};
 
     const std::string key = memory_key(target, search.plan);
     const auto& continued = context.work.continued;
@@ -190,12 +213,9 @@ unit_outcome run_unit(const unit_context& context, const random_search& search) 
         unit_outcome outcome = unit_of(
             result, store,
             command_of(*position.line, {"--seeds", "--seed"}, {"--seed", std::to_string(seed)}),
-            listed_failures(context.invocation, target, result, seed));
-        // Only the baseline of a gate can accept a bug.
-        for (const counterexample& each : skipped.met()) {
-            outcome.found.push_back({each});
-            ++outcome.unit.failing;
-        }
+            carried.unit.note + listed_failures(context.invocation, target, result, seed));
+        add_failures(outcome, carried.found);
+        if (outcome.unit.end == unit_end::complete) outcome.unit.end = carried.unit.end;
         if (result.outcome.memory && !result.leak)
             outcome.learned[key] = result.outcome.memory->changes_since(start);
         return context.checkpoint == nullptr

@@ -1,15 +1,23 @@
 #include <cli/campaign/unit_outcome.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include <partita/text/number.hpp>
 
 namespace partita::cli {
 
+void add_failures(unit_outcome& outcome, const std::vector<sent_finding>& findings) {
+    for (const sent_finding& each : findings) {
+        if (std::ranges::count(outcome.found, each.id, &counterexample::id) != 0) continue;
+        outcome.found.push_back(each);
+        outcome.unit.failing += each.status == counterexample_status::stale ? 0 : 1;
+    }
+}
+
 unit_outcome resumed_outcome(const unit_outcome& first, unit_outcome rest) {
     campaign_unit& unit = rest.unit;
     unit.trials += first.unit.trials;
-    unit.failing += first.unit.failing;
     unit.inconclusive += first.unit.inconclusive;
     unit.digest = mix_bits(first.unit.digest ^ unit.digest);
     unit.excuses.add(first.unit.excuses);
@@ -21,7 +29,7 @@ unit_outcome resumed_outcome(const unit_outcome& first, unit_outcome rest) {
         unit.note += "stopped after " + counted(first.unit.trials, "trial") +
                      ", and continued with other random choices\n";
     }
-    rest.found.insert(rest.found.begin(), first.found.begin(), first.found.end());
+    add_failures(rest, first.found);
     merge(rest.learned, first.learned);
     return rest;
 }

@@ -37,6 +37,9 @@ struct unit_outcome {
 };
 PARTITA_MESSAGE(unit_outcome, unit, found, inputs, learned, is_checkpoint)
 
+/// Adds and counts those that the outcome does not have yet.
+void add_failures(unit_outcome&, const std::vector<sent_finding>&);
+
 /// The outcome of a unit that was stopped after the checkpoint `first`, and has then run `rest`.
 [[nodiscard]] unit_outcome resumed_outcome(const unit_outcome& first, unit_outcome rest);
 

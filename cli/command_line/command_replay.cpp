@@ -196,7 +196,7 @@ void add_replay(declaration& parser, session& invocation) {
                   "recording (see cluster)",
                   true},
                  args.target);
-    declare(command, args.workers, false);
+    declare(command, args.workers, true);
     declare_corpus(command, args.corpus);
     declare(command, args.debug);
     command.toggle("--log-stderr", "Show the standard error of nodes that are programs",

@@ -72,7 +72,7 @@ void add_why(declaration& parser, session& invocation) {
     command.toggle("--json", "Short for --format json", args.json);
     command.toggle("--log-stderr", "Include the standard error of nodes that are programs",
                    args.log_stderr);
-    declare(command, args.workers, false);
+    declare(command, args.workers, true);
     declare_corpus(command, args.corpus);
 }
 

@@ -151,7 +151,7 @@ void print_shard(const shard_report& report, std::string_view engine, bool json)
 }
 
 int run_one_shard(const session& invocation, const campaign_arguments& args) {
-    campaign work = read_campaign(invocation, args.file);
+    campaign work = read_campaign(invocation, args.file, args.workers.jobs);
     const auto [shard, engine] = select_shard(args);
     const fs::path file = result_path(args, shard);
     start_from_earlier(work, args, file);
@@ -229,7 +229,7 @@ void run_all_units(const session& invocation, const campaign& work, const campai
 }
 
 int run_campaign(const session& invocation, const campaign_arguments& args) {
-    campaign work = read_campaign(invocation, args.file);
+    campaign work = read_campaign(invocation, args.file, args.workers.jobs);
     const fs::path file = result_path(args, {1, 1});
     check_reports(args, {args.file, file, progress_path(file)});
     if (args.continued_file) check_reports(args, {*args.continued_file});

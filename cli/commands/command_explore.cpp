@@ -104,6 +104,16 @@ bool can_draw_commands(const application& app) {
            detail::system_of(app).faults->exhaustive_plan().allows(fault_kind::omission);
 }
 
+/// Throws failure if one of the files of the search would replace another.
+void check_further_files(const explore_arguments& args) {
+    for (const auto& report : {args.junit, args.html, args.log_file}) {
+        if (report && args.continued_file) check_distinct(*report, *args.continued_file);
+    }
+    for (const auto& other : {args.junit, args.html, std::optional(args.corpus)}) {
+        if (other && args.log_file) check_distinct(*args.log_file, *other);
+    }
+}
+
 int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
@@ -112,9 +122,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (args.options.commands_max != 0 && !can_draw_commands(target.app))
         warn_of_idle_option("--commands", "the search draws no commands for this target");
     check_files(args);
-    for (const auto& report : {args.junit, args.html, args.log_file}) {
-        if (report && args.continued_file) check_distinct(*report, *args.continued_file);
-    }
+    check_further_files(args);
     check_first_start(target.app, target.base, args.options.judges_first_start);
     if (args.prints) {
         print(args.json ? to_json(target.base) + "\n"

@@ -141,7 +141,7 @@ void add_shrink(declaration& parser, session& invocation) {
     command.number(
         {"--trials", "N", "Give up after N trials (default: after a fixed amount of work)"},
         {1, UINT64_MAX}, args.trials);
-    declare(command, args.workers, false);
+    declare(command, args.workers, true);
     declare_corpus(command, args.corpus);
     command.toggle("--json", "Print JSON", args.json);
 }

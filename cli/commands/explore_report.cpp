@@ -244,16 +244,17 @@ std::string format_unshrunk(const application& app, const schedule& failing,
     const violation& problem = report.violation.value();
     const schedule named = with_host_names(app.host_names, failing);
     std::vector<std::string> lines;
+    lines.reserve(named.deviations.size() + named.steps.size());
+    for (const deviation& each : named.deviations) lines.push_back(to_text(each));
     for (const step& each : named.steps) {
         if (std::holds_alternative<fault_step>(each)) lines.push_back(to_text(each));
     }
-    for (const deviation& each : named.deviations) lines.push_back(to_text(each));
     if (lines.size() > faults_max) {
         lines[faults_max - 1] = "and " + counted(lines.size() - faults_max + 1, "more line");
         lines.resize(faults_max);
     }
     const std::string reason = problem.explanation.substr(0, problem.explanation.find('\n'));
-    std::string text = "a trial violates '" + problem.property + "': " + reason + "\n";
+    std::string text = wrapped("a trial violates '" + problem.property + "': " + reason);
     for (const std::string& each : lines) text += "    " + each + "\n";
     return legible_lines(text) + "shrinking it; Ctrl-C keeps the shortest form so far";
 }

@@ -1,5 +1,6 @@
 #include "search_file.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include <cli/report/failure.hpp>
@@ -25,8 +26,12 @@ search_file::search_file(std::string path, const subject& target, const fault_pl
 
 std::string search_file::start_in_words() const {
     if (start_.trials == 0)
-        return escaped(path_) + " has no earlier search with this target and these faults\n";
-    return "continuing after " + counted(start_.trials, "trial") + " of earlier searches\n";
+        return escaped(path_) +
+               " has no earlier search with this target, these settings and these faults\n";
+    const auto points =
+        std::ranges::count_if(start_.tried_points, [](const auto& it) { return it.second != 0; });
+    return "continuing earlier searches, which have tried " +
+           counted(static_cast<std::uint64_t>(points), "fault point") + "\n";
 }
 
 void search_file::save(const exploration& result) const {

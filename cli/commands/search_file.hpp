@@ -14,7 +14,7 @@ class search_file {
     search_file(std::string path, const engine::subject&, const fault_plan&);
 
     [[nodiscard]] const search_memory& start() const { return start_; }
-    /// `continuing after 1,200 trials of earlier searches`, as a line.
+    /// One line: whether the file has earlier searches, and how far they have got.
     [[nodiscard]] std::string start_in_words() const;
 
     /// An error does not end the search. It is printed, and the next call tries again.

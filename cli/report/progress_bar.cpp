@@ -148,6 +148,7 @@ void progress_bar::show(const progress& status) {
 
 void progress_bar::show_shrink(std::uint64_t trials) {
     last_.shrink_trials = trials;
+    last_.failing = std::max<std::uint64_t>(last_.failing, 1);
     log(shrink_text(last_));
     draw(last_);
 }

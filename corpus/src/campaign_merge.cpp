@@ -22,7 +22,8 @@ void check_compatible(const named_results& first, const named_results& other) {
     if (other.results.campaign != first.results.campaign) {
         refuse(other, "from a different campaign (" + short_digest(other.results.campaign) +
                           ") than " + first.name + " (" + short_digest(first.results.campaign) +
-                          ")");
+                          ")" +
+                          (other.results.learned.empty() ? "" : ", or continues another one"));
     }
     if (other.results.program != first.results.program) {
         refuse(other, "written by a different program (" + other.results.program + ") than " +

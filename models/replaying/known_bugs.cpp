@@ -101,33 +101,18 @@ const std::optional<trial_report>& known_bugs::present_failure(entry& stored) co
     return stored.failure;
 }
 
-bool known_bugs::is_explained(entry& it, const application& app, const failure_cause& cause) const {
-    const counterexample& finding = it.input.finding.value();
-    failure_cause stored = cause_of(app, {finding.schedule, finding.violation});
-    const bool lacks_identity = !stored.identity && cause.identity;
-    if (lacks_identity) stored.identity = cause.identity;  // until the replay has shown it
-    if (!is_explained_by(cause, stored)) return false;
-    const std::optional<trial_report>& replay = present_failure(it);
-    if (!replay || !lacks_identity) return replay.has_value();
-    stored.identity = replay->violation.value().identity;
-    return is_same_bug(app, finding, *replay) && is_explained_by(cause, stored);
-}
-
 bool known_bugs::explains(const application& app, const failure_cause& cause) {
-    for (entry& each : entries_) {
-        if (!is_explained(each, app, cause)) continue;
-        each.is_met = true;
-        return true;
-    }
-    return false;
-}
-
-std::vector<counterexample> known_bugs::met() const {
-    std::vector<counterexample> findings;
-    for (const entry& each : entries_) {
-        if (each.is_met) findings.push_back(each.input.finding.value());
-    }
-    return findings;
+    return std::ranges::any_of(entries_, [&](entry& it) {
+        const counterexample& finding = it.input.finding.value();
+        failure_cause stored = cause_of(app, {finding.schedule, finding.violation});
+        const bool lacks_identity = !stored.identity && cause.identity;
+        if (lacks_identity) stored.identity = cause.identity;  // until the replay has shown it
+        if (!is_explained_by(cause, stored)) return false;
+        const std::optional<trial_report>& replay = present_failure(it);
+        if (!replay || !lacks_identity) return replay.has_value();
+        stored.identity = replay->violation.value().identity;
+        return is_same_bug(app, finding, *replay) && is_explained_by(cause, stored);
+    });
 }
 
 bool known_bugs::has_entry_for(const violation& problem) {

@@ -23,18 +23,13 @@ class known_bugs {
     /// Whether an entry has this failure, by whichever faults.
     [[nodiscard]] bool has_entry_for(const violation&);
 
-    /// The entries for which explains() has returned true.
-    [[nodiscard]] std::vector<counterexample> met() const;
-
    private:
     struct entry {
         stored_schedule input;
         bool is_replayed = false;
         std::optional<trial_report> failure{};  ///< of the replay, if it fails as stored
-        bool is_met = false;
     };
 
-    [[nodiscard]] bool is_explained(entry&, const application&, const failure_cause&) const;
     [[nodiscard]] const std::optional<trial_report>& present_failure(entry&) const;
 
     const catalog& systems_;

@@ -86,7 +86,7 @@ std::vector<std::chrono::nanoseconds> round_durations_below(std::chrono::nanosec
     constexpr std::int64_t base = 10;
     std::vector<std::chrono::nanoseconds> all;
     for (std::chrono::nanoseconds power = std::chrono::milliseconds(1);; power *= base) {
-        for (const std::int64_t times : {1, 2, 5}) {
+        for (std::int64_t times = 1; times < base; ++times) {
             if (power * times < limit) all.push_back(power * times);
         }
         if (power > limit / base || power > std::chrono::nanoseconds::max() / (base * base))

@@ -50,7 +50,7 @@ struct quantity {
 [[nodiscard]] quantity halved(quantity);
 [[nodiscard]] quantity one_less(const quantity&);
 
-/// Those of 1ms, 2ms, 5ms, 10ms and so on that are shorter, in ascending order.
+/// Those of 1ms, 2ms, ... 9ms, 10ms, 20ms and so on that are shorter, in ascending order.
 [[nodiscard]] std::vector<std::chrono::nanoseconds> round_durations_below(std::chrono::nanoseconds);
 
 /// The nearest durations with fewer digits, the roundest first. Empty if it has at most two.

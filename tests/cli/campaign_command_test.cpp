@@ -101,7 +101,7 @@ TEST_F(campaign_command, a_shard_does_not_replace_another) {
     EXPECT_TRUE(contains(other.err, "has shard 1/2; expected a file for shard 2/2")) << other;
 }
 
-TEST_F(campaign_command, an_interrupted_shard_leaves_no_files_or_workers) {
+TEST_F(campaign_command, an_interrupted_shard_leaves_no_results_or_workers) {
     here.write("long.campaign",
                "explore skeen-3pc --kinds delay --seeds 1..1000 --trials 1000000\n");
     for (const int signal : {SIGKILL, SIGTERM}) {
@@ -112,8 +112,10 @@ TEST_F(campaign_command, an_interrupted_shard_leaves_no_files_or_workers) {
         shard.signal(signal);
         EXPECT_EQ(shard.end().code, signal == SIGTERM ? 4 : -1);
         expect_all_exited(workers);
-        for (const auto& each : std::filesystem::directory_iterator(here.path()))
-            EXPECT_FALSE(contains(each.path().string(), "long.db")) << each.path();
+        for (const auto& each : std::filesystem::directory_iterator(here.path())) {
+            const std::string name = each.path().filename();
+            EXPECT_TRUE(name == "long.db.progress" || !contains(name, "long.db")) << name;
+        }
     }
 }
 

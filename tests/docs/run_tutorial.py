@@ -23,7 +23,9 @@ import sys
 BLOCK = re.compile(r"^```(?P<info>[^\n`]*)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
 LANGUAGES = {"c", "cpp", "cmake", "go", "python", "text", "yaml"}
 # How many of these lines a command prints depends on the speed of the machine.
-PROGRESS = re.compile(r"^\d+ (s|min): [\d,]+ (trials?, .* faults?|of .* failing)\n", re.MULTILINE)
+PROGRESS = re.compile(
+    r"^\d+ (s|min): ([\d,]+ (trials?, .* faults?|of .* failing)|shrinking, .* so far)\n"
+    r"|^a trial violates .*\n(    .*\n)*shrinking it; .*\n", re.MULTILINE)
 
 
 class Disagreement(Exception):

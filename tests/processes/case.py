@@ -17,8 +17,10 @@ PARTITA = os.path.abspath(sys.argv.pop(1))
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[1] / "examples" / "processes"
 IMPORTS = "import ctypes, os, socket, sys, time\n"
-# A search prints this after ten seconds, so it depends on the speed of the computer.
-PROGRESS = re.compile(r"^.*: [\d,]+ (trials?, .* faults?|of .* failing)\n", re.MULTILINE)
+# What a search prints while it runs. Most of it depends on the speed of the computer.
+PROGRESS = re.compile(
+    r"^.*: ([\d,]+ (trials?, .* faults?|of .* failing)|shrinking, .* so far)\n"
+    r"|^a trial violates .*\n(    .*\n)*shrinking it; .*\n", re.MULTILINE)
 os.environ["PATH"] = "/usr/bin:/bin"
 
 

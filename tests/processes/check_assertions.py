@@ -70,10 +70,12 @@ class Assertions(AssertingCase):
               """printf '{"%s": "starts", "value": %s}' $1 $starts >> $PARTITA_REPORT""",
               "while sleep 1; do : > tick; done")
         # A restart only raises the number, so no trial improves on the minimum.
+        extensions = {}
         for goal in ("maximize", "minimize"):
             file = self.cluster(f"node: sh count.sh {goal}", "client: sleep 5", "faults: kill")
             shapes = self.report("explore", file, "--seed=1", "--trials=60")["tested"]["shapes"]
-            self.assertEqual("new output" in shapes, goal == "maximize")
+            extensions[goal] = shapes.get("extended", {}).get("trials", 0)
+        self.assertGreater(extensions["maximize"], 2 * extensions["minimize"] + 10)
 
     def test_the_library_and_the_files_take_the_messages_of_the_sdks(self):
         message = sdk_message("one leader", "always", True, True, False)

@@ -26,7 +26,7 @@ def stored(file, query):
 
 
 def stored_points(file):
-    return {it for it, in stored(file, "SELECT point FROM search_points")}
+    return {it for it, in stored(file, "SELECT point FROM search_points WHERE turns > 0")}
 
 
 class DepthCase(ClusterCase):
@@ -105,7 +105,7 @@ class ContinuedSearches(DepthCase):
         second = self.report(*search)
         self.assertGreater(tried(second), 1.5 * tried(first))
         self.assertGreater(second["tested"]["earlier_points"], 0)
-        self.assertIn("continuing after 120 trials", self.text(*search))
+        self.assertIn(f"which have tried {tried(second)} fault points", self.text(*search))
         self.assertIn("has no earlier search", self.text(*search, "--kinds=kill"))
 
     def test_a_chain_is_finished_by_searches_that_are_too_short_for_it(self):
@@ -117,12 +117,20 @@ class ContinuedSearches(DepthCase):
             codes.append(subprocess.run(command, capture_output=True).returncode)
         self.assertEqual((codes[0], codes[-1]), (0, 1))
 
+    def test_a_failure_comes_again_until_it_is_fixed(self):
+        options = "--no-shrink", "--continue=searches.db"
+        self.report("explore", self.chain("PdDb", "log"), "--trials=300", *options, code=1)
+        self.report("explore", "a.cluster", "--trials=3", *options, code=1)
+        report = self.report("explore", self.chain(), "--trials=3", *options)
+        self.assertLess(tried(report), sum(it["total"] for it in report["tested"]["inventory"]))
+
     def test_what_cannot_be_continued_is_refused(self):
         self.assertIn("only a search of programs",
                       self.text("explore", "kv", "--continue=searches.db", code=2))
         self.assertIn("not a database",
                       self.text("explore", self.chain(), "--continue=server.py", code=2))
         self.text("explore", self.chain(), "--trial-log=server.py", code=2)
+        self.text("explore", self.chain(), "--trial-log=new.db", "--corpus=new.db", code=2)
         self.assertIn("create_server", pathlib.Path("server.py").read_text())
 
 
@@ -151,6 +159,15 @@ class ContinuedCampaigns(DepthCase):
         self.assertGreater(second, first)
         self.assertIn(("known-failure",), stored("second.db", "SELECT name FROM campaign_excuses"))
         self.text("campaign", "gate", "second.db", code=1)
+
+    def test_a_bug_stays_in_the_results_until_it_is_fixed(self):
+        file = write("n.campaign", f"explore {self.chain('PdDb', 'log')} --trials 300")
+        self.text("campaign", "run", file, "--out=1.db", code=1)
+        write(file, "explore a.cluster --trials 3 --kinds pause")
+        self.text("campaign", "run", file, "--continue=1.db", "--out=2.db", code=1)
+        self.assertEqual(*(stored(it, "SELECT id FROM counterexamples") for it in ("1.db", "2.db")))
+        self.chain("PdDbXd", "log")
+        self.assertIn("fixed: ", self.text("campaign", "run", file, "--continue=2.db"))
 
 
 class KilledShards(DepthCase):

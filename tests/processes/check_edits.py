@@ -48,7 +48,7 @@ class EditCase(Case):
 class Shrinking(EditCase):
     def test_a_timed_fault_is_anchored_at_an_event(self) -> None:
         self.store("early-ack", "wait 2300ms", "fault kill n1", "wait 1s")
-        self.assertEqual(self.stored_lines(), ["kill n1 after c1 -> n1 tcp_close #1 for 1ns"])
+        self.assertEqual(self.stored_lines(), ["kill n1 after c1 -> n1 tcp_close #1 for 1ms"])
         self.expect_failure_after("sleep 1", "log 1", "request 4", "buffer 1", "start 9000")
 
     def test_a_wait_ends_in_the_middle_of_its_window(self) -> None:

@@ -72,7 +72,8 @@ class Stores(ExcuseCase):
                           r"\(--set disk-exits=fail\) replay: \S+ run (\S+)", screen)
         self.assertIsNotNone(match, text)
         self.assertIn("db exited or aborted after a disk error", self.text("run", match[1]))
-        self.assertIn("SIGABRT", self.text(*search, "--set=disk-exits=fail", code=1))
+        self.assertIn("SIGABRT", self.text(*search, "--set=disk-exits=fail", "--keep-going",
+                                           "--no-shrink", code=1))
 
     def test_a_double_free_is_no_orderly_exit(self):
         self.assertIn("double free",

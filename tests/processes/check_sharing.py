@@ -48,7 +48,7 @@ class SharedSetup(ClusterCase):
         self.addCleanup(os.close, queue)
         # Linux merges equal events that follow each other.
         libc.inotify_add_watch(queue, name.encode(), IN_OPEN | IN_CLOSE_NOWRITE)
-        self.report(*words)
+        self.partita(*words)
         return sum(it[1] == IN_OPEN for it in struct.iter_unpack("iIII", os.read(queue, 1 << 16)))
 
     def test_further_trials_do_not_repeat_a_large_setup(self) -> None:

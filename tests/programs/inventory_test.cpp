@@ -47,6 +47,7 @@ TEST(fault_inventory, a_later_search_begins_with_the_points_that_are_left) {
     random_source random(1);
     first.add(old_point, {});
     first.note_tried(first.take_turn(random).value());
+    first.add({"kill", "requests", "only seen"}, {});
     search_memory memory;
     first.remember(memory);
 
@@ -56,6 +57,7 @@ TEST(fault_inventory, a_later_search_begins_with_the_points_that_are_left) {
     const auto left = second.add({"kill", "requests", "new"}, {});
     EXPECT_EQ(second.take_turn(random), left);
     EXPECT_EQ(second.earlier_points(), 1U);
+    EXPECT_THAT(second.counts().at(0).not_reached, testing::ElementsAre("new", "only seen"));
 }
 
 TEST(fault_inventory, the_parts_of_a_search_begin_with_different_points) {

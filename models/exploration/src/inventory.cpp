@@ -30,16 +30,16 @@ void fault_inventory::recall(const search_memory& memory, search_part part) {
     PARTITA_ASSERT(entries_.empty());
     part_ = part;
     for (const auto& [key, turns] : memory.tried_points) {
-        if (const auto point = point_with_key(key))
-            earlier_.emplace(*point, std::clamp(turns, 1U, turns_max));
+        const auto point = point_with_key(key);
+        if (point && turns == 0) earlier_untried_.insert(*point);
+        if (point && turns != 0) earlier_.emplace(*point, std::min(turns, turns_max));
     }
 }
 
 void fault_inventory::remember(search_memory& memory) const {
     for (const auto& [point, id] : ids_) {
-        if (!entries_[id].is_tried) continue;
         std::uint32_t& turns = memory.tried_points[key_of(point)];
-        turns = std::max({turns, entries_[id].turns, 1U});
+        if (entries_[id].is_tried) turns = std::max({turns, entries_[id].turns, 1U});
     }
 }
 
@@ -112,6 +112,7 @@ std::vector<point_counts> fault_inventory::counts() const {
     std::map<fault_point, bool> points;  // whether each was tried
     for (const auto& [point, turns] : earlier_) points.emplace_hint(points.end(), point, true);
     for (const auto& [point, id] : ids_) points.emplace(point, entries_[id].is_tried);
+    for (const fault_point& each : earlier_untried_) points.emplace(each, false);
     std::vector<point_counts> all;
     for (const auto& [point, is_tried] : points) {
         if (all.empty() || all.back().fault != point.fault || all.back().sites != point.sites)

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -68,7 +69,7 @@ class fault_inventory {
 
     /// How many points only earlier searches have tried.
     [[nodiscard]] std::uint64_t earlier_points() const { return earlier_.size() - tried_again_; }
-    /// By fault and sort of site. Includes those points, also if no trial has shown them again.
+    /// By fault and sort of site. Includes all that earlier searches have seen.
     [[nodiscard]] std::vector<point_counts> counts() const;
 
    private:
@@ -86,6 +87,7 @@ class fault_inventory {
     std::size_t tried_ = 0;
     std::map<fault_point, std::uint32_t> earlier_;  // with their turns
     std::size_t tried_again_ = 0;                   // of those
+    std::set<fault_point> earlier_untried_;
     search_part part_;
 };
 

@@ -30,40 +30,53 @@ std::uint32_t program_generator::weight_of_extensions() const {
            program_odds.extension_burst * urgency / whole_percent;
 }
 
-/// Takes a kind of fault and a class of site that no extension of this trial has had together. An
-/// early occurrence leaves most of the workload for a further stage.
+/// Takes a kind of fault and a class of site that no extension of this trial has drawn first. A
+/// disk operation or a message counts once for each request that can precede it. An early
+/// occurrence leaves most of the workload for a further stage.
 std::optional<program_generator::rule_at_moment> program_generator::draw_new_place(
-    kept_trials::entry& origin, const timed_faults& faults, duration begin) {
+    kept_trials::entry& origin, const timed_faults& faults, duration begin, bool is_first) {
+    constexpr std::uint64_t whole_weight = 64;
     struct choice {
         const placement_rule* rule;
-        std::vector<const moment*> places;
+        std::uint64_t context;
+        const std::vector<const moment*>* places;
     };
     const duration end = last_placed_time(*origin.trial);
-    std::map<std::uint64_t, std::vector<const moment*>> by_class;
+    std::map<std::uint64_t, std::vector<const moment*>> by_context;
+    std::map<std::uint64_t, std::uint64_t> contexts_of_class;
+    std::map<node_id, std::uint64_t> last_requests;
     for (const moment& each : origin.trial->moments) {
-        if (each.time > begin && each.time <= end && each.kind != moment_kind::output)
-            by_class[each.series].push_back(&each);
+        if (each.kind == moment_kind::request) last_requests[each.node] = each.series;
+        if (each.time <= begin || each.time > end || each.kind == moment_kind::output) continue;
+        const bool follows_request = each.kind <= moment_kind::message;
+        auto& members =
+            by_context[each.series ^ (follows_request ? mix_bits(last_requests[each.node]) : 0)];
+        contexts_of_class[each.series] += members.empty() ? 1 : 0;
+        members.push_back(&each);
     }
     std::vector<choice> choices;
     for (const placement_rule* const rule : rules_) {
-        for (const auto& [series, members] : by_class) {
-            if (!origin.used.contains({rule->name, series}) && suits(*rule, *members.front()))
-                choices.push_back({rule, members});
+        for (const auto& [context, members] : by_context) {
+            if (!origin.used.contains({rule->name, context}) && suits(*rule, *members.front()))
+                choices.push_back({rule, context, &members});
         }
     }
     if (choices.empty()) origin.used.clear();
     constexpr int attempts = 4;
     for (int attempt = 0; attempt < attempts && !choices.empty(); ++attempt) {
-        choice next = pick_weighted(choices, random_, [](const choice& it) {
-            return it.rule->weight * it.rule->at_moments.of(it.places.front()->kind);
+        const choice& next = pick_weighted(choices, random_, [&](const choice& it) {
+            const moment& place = *it.places->front();
+            return it.rule->weight * it.rule->at_moments.of(place.kind) *
+                   (1 + whole_weight / contexts_of_class.at(place.series));
         });
-        std::erase_if(next.places, [&](const moment* it) {
+        std::vector<const moment*> places = *next.places;
+        std::erase_if(places, [&](const moment* it) {
             return !suits(*next.rule, *it) || !has_room(plan_, *next.rule, *it, faults);
         });
-        if (next.places.empty()) continue;
-        const bool is_early = program_odds.early_in_extension(random_);
-        return rule_at_moment{next.rule,
-                              *(is_early ? next.places.front() : pick(next.places, random_))};
+        if (places.empty()) continue;
+        if (is_first) origin.used.emplace(next.rule->name, next.context);
+        const bool is_early = is_first && program_odds.early_in_extension(random_);
+        return rule_at_moment{next.rule, *(is_early ? places.front() : pick(places, random_))};
     }
     return std::nullopt;
 }
@@ -135,21 +148,28 @@ program_draft program_generator::draw_extension() {
     } else if (const auto faults = is_printed ? with_more_room(origin) : std::nullopt) {
         return as_extension(*faults, measured);
     }
-    for (auto left = places.empty() ? random_.between(1, program_odds.extension_points_max) : 0;
+    // Short faults seldom mask each other, so one trial can try many.
+    const auto dense_max = std::min(program_odds.dense_extension_points_max,
+                                    static_cast<std::int64_t>(origin.room / 2));
+    const bool is_dense = places.empty() && dense_max > program_odds.extension_points_max &&
+                          program_odds.dense_extension(random_);
+    for (auto left = is_dense         ? random_.between(dense_max / 2, dense_max)
+                     : places.empty() ? random_.between(1, program_odds.extension_points_max)
+                                      : 0;
          left > 0; --left) {
-        if (auto place = draw_new_place(origin, trial.faults, begin))
+        if (auto place = draw_new_place(origin, trial.faults, begin, places.empty()))
             places.push_back(std::move(*place));
     }
     if (places.empty()) return draw_one_point();
     std::ranges::stable_sort(places, {}, [](const rule_at_moment& it) { return it.second.time; });
     if (places.size() > 1) bound_lengths();
+    if (is_dense) placer_.length_max = program_odds.dense_extension_length;
     trial.faults = timed_faults(application_, measured, places.front().second.time);
     std::set<node_id> faulty = trial.faults.unreliable_at(places.front().second.time);
     std::optional<duration> previous;
     for (const auto& [rule, place] : places) {
         timed_faults extended = trial.faults;
         extended.add(placer_.draw(*rule, place, measured, extended));
-        if (!previous) origin.used.emplace(rule->name, place.series);
         if (!fits_overlap(extended, *rule, faulty, previous ? place.time - *previous : 1s))
             continue;
         trial.faults = std::move(extended);
@@ -206,7 +226,6 @@ program_draft program_generator::draw_grown() {
     program_draft draft = finish(trial.faults.to_schedule());
     draft.cost = draft.growth = growth;
     grown_work_ += growth * usual_work_;  // an estimate, until the trial has run
-    growth_max_ = std::max(growth_max_, growth);
     return draft;
 }
 

@@ -80,7 +80,9 @@ std::optional<program_draft> program_generator::take_trial_for_survey() {
 
 std::uint32_t program_generator::weight_of_recalled() const {
     constexpr std::size_t waiting_points_min = 32;
-    if (!can_place_any_ || !recall_ || recall_->empty()) return 0;
+    if (!recall_ || recall_->empty()) return 0;
+    if (recall_->is_next_failure()) return program_odds.recalled_failure;
+    if (!can_place_any_) return 0;
     const bool is_needed = recall_->is_next_kept() || points_.waiting() < waiting_points_min;
     return is_needed ? program_odds.needed_recalled : program_odds.recalled;
 }
@@ -91,6 +93,14 @@ program_draft program_generator::draw_recalled() {
     if (fault_count(draft.schedule) == 0) draft.purpose = world_purpose::other_workload;
     draft.recalled = std::move(recalled);
     return draft;
+}
+
+/// Its fault point counts as tried, so a later search could otherwise hold without a fix.
+void program_generator::remember_failure(const program_draft& draft, const violation& problem) {
+    constexpr std::size_t failures_max = 16;
+    const auto is_same = [&](const auto& it) { return same_failure(it.first, problem); };
+    if (recall_ && failures_.size() < failures_max && std::ranges::none_of(failures_, is_same))
+        failures_.emplace_back(problem, draft.schedule);
 }
 
 search_memory program_generator::memory_after(std::uint64_t trials) const {
@@ -108,6 +118,8 @@ search_memory program_generator::memory_after(std::uint64_t trials) const {
         if (is_worth_it)
             recall_->add_origin(memory, {each.trial->schedule, each.sign.digest, each.extensions});
     }
+    for (const auto& [problem, failing] : failures_)
+        recall_->add_origin(memory, {failing, search_recall::failure_sign});
     return memory;
 }
 

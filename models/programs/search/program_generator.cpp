@@ -226,6 +226,7 @@ void program_generator::learn_work(const program_draft& draft, const trial_repor
         own_work_ += work;
         return;
     }
+    growth_max_ = std::max(growth_max_, draft.growth);
     grown_work_ = grown_work_ + work - draft.growth * usual_work_;
     if (report.verdict == verdict::inconclusive && is_at_bound(report.violation.value()))
         growth_bound_ = std::min(growth_bound_, std::max(draft.growth * 3 / 4, 2U));
@@ -242,8 +243,10 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
     const bool is_origin = report.verdict == verdict::holds && !draft.disturbs_first_start &&
                            !draft.surveys_fault && (draft.growth == 1 || has_news) &&
                            stall_count(draft.schedule) == 0 && report.tally.places.empty();
-    has_failed_ =
-        has_failed_ || (report.verdict == verdict::violated && !draft.disturbs_first_start);
+    if (report.verdict == verdict::violated && !draft.disturbs_first_start) {
+        has_failed_ = true;
+        remember_failure(draft, report.violation.value());
+    }
     if (first_world_ && !is_origin && draft.aims.empty()) return has_news;
     const auto measured = std::make_shared<const measured_trial>(
         draft.schedule, report, nodes_, application_.faulty_clients, application_.host_names);

@@ -172,8 +172,10 @@ class program_generator {
 
     // deep_shapes.cpp
     [[nodiscard]] std::optional<rule_at_moment> draw_new_place(kept_trials::entry&,
-                                                               const timed_faults&, duration begin);
+                                                               const timed_faults&, duration begin,
+                                                               bool is_first);
     [[nodiscard]] std::optional<timed_faults> with_more_room(kept_trials::entry&);
+    void remember_failure(const program_draft&, const violation&);
     [[nodiscard]] program_draft as_extension(const timed_faults&, const measured_trial& origin);
     void begin_growth_if_due();
 
@@ -217,6 +219,7 @@ class program_generator {
     shared_trial latest_world_;
     duration measured_time_{0};  // of the first world, from its first step
     sign_log signs_;
+    std::vector<std::pair<violation, schedule>> failures_;  // for later searches
     kept_trials kept_trials_;
     std::optional<search_recall> recall_;  // null unless the search has a memory
     std::vector<unsurveyed_trial> unsurveyed_;

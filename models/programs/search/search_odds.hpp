@@ -50,6 +50,7 @@ struct program_search_odds {
     /// The second applies while few of the points that are known wait for a turn.
     std::uint32_t recalled = 15;
     std::uint32_t needed_recalled = 200;
+    std::uint32_t recalled_failure = 10'000'000;  ///< precedes all others
     std::uint32_t first_start = 4;
     std::uint32_t judged_first_start = 30;
     std::uint32_t other_kinds = 6;
@@ -135,6 +136,9 @@ struct program_search_odds {
     std::int64_t points_max = 6;
     std::size_t filling_max = 16;
     std::int64_t extension_points_max = 4;
+    percent_chance dense_extension{60};  ///< with these two bounds, if the workload is long enough
+    std::int64_t dense_extension_points_max = 16;
+    duration dense_extension_length = milliseconds(100);
     /// Each restarts as many servers as the plan tolerates, after the workload.
     std::size_t final_restarts_max = 5;
     std::int64_t repeats_min = 3;

@@ -1,6 +1,7 @@
 #include "search_recall.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include <partita/schedules/codec.hpp>
@@ -25,10 +26,11 @@ search_recall::search_recall(const application& app, const schedule& background,
         origin.is_spent = is_in_first_start || !check_schedule(app, whole.schedule);
         if (!origin.is_spent) waiting_.emplace_back(digest, std::move(whole));
     }
-    // Kept trials come first. The others follow by their worlds, so that each is booted once.
+    // Failures come first, then kept trials. Each sort is in the order of its worlds.
     std::ranges::stable_sort(waiting_, [](const auto& one, const auto& other) {
         const auto order_of = [](const remembered_trial& it) {
-            return std::pair(it.sign == 0, it.schedule.application.parameters);
+            return std::tuple(it.sign != failure_sign, it.sign == 0,
+                              it.schedule.application.parameters);
         };
         return order_of(one.second) < order_of(other.second);
     });

@@ -14,6 +14,9 @@ namespace partita::detail {
 /// and times may differ after a new build, so each runs again before anything builds on it.
 class search_recall {
    public:
+    /// The remembered_trial::sign of a trial that has failed.
+    static constexpr std::uint64_t failure_sign = UINT64_MAX;
+
     /// `background` is the schedule to which the search adds. It must outlive this. Leaves out
     /// the trials that the application no longer accepts.
     search_recall(const application&, const schedule& background, const search_memory&,
@@ -22,6 +25,10 @@ class search_recall {
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
     /// Whether the next was kept for a rare sign. Requires: not empty().
     [[nodiscard]] bool is_next_kept() const { return waiting_.front().second.sign != 0; }
+    /// Same requirement.
+    [[nodiscard]] bool is_next_failure() const {
+        return waiting_.front().second.sign == failure_sign;
+    }
     /// Returns the trial with its digest, and with all parameters. Requires: not empty().
     [[nodiscard]] std::pair<std::uint64_t, remembered_trial> take();
     /// The trial with this digest has run.

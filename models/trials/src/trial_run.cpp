@@ -163,7 +163,7 @@ class trial_run final : private venue, private trial_control {
             std::min(std::max(setup_work_, report.tally.setup_work), report.work);
         if (continued_pause_ != nullptr && !report.violation && !has_cache_failed()) {
             beginning_.end_machines();
-            continued_pause_->on_success(report);
+            continued_pause_->on_end(report);
         }
         return report;
     }

@@ -59,7 +59,7 @@ trial_report paused_setups::run(const single_order& order, observer* listener) {
     start_ = std::chrono::steady_clock::now();
     try {
         trial_report report = trials_.run_with_pause(order.contents, listener, *this);
-        if (to_worker_) on_success(report);
+        if (to_worker_) on_end(report);
         return report;
     } catch (...) {
         if (to_worker_) _exit(EXIT_FAILURE);  // the worker runs the trial again, and reports it
@@ -115,7 +115,7 @@ void paused_setups::serve_forks() {
     _exit(0);
 }
 
-void paused_setups::on_success(const trial_report& report) {
+void paused_setups::on_end(const trial_report& report) {
     const single_reply reply{report, trials_.words().take_fresh()};
     _exit(to_worker_.value().write_all(frame_of(reply).bytes()) ? 0 : EXIT_FAILURE);
 }

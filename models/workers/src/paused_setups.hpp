@@ -42,7 +42,7 @@ class paused_setups final : private setup_pause {
     };
 
     bool on_pause(bool has_used_late_seed) override;
-    [[noreturn]] void on_success(const trial_report&) override;
+    [[noreturn]] void on_end(const trial_report&) override;
 
     /// Nothing if no copy has its set-up, or if the copy or its fork has died.
     [[nodiscard]] std::optional<trial_report> run_in_copy(const single_order&);

@@ -15,7 +15,10 @@ void process_pool::member::set_awaited(bool is_awaited) {
     is_awaited_ = is_awaited;
 }
 
-void process_pool::member::signal(int number) const { ::kill(process_.process(), number); }
+void process_pool::member::signal(int number) const {
+    // After its end the number is -1, which would mean all processes of the user.
+    if (process_.process() > 0) ::kill(process_.process(), number);
+}
 
 void process_pool::member::flush() {
     const std::span<const std::byte> all = outgoing_.bytes();

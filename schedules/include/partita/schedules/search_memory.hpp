@@ -24,8 +24,8 @@ struct remembered_trial {
 
 struct search_memory {
     std::uint64_t trials = 0;  ///< of the longest line of searches that continued each other
-    /// The turns that each fault point has had, if it was tried, by its fault, its sort of site and
-    /// its name, with a tab between them.
+    /// The turns that each fault point has had, or 0 if it was only seen, by its fault, its sort
+    /// of site and its name, with a tab between them.
     std::map<std::string, std::uint32_t> tried_points{};
     /// The digests of the wordings and conditions that trials have shown, sorted.
     std::vector<std::uint64_t> signs{};

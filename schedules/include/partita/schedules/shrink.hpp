@@ -30,8 +30,8 @@ struct shrink_options {
     /// has its cause. Empty: always.
     std::function<bool(const failing_schedule& smallest, const failing_schedule& candidate)>
         keeps_cause = {};
-    /// Whether durations take only round values, from a millisecond on: 1ms, 2ms, 5ms, 10ms and so
-    /// on. That needs far fewer trials. The single step of a duration is then to the next of these.
+    /// Whether durations shrink only to values with one digit, such as 30ms, and not below 1ms.
+    /// That needs far fewer trials. The single step of a duration is then to the next such value.
     bool rounds_durations = false;
 };
 

@@ -114,9 +114,9 @@ class setup_pause {
     /// Returns true if the runner has been prepared with another schedule in the meantime, whose
     /// trial this then becomes. Requires: both have the same local_runner::setup_identity().
     [[nodiscard]] virtual bool on_pause(bool has_used_late_seed) = 0;
-    /// Called if that other trial holds, when its machines have ended. May exit, which saves taking
+    /// The runner calls this at once if that other trial holds. It may exit, which saves taking
     /// the trial apart.
-    virtual void on_success(const trial_report&) = 0;
+    virtual void on_end(const trial_report&) = 0;
 
    protected:
     ~setup_pause() = default;

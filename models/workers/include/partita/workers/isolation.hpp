@@ -75,7 +75,7 @@ class process_runner final : public runner {
     [[nodiscard]] trial_lookahead* ahead() override;
 
     /// As run_isolated(), but the trial of programs shares their start with other trials. The
-    /// deadline does not apply to it.
+    /// time of set_deadline() does not apply to it.
     [[nodiscard]] outcome run_traced(const schedule&);
 
     /// From this time on, run() abandons its trials and throws interrupted.
