@@ -275,7 +275,8 @@ void program_generator::add_final_restart(sketch& trial) {
     if (const std::size_t count = program_odds.final_restarts_max * std::size_t{plan_.tolerance};
         servers.size() > count) {
         const std::set<node_id> affected = trial.faults.ever_faulty();
-        std::ranges::stable_partition(servers, [&](node_id it) { return affected.contains(it); });
+        std::stable_partition(servers.begin(), servers.end(),
+                              [&](node_id it) { return affected.contains(it); });
         servers.resize(count);
     }
     trial.faults.add_last(wait_for_operations(application_, "all"));
@@ -466,6 +467,7 @@ program_draft program_generator::draw_in_first_start() {
     lines.deviations = std::move(fault.details);
     lines.deviations.push_back(std::get<deviation>(fault.line));
     program_draft draft = finish(std::move(lines), {{point, fault.line}});
+    ++first_start_draws_;
     draft.disturbs_first_start = true;
     draft.cost = worlds_.charge_setup();
     return draft;

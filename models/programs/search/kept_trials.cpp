@@ -142,8 +142,10 @@ std::uint32_t kept_trials::urgency_percent() const {
     for (const entry& each : entries_) {
         if (each.sign.sort == sign_sort::fault_point) continue;
         const std::uint64_t roots = std::min(roots_.at(each.sign.sort), roots_max);
-        percent = std::max(
-            percent, freshness_percent(each) * half_cube / (half_cube + roots * roots * roots));
+        // Most signs lead nowhere, so the other shapes must soon get their trials back.
+        const std::uint64_t freshness =
+            freshness_percent(each) * freshness_percent(each) / whole_percent;
+        percent = std::max(percent, freshness * half_cube / (half_cube + roots * roots * roots));
     }
     return static_cast<std::uint32_t>(percent);
 }

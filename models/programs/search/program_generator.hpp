@@ -83,6 +83,7 @@ class program_generator {
     [[nodiscard]] std::uint32_t weight_of_recalled() const;
     [[nodiscard]] bool is_turn_of_growth() const;
     [[nodiscard]] bool is_turn_of_first_start() const;
+    [[nodiscard]] std::uint64_t first_start_draws() const { return first_start_draws_; }
 
     [[nodiscard]] program_draft draw_one_point();
     /// Points of one world, each at its site.
@@ -220,6 +221,7 @@ class program_generator {
     duration measured_time_{0};  // of the first world, from its first step
     sign_log signs_;
     std::vector<std::pair<violation, schedule>> failures_;  // for later searches
+    std::uint64_t first_start_draws_ = 0;
     kept_trials kept_trials_;
     std::optional<search_recall> recall_;  // null unless the search has a memory
     std::vector<unsurveyed_trial> unsurveyed_;

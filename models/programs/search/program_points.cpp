@@ -83,12 +83,18 @@ bool program_points::is_tried_in(site_phase phase, const moment& place,
 void program_points::add_point(const fault_point& name, std::size_t rivals, point entry,
                                bool is_divided) {
     constexpr std::size_t group_weight = 256;
+    constexpr std::uint32_t disk_factor_in_first_start = 32;
     std::uint32_t weight = 0;
     for (const moment* const each : entry.first.places)
         weight = std::max(weight, entry.rule->at_moments.of(each->kind));
     weight *= static_cast<std::uint32_t>(group_weight / rivals);
     if (entry.phase == site_phase::late && in_work_.contains(entry.first.places.front()->series))
         weight /= program_odds.repeat_divisor;
+    // What a first start leaves half done is in its files.
+    if (const moment_kind kind = entry.first.places.front()->kind;
+        entry.phase == site_phase::first_start &&
+        (kind == moment_kind::write || kind == moment_kind::sync))
+        weight *= disk_factor_in_first_start;
     // A sync of several writes is a checkpoint, and seldom tested.
     if (entry.rule->name == torn_write_name && entry.first.places.front()->unsynced_writes > 1)
         weight *= 2;

@@ -64,7 +64,10 @@ std::uint32_t weigh_recovery(const program_generators& all) {
 
 std::uint32_t weigh_first_start(const program_generators& all) {
     if (!all.faults || !all.faults->is_turn_of_first_start()) return 0;
-    return all.judges_first_start ? program_odds.judged_first_start : program_odds.first_start;
+    if (all.judges_first_start) return program_odds.judged_first_start;
+    return all.faults->first_start_draws() < program_odds.first_start_turns
+               ? program_odds.new_first_start
+               : program_odds.first_start;
 }
 
 std::uint32_t weigh_each_sync(const program_generators& all) {

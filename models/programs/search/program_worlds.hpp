@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <partita/runtime/random_source.hpp>
+#include <partita/schedules/trial.hpp>
 
 #include "given_lines.hpp"
 

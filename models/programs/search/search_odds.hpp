@@ -52,6 +52,7 @@ struct program_search_odds {
     std::uint32_t needed_recalled = 200;
     std::uint32_t recalled_failure = 10'000'000;  ///< precedes all others
     std::uint32_t first_start = 4;
+    std::uint32_t new_first_start = 100;  ///< in its first `first_start_turns`
     std::uint32_t judged_first_start = 30;
     std::uint32_t other_kinds = 6;
     std::uint32_t each_sync = 6;
@@ -74,6 +75,7 @@ struct program_search_odds {
     std::uint64_t other_seed_after = 12;
     std::uint64_t idle_time_after = 16;
     std::uint64_t first_start_after = 20;
+    std::uint64_t first_start_turns = 10;
     /// One in this many trials with a power loss leaves the first files of the servers unsynced.
     std::uint64_t power_losses_per_unsynced_setup = 2;
     std::uint64_t surveys_after = 32;
@@ -125,6 +127,7 @@ struct program_search_odds {
     percent_chance earlier_sign{25};  ///< an extension tries to reach its sign at an earlier site
     /// Among the trials with stalls and faults. The others have places of undisturbed trials.
     percent_chance surveyed_fault{80};
+    percent_chance long_stalls_in_fault{50};
     percent_chance jitter_with_seed{50};
     /// Among the trials with stalls, until each place has had them.
     percent_chance long_stalls{35};

@@ -3,6 +3,8 @@
 #include <optional>
 #include <string>
 
+#include <partita/schedules/trial.hpp>
+
 #include "prepared_schedule.hpp"
 
 namespace partita::detail {

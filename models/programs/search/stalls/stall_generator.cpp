@@ -322,11 +322,26 @@ void stall_generator::learn_in_fault(const schedule& faults, const trial_report&
     if (report.verdict == verdict::holds) in_faults_.add(faults, places, tables_.front());
 }
 
+/// A recovery races with what comes from outside, such as the next request or vote. That may take a
+/// second or more to arrive.
+void stall_generator::add_long_stalls(const place_table& table, schedule& draft) {
+    using namespace std::chrono_literals;
+    constexpr std::int64_t stalls_max = 4;
+    for (auto left = random_.between(2, stalls_max); left > 0; --left) {
+        const surveyed_place& place = table.draw_place(table.draw_kind(random_), random_);
+        add_stall(draft, draw_visits(place, 1, random_).front(), draw_length(250ms));
+    }
+}
+
 schedule stall_generator::draw_in_fault() {
     const auto [faults, table] = in_faults_.take_turn(random_);
     schedule draft = faults;
     const std::size_t others = draft.deviations.size();
-    if (random_.chance(1, 3)) add_interleaving(table, trial_purpose::test, draft);
+    if (program_odds.long_stalls_in_fault(random_)) {
+        add_long_stalls(table, draft);
+    } else if (random_.chance(1, 3)) {
+        add_interleaving(table, trial_purpose::test, draft);
+    }
     if (draft.deviations.size() == others) add_at_places(table, draft);
     bound_stalls(draft, others);
     return draft;

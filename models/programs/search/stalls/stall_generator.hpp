@@ -57,6 +57,7 @@ class stall_generator {
     void bound_stalls(schedule&, std::size_t others);
     void add_at_places(const place_table&, schedule&);
     void add_interleaving(const place_table&, trial_purpose, schedule&);
+    void add_long_stalls(const place_table&, schedule&);
     void add_at_accesses(const place_table&, schedule&);
     void add_in_turn(const std::string& node, schedule&);
     void add_at_exchange(schedule&);
