@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <bit>
+#include <tuple>
 #include <utility>
+
+#include <partita/trials/supervision.hpp>
 
 #include "program_generator.hpp"
 #include "search_odds.hpp"
@@ -62,11 +65,15 @@ void program_generator::offer_for_survey(unsurveyed_trial added) {
         unsurveyed_.erase(std::ranges::min_element(unsurveyed_, {}, &unsurveyed_trial::news));
 }
 
-/// A new sign is the best evidence of new code, and a new kind of fault the next best.
+/// A new sign is the best evidence of new code, and a new kind of fault the next best. After a
+/// disk error a server may refuse work, which leaves a race without a verdict. So two of three
+/// surveys prefer a trial without one.
 std::optional<program_draft> program_generator::take_trial_for_survey() {
     if (unsurveyed_.empty()) return std::nullopt;
+    const bool avoids_disk_errors = ++fault_surveys_ % 3 != 0;
     const auto best = std::ranges::max_element(unsurveyed_, {}, [&](const unsurveyed_trial& it) {
-        return std::pair(it.news, std::popcount(it.kinds & ~surveyed_kinds_));
+        return std::tuple(avoids_disk_errors && !injects_disk_errors(it.trial->schedule), it.news,
+                          std::popcount(it.kinds & ~surveyed_kinds_));
     });
     surveyed_kinds_ =
         (best->kinds & ~surveyed_kinds_) == 0 ? best->kinds : best->kinds | surveyed_kinds_;

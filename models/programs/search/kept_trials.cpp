@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::uint64_t whole_percent = 100;
 constexpr std::uint32_t extensions_of_improved_trial = 8;
+/// Drawn workloads differ in length, so they could improve a trial again and again.
+constexpr std::uint32_t improvements_max = 3;
 
 std::uint64_t sign_digest(sign_sort sort, std::uint64_t content) {
     return mix_bits(content + static_cast<std::uint64_t>(sort)) | 1U;
@@ -100,7 +102,7 @@ void kept_trials::learn(const candidate& next) {
         each->sightings += next.is_extension ? 0 : 1;
         const std::size_t room = room_after(sign, next);
         if (room < each->room || (room == each->room && next.faults >= each->faults)) continue;
-        if (is_much_more(room, each->room)) {
+        if (is_much_more(room, each->room) && ++each->improvements <= improvements_max) {
             gains.push_back(sign);
             each->is_surpassed = false;
             each->extensions = std::min(each->extensions, extensions_of_improved_trial);

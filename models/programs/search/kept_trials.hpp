@@ -59,8 +59,9 @@ class kept_trials {
         trial_sign sign{};
         duration first_news{0};
         std::uint32_t extensions = 0;
-        std::uint32_t sightings = 0;  ///< by trials that are no extensions
-        bool is_surpassed = false;    ///< a later entry has its sign too
+        std::uint32_t improvements = 0;  ///< how often it has got much more room
+        std::uint32_t sightings = 0;     ///< by trials that are no extensions
+        bool is_surpassed = false;       ///< a later entry has its sign too
         bool is_cleared = false;  ///< an extension has ended all faults of the trial at the sign
         /// The fault that led to the sign might do so at a site after this time too. That is the
         /// time of the preceding sign, or of the last site that an extension has tried.

@@ -222,6 +222,7 @@ class program_generator {
     sign_log signs_;
     std::vector<std::pair<violation, schedule>> failures_;  // for later searches
     std::uint64_t first_start_draws_ = 0;
+    std::uint64_t fault_surveys_ = 0;
     kept_trials kept_trials_;
     std::optional<search_recall> recall_;  // null unless the search has a memory
     std::vector<unsurveyed_trial> unsurveyed_;

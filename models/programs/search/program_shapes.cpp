@@ -63,11 +63,12 @@ std::uint32_t weigh_recovery(const program_generators& all) {
 }
 
 std::uint32_t weigh_first_start(const program_generators& all) {
+    constexpr std::uint64_t halvings_max = 16;
     if (!all.faults || !all.faults->is_turn_of_first_start()) return 0;
     if (all.judges_first_start) return program_odds.judged_first_start;
-    return all.faults->first_start_draws() < program_odds.first_start_turns
-               ? program_odds.new_first_start
-               : program_odds.first_start;
+    const std::uint64_t halvings = std::min<std::uint64_t>(
+        all.faults->first_start_draws() / program_odds.first_starts_per_halving, halvings_max);
+    return std::max(program_odds.new_first_start >> halvings, program_odds.first_start);
 }
 
 std::uint32_t weigh_each_sync(const program_generators& all) {

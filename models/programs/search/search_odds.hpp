@@ -42,8 +42,8 @@ struct program_search_odds {
     /// The weight of extensions rises from the first of these to the second. Half of the rise has
     /// happened after `extension_trials`.
     std::uint32_t first_extensions = 4;
-    std::uint32_t last_extensions = 100;
-    std::uint64_t extension_trials = 1'000;
+    std::uint32_t last_extensions = 60;
+    std::uint64_t extension_trials = 2'000;
     /// In addition, while a sign is new in a system that seldom shows one; see kept_trials.
     std::uint32_t extension_burst = 400;
     std::uint32_t grown = 30;  ///< within their share of the work
@@ -52,7 +52,7 @@ struct program_search_odds {
     std::uint32_t needed_recalled = 200;
     std::uint32_t recalled_failure = 10'000'000;  ///< precedes all others
     std::uint32_t first_start = 4;
-    std::uint32_t new_first_start = 100;  ///< in its first `first_start_turns`
+    std::uint32_t new_first_start = 100;  ///< at first; it falls to `first_start`
     std::uint32_t judged_first_start = 30;
     std::uint32_t other_kinds = 6;
     std::uint32_t each_sync = 6;
@@ -75,7 +75,7 @@ struct program_search_odds {
     std::uint64_t other_seed_after = 12;
     std::uint64_t idle_time_after = 16;
     std::uint64_t first_start_after = 20;
-    std::uint64_t first_start_turns = 10;
+    std::uint64_t first_starts_per_halving = 5;
     /// One in this many trials with a power loss leaves the first files of the servers unsynced.
     std::uint64_t power_losses_per_unsynced_setup = 2;
     std::uint64_t surveys_after = 32;

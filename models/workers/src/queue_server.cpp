@@ -85,7 +85,7 @@ bool is_sentinel(const single_order& order, const trial_report& report) {
         std::max<std::uint64_t>(report.work - report.tally.setup_work, 1);
     // Powers of two, so that trials with a little more or less work mostly agree.
     const std::uint64_t factor = std::bit_floor(1 + report.tally.setup_work / own_work);
-    return order.number % (order.sentinel_every * factor) == 0;
+    return order.number % std::max<std::uint64_t>(order.sentinel_every * factor, 1) == 0;
 }
 
 void serve_queue(local_runner& trials, shared_log& log, const pipe_end& pipe, heartbeat& pulse) {
