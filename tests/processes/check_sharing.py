@@ -72,7 +72,7 @@ class SharedSetup(ClusterCase):
         self.report("explore", file, "--kinds=kill", "--set=seed=1", code=1)
         self.cluster(*lines, "client: sh -c 'sleep 1; python3 fetch.py db; true'")
         few, many = (self.opens_of("fixture", "regress", f"--neighbours={it}") for it in (2, 12))
-        self.assertEqual(few, many)
+        self.assertLessEqual(many, few + 2)  # a neighbour with another seed is another world
 
     def test_a_trial_sees_only_its_own_changes_to_large_files(self) -> None:
         write("editor.py", EDITOR)

@@ -6,7 +6,6 @@
 #include <system_error>
 #include <utility>
 
-#include <partita/schedules/codec.hpp>
 #include <partita/trials/system_kind.hpp>
 
 #include "traced_frames.hpp"
@@ -78,13 +77,11 @@ std::shared_ptr<trial_queue::entry> trial_queue::add(const schedule& input, want
     trial->order = {input, contents, is_traced};
     trial->rank = rank;
     entries_.push_back(trial);
-    if (rank == urgency::candidate) return trial;
-    // The order in which trials are expected depends on the jobs, so the schedule decides.
-    const bool is_first = !std::exchange(has_begun_search_, true);
-    trial->order.number = is_first ? 0 : mix_bits(name_hash(to_text(input)));
+    if (rank != urgency::in_turn) return trial;
+    trial->order.number = numbered_++;
     // The first trial of programs is the most expensive one, and the twin has it in its sample.
-    const bool is_left_to_twin =
-        is_first && contents == wanted::tally && shares_worker_ && !options_.repeats_first;
+    const bool is_left_to_twin = trial->order.number == 0 && contents == wanted::tally &&
+                                 shares_worker_ && !options_.repeats_first;
     trial->order.sentinel_every = is_left_to_twin ? 0 : options_.sentinel_every;
     return trial;
 }

@@ -84,8 +84,8 @@ class trial_queue final : public trial_lookahead {
     std::list<std::weak_ptr<entry>> entries_;  // in the order of their first expectation
     memory_gate memory_;
     mutable std::size_t processors_ = 0;  // 0 until it is needed
-    bool has_begun_search_ = false;
-    clock::duration trial_time_{0};  // an estimate
+    std::uint64_t numbered_ = 0;          // the trials that were first expected in their turn
+    clock::duration trial_time_{0};       // an estimate
 };
 
 }  // namespace partita::engine

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <utility>
 
 #include <partita/runtime/node.hpp>
@@ -64,14 +65,16 @@ guest_process::~guest_process() {
 }
 
 owned_descriptor guest_process::open_socket() {
-    auto [own_end, other_end] = open_socket_pair(SOCK_STREAM);
+    owned_descriptor own_end;
+    owned_descriptor other_end;
+    std::tie(own_end, other_end) = open_socket_pair(SOCK_STREAM);
     if (!own_end) lose_process();
     socket_ = std::move(own_end);
     // Snapshots that share the guest's descriptors keep its end open, so a killed guest may show
     // only as silence.
     constexpr timeval silence_max{1, 0};
     if (keeper_) setsockopt(*socket_, SOL_SOCKET, SO_RCVTIMEO, &silence_max, sizeof silence_max);
-    return std::move(other_end);
+    return other_end;
 }
 
 void guest_process::write(std::string_view records) {

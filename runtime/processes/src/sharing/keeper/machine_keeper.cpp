@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <functional>
+#include <tuple>
 #include <vector>
 
 #include <partita/processes/process_actor.hpp>
@@ -33,7 +34,9 @@ std::shared_ptr<machine_keeper> machine_keeper::join(std::size_t jobs) {
                               MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED) return nullptr;
     keeper->index_ = static_cast<shelf_index*>(memory);
-    auto [own_end, other_end] = open_socket_pair(SOCK_SEQPACKET);
+    owned_descriptor own_end;
+    owned_descriptor other_end;
+    std::tie(own_end, other_end) = open_socket_pair(SOCK_SEQPACKET);
     if (!own_end) return nullptr;
     keeper->process_ = fork();
     if (keeper->process_ < 0) return nullptr;
@@ -60,7 +63,9 @@ bool machine_keeper::send(keeper_request request, std::string_view data,
 }
 
 passed_message machine_keeper::ask(const keeper_request& request, int passed) const {
-    auto [own_end, other_end] = open_socket_pair(SOCK_SEQPACKET);
+    owned_descriptor own_end;
+    owned_descriptor other_end;
+    std::tie(own_end, other_end) = open_socket_pair(SOCK_SEQPACKET);
     const std::array descriptors{passed, *other_end};
     if (!own_end || !send(request, {}, std::span(descriptors).subspan(passed < 0 ? 1 : 0)))
         return {};
