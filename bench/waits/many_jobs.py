@@ -7,7 +7,7 @@ from measuring import ROOT, Plan, copy_of, measure, print_row
 
 SYSTEMS = {"shop": ROOT / "bench" / "bugs" / "programs" / "shop" / "shop.cluster",
            "postgresql": ROOT / "examples" / "servers" / "postgresql" / "postgresql.cluster"}
-# Fewer than 64 cores run in a night, so the slow start counts more than it would.
+# 64 cores run more trials in a night, so the narrow window at the start weighs more here.
 NIGHT_TRIALS = 300_000
 
 
