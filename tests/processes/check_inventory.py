@@ -151,6 +151,14 @@ class FirstStart(InventoryCase):
         self.assertEqual(replay.returncode, 1, replay.stderr)
         self.assert_finds(file, "unknown version", "--first-start")
 
+    def test_later_replies_of_another_server_leave_it_in_the_first_start(self):
+        self.store("first-start")
+        file = self.cluster("faults: kill", "node db: python3 -S store.py none",
+                            "node standby: python3 -S store.py first-start",
+                            "client: python3 -S client.py abc")
+        (failure,) = self.search(file, code=0)["first_start_failures"]
+        self.assertRegex(failure["violation"]["explanation"], "standby exited.*unknown version")
+
     def test_given_deviations_leave_the_first_start_in_the_search(self):
         file = self.store("first-start", "faults: kill")
         self.assert_finds(file, "unknown version", "--first-start",

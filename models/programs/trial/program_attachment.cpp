@@ -7,6 +7,7 @@
 
 #include <partita/text/assert.hpp>
 #include <partita/trials/place_listing.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "code_recorder.hpp"
 #include "fault_suspension.hpp"
@@ -101,7 +102,9 @@ class program_attachment final : public trial_attachment {
             each.time = std::max(each.time - steps_start.time_since_epoch(), duration{0});
         result.tally.start_work = parts_.resources.start_work;
         result.tally.wakeups = parts_.resources.wakeups;
-        result.tally.has_acknowledged = parts_.resources.has_acknowledged;
+        const bool is_early_failure = parts_.resources.has_failed_before_acknowledging &&
+                                      has_kind(result, violation_kind::server_failed);
+        result.tally.has_acknowledged = parts_.resources.has_acknowledged && !is_early_failure;
         std::ranges::move(parts_.resources.excuses.take(), std::back_inserter(result.excuses));
         result.output_hash = parts_.resources.output_hash;
         result.is_timed_out = parts_.resources.is_timed_out;

@@ -500,7 +500,10 @@ class cluster_actor final : public process_actor {
     void note_exit(context& self, const program_end& end, bool is_failure) {
         const std::string& name = host().address.name;
         self.note(program_exit{is_failure, name + " " + end.description});
-        if (is_failure) attach_failure(self, end, name, name);
+        if (!is_failure) return;
+        attach_failure(self, end, name, name);
+        if (host().role == host_role::server && !resources_.has_acknowledged)
+            resources_.has_failed_before_acknowledging = true;
     }
 
     /// Also precedes the first start of a server.

@@ -52,6 +52,8 @@ struct supervised_resources : trial_resources {
     std::map<node_id, time_point> last_data{};
     /// Whether an update of a generated workload has succeeded, or another client has had a reply.
     bool has_acknowledged = false;
+    /// A server has failed before that. The other servers may go on without it, and acknowledge.
+    bool has_failed_before_acknowledging = false;
     excuse_log excuses{};
     /// The parameters of the trial. Those for the end of the set-up can change in `pause_setup`, so
     /// no actor may keep their values.
