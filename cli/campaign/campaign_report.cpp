@@ -211,13 +211,21 @@ campaign_report read_report(const std::vector<std::string>& files) {
     return report;
 }
 
-known_failures failures_in(const std::string& corpus_or_directory) {
+known_failures failures_in(const session& invocation, const std::string& corpus_or_directory,
+                           const std::filesystem::path& results) {
     known_failures failures;
-    for (const stored_schedule& each : read_schedules(corpus_or_directory)) {
+    for (stored_schedule& each : read_schedules(corpus_or_directory)) {
+        if (!each.finding || each.finding->status == counterexample_status::fixed) continue;
+        const violation& problem = each.finding->violation;
         // Recompute it: the stored signature may come from another version.
-        if (each.finding && each.finding->status != counterexample_status::fixed)
-            failures.emplace(key_of(each.schedule, each.finding->violation),
-                             each.finding->violation);
+        failures.emplace(key_of(each.schedule, problem), problem);
+        // An export has made the path of a cluster file relative to its own directory.
+        auto& [name, parameters] = each.schedule.application;
+        const auto app = find_application(invocation, name);
+        const auto path = app ? parameters.find((*app)->file_parameter) : parameters.end();
+        if (path == parameters.end()) continue;
+        path->second = path_from(results.parent_path(), path_within(each.directory, path->second));
+        failures.emplace(key_of(each.schedule, problem), problem);
     }
     return failures;
 }

@@ -268,7 +268,8 @@ int gate(const session& invocation, const campaign_arguments& args) {
     check_reports(args, args.results);
     check_reports(args, args.baselines);
     campaign_report read = read_report(args.results);
-    for (const std::string& each : args.baselines) read.baseline.merge(failures_in(each));
+    for (const std::string& each : args.baselines)
+        read.baseline.merge(failures_in(invocation, each, args.results.front()));
     return print_results(invocation, read, args);
 }
 

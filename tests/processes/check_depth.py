@@ -159,6 +159,8 @@ class ContinuedCampaigns(DepthCase):
         self.assertGreater(second, first)
         self.assertIn(("known-failure",), stored("second.db", "SELECT name FROM campaign_excuses"))
         self.text("campaign", "gate", "second.db", code=1)
+        self.text("corpus", "export", "--all", "--corpus=second.db", "--out=known")
+        self.text("campaign", "gate", "second.db", "--baseline=known")
 
     def test_a_bug_stays_in_the_results_until_it_is_fixed(self):
         file = write("n.campaign", f"explore {self.chain('PdDb', 'log')} --trials 300")
