@@ -34,9 +34,9 @@ void run_locally(const session& invocation, const campaign& work, const local_ru
     const auto take = [&](frame_reader values) { progress.add(values.take<unit_outcome>()); };
 
     std::uint64_t failed = 0;
-    task_pool pool;
+    task_pool pool(task_pool::beginning::after_first_trial);
     for (campaign_shard shard{1, options.shards}; shard.number <= shard.count; ++shard.number) {
-        while (pool.size() >= options.isolation.jobs) pool.wait();
+        while (pool.size() >= options.isolation.jobs || !pool.has_room()) pool.wait();
         if (interruptions::came() != 0 || clock::now() >= deadline) break;
         const auto run_its_units = [&](const task_output& output) {
             run_units(invocation, work, shard, progress, isolation,

@@ -116,11 +116,11 @@ void replay_in_parallel(const session& invocation, std::vector<stored_schedule> 
             listener.on_replay(index, replay_from(inputs[index], answer), answer.seconds);
     };
 
-    task_pool pool;
+    task_pool pool(task_pool::beginning::after_first_trial);
     for (std::size_t next = 0;;) {
         const bool may_start = next < end && interruptions::came() == 0;
         if (!may_start && (pool.size() == 0 || awaited.empty() || *awaited.begin() >= end)) break;
-        if (!may_start || pool.size() >= isolation.jobs) {
+        if (!may_start || pool.size() >= isolation.jobs || !pool.has_room()) {
             pool.wait();
             listener.on_wait();
             continue;

@@ -48,7 +48,7 @@ void write_pages(const session& invocation, const suite_arguments& args, suite_r
     for (std::size_t index = 0; index < results.suite.tests.size(); ++index) {
         const listed_test& test = results.suite.tests[index];
         for (kept_failure& each : results.progress.records[index].failures) {
-            while (pool.size() >= args.workers.jobs) pool.wait();
+            while (pool.size() >= args.workers.jobs || !pool.has_room()) pool.wait();
             if (interruptions::came() != 0 || each.found.status == test_status::unsupported)
                 continue;
             pool.start({.body =

@@ -60,7 +60,9 @@ search_loop::search_loop(const search_request& own_request, fault_plan offered)
       assertions_(request.store != nullptr ? request.store->assertions() : own_assertions_),
       trials_(app(), workers_, assertions_),
       triage_(request.target, request.judges_first_start, traced_in(workers_), result.excuses),
-      shrinks_(request.shrinks) {}
+      shrinks_(request.shrinks) {
+    if (request.uses_twin) workers_.expect_twin();
+}
 
 // ---- time ----
 

@@ -88,11 +88,17 @@ class suite_run {
         return interruptions::came() == 0 && time_left() > duration{0};
     }
 
+    void wait() {
+        pool_.wait();
+        listener_.on_wait(results_, suite_clock::now() - start_);
+    }
+
     void wait_until_at_most(std::size_t running) {
-        while (pool_.size() > running) {
-            pool_.wait();
-            listener_.on_wait(results_, suite_clock::now() - start_);
-        }
+        while (pool_.size() > running) wait();
+    }
+
+    void wait_for_free_job() {
+        while (pool_.size() >= limits_.isolation.jobs || !pool_.has_room()) wait();
     }
 
     /// How a task has ended, with its result unless it was stopped first or has died.
@@ -212,7 +218,7 @@ class suite_run {
                 if (records_[index].has_run ||
                     keeper_.stored_for(tests_[index]).empty() == has_stored)
                     continue;
-                wait_until_at_most(limits_.isolation.jobs - 1);
+                wait_for_free_job();
                 if (!may_start()) break;
                 const duration time_max = first_time_max() * (has_stored ? replays_per_run : 1);
                 const duration left = time_left() + (has_stored ? overtime_min : 0s);
@@ -267,7 +273,7 @@ class suite_run {
                 members[*tests_[index].group].push_back(index);
         }
         for (const auto& each : members) {
-            wait_until_at_most(limits_.isolation.jobs - 1);
+            wait_for_free_job();
             if (!may_start() || each.second.size() == 1) continue;
             const duration time_max = first_time_max() + std::ssize(each.second) * 1s;
             start([&] { return group_run(results_.suite.groups[each.first]); },
@@ -360,6 +366,10 @@ class suite_run {
                              {limits_.isolation.jobs, limits_.keeps_going, needs_threads()});
         std::size_t jobs = 0;
         while (interruptions::came() == 0 && end - suite_clock::now() > turn_min) {
+            if (!pool_.has_room()) {
+                wait();
+                continue;
+            }
             const std::optional<test_turn> turn = jobs < limits_.isolation.jobs
                                                       ? shares.take(end - suite_clock::now())
                                                       : std::nullopt;

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <bit>
-#include <ctime>
 #include <deque>
 #include <map>
 #include <set>
@@ -13,6 +12,7 @@
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/isolation.hpp>
 #include <partita/workers/process_pool.hpp>
+#include <partita/workers/task_pool.hpp>
 #include <partita/workers/twin.hpp>
 #include <partita/workers/worker.hpp>
 
@@ -51,7 +51,8 @@ struct process_runner::pool {
           local_(application, std::move(plan)),
           queue_(application, local_, options),
           workers_(options.watchdog),
-          deadline_(options.deadline) {
+          deadline_(options.deadline),
+          twin_(application, budgets().twin_samples_max) {
         if (options.jobs < 1 || options.jobs > jobs_max) {
             throw std::invalid_argument("jobs: expected 1 to 256");
         }
@@ -96,6 +97,7 @@ struct process_runner::pool {
             if (std::chrono::steady_clock::now() >= options_.deadline)
                 throw interrupted("out of time");
         });
+        note_trial_of_task();
         outcome result = std::move(trial->result);
         trial->is_taken = true;
         if (const std::optional<worker_end>& death = trial->death)
@@ -116,8 +118,8 @@ struct process_runner::pool {
     std::optional<nondeterminism> leak_;
     std::uint64_t casualties_ = 0;
     std::chrono::steady_clock::time_point deadline_;
-    std::vector<sampled_trial> sample_;
-    std::time_t first_sample_time_ = 0;  ///< when the first sample was taken
+    twin_check twin_;
+    bool is_twin_expected_ = false;
 
     /// Trials of a batch, by index.
     struct range {
@@ -156,6 +158,7 @@ struct process_runner::pool {
     void run_single(const trial_request& request, const sink& done) {
         const auto trial =
             queue_.await(*request.base, request.what, false, [this] { throw_if_stopped(); });
+        note_trial_of_task();
         std::optional<trial_report> lost;
         if (trial->death) lost = report_loss(request, *trial->death, trial->result.trace_hash);
         const trial_report& report = lost ? *lost : static_cast<const trial_report&>(trial->result);
@@ -258,10 +261,9 @@ struct process_runner::pool {
             order_.decisions.assign(each.decisions.begin(), each.decisions.end());
             encode(trials, order_);
         }
-        const bool spares_first = budgets().shares_worker && !options_.repeats_first;
         slot.process->send(
             work_order{first_number_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
-                       options_.sentinel_every, spares_first},
+                       options_.sentinel_every},
             encoded_values{trials.bytes()});
     }
 
@@ -301,6 +303,7 @@ struct process_runner::pool {
     }
 
     void deliver(std::size_t count, std::span<const std::byte> reports) {
+        note_trial_of_task();
         frame_reader reader(reports);
         for (std::size_t left = count; left > 0; --left) {
             if (interruptions::came() != 0) throw interrupted();
@@ -333,10 +336,13 @@ struct process_runner::pool {
         if (!is_selected || !comparable || report.verdict == verdict::inconclusive) return;
         // The twin runs ordinary trials, from which a survey may differ.
         if (is_survey(request.what)) return;
-        if (sample_.empty()) first_sample_time_ = std::time(nullptr);
-        // A full sample has the first trials and the latest.
-        if (sample_.size() == budgets().twin_samples_max) sample_.pop_back();
-        sample_.push_back({local_.describe(request), report.trace_hash, report.output_hash});
+        twin_.add({local_.describe(request), report.trace_hash, report.output_hash});
+        // The twin boots all machines anew, and would leave the other jobs idle at the end. Until
+        // this trial, a search is likely to end at a failure, which needs no twin.
+        constexpr std::uint64_t early_twin_trial = 64;
+        if (number >= early_twin_trial && budgets().shares_worker && options_.jobs > 1 &&
+            is_twin_expected_ && queue_.has_spare_memory())
+            twin_.begin(options_);
     }
 
     // ---- when a worker ends ----
@@ -479,14 +485,13 @@ outcome process_runner::run_traced(const schedule& input) { return pool_->run_tr
 
 const std::optional<nondeterminism>& process_runner::leak() const { return pool_->leak_; }
 
+void process_runner::expect_twin() { pool_->is_twin_expected_ = true; }
+
 bool process_runner::compare_with_twin(std::size_t trials_max) {
     if (pool_->leak_) return true;
-    std::vector<sampled_trial> sample = pool_->sample_;
-    sample.resize(std::min(sample.size(), trials_max));
-    bool is_complete = false;
-    pool_->leak_ = engine::compare_with_twin(pool_->application_, sample, pool_->first_sample_time_,
-                                             pool_->options_, &is_complete);
-    return is_complete;
+    twin_check::finding found = pool_->twin_.compare(pool_->options_, trials_max);
+    pool_->leak_ = std::move(found.leak);
+    return found.is_complete;
 }
 
 void process_runner::set_deadline(std::chrono::steady_clock::time_point time) {

@@ -11,7 +11,11 @@
 namespace partita::engine {
 namespace {
 
+/// In the process of a task, until its first trial has ended.
+const pipe_end* pipe_before_first_trial = nullptr;
+
 void run_task(const task& work, const pipe_end& pipe) {
+    pipe_before_first_trial = &pipe;
     try {
         work.body(task_output(pipe));
         (void)pipe.write_all(frame_of(task_output::tag::end).bytes());
@@ -24,15 +28,34 @@ void run_task(const task& work, const pipe_end& pipe) {
 
 }  // namespace
 
+void note_trial_of_task() {
+    if (const pipe_end* const pipe = std::exchange(pipe_before_first_trial, nullptr))
+        (void)pipe->write_all(frame_of(task_output::tag::first_trial).bytes());
+}
+
+task_pool::task_pool(beginning begin)
+    : memory_([] { return partita::detail::read_memory_figures(); }),
+      is_first_alone_(begin == beginning::after_first_trial) {}
+
+bool task_pool::has_room() {
+    // Longer than the start of a real application.
+    constexpr std::chrono::seconds time_alone_max(30);
+    memory_.observe(size(), clock::now());
+    if (running_.empty()) return true;
+    is_first_alone_ = is_first_alone_ && clock::now() < running_.front().start + time_alone_max;
+    return !is_first_alone_ && memory_.admits(size());
+}
+
 void task_pool::start(const task& work) {
     // It joins the list only once its process exists.
     std::list<running_task> started;
     const auto own = started.insert(started.end(), {.deadline = work.deadline});
-    const auto on_frame = [own, on_values = work.on_values](frame_reader frame) {
+    const auto on_frame = [this, own, on_values = work.on_values](frame_reader frame) {
         const auto tag = frame.take<task_output::tag>();
         if (tag == task_output::tag::value) on_values(frame);
         if (tag == task_output::tag::error) frame.take(own->end.error);
         if (tag == task_output::tag::end) own->end.is_complete = true;
+        if (tag == task_output::tag::first_trial) is_first_alone_ = false;
     };
     const auto on_end = [this, own, done = work.on_end](const worker_end& ending,
                                                         const heartbeat&) {
@@ -41,6 +64,7 @@ void task_pool::start(const task& work) {
         if (!end.is_complete && end.error.empty() && !own->stop_time && interruptions::came() == 0)
             end.error = "its process ended with " + ending.kind;
         running_.erase(own);
+        is_first_alone_ = false;
         done(end);
     };
     own->process = &workers_.start([&work](pipe_end& pipe, heartbeat&) { run_task(work, pipe); },

@@ -56,6 +56,8 @@ class trial_queue final : public trial_lookahead {
     [[nodiscard]] std::size_t workers() const override { return options_.jobs; }
     [[nodiscard]] std::size_t candidates_max() const override;
 
+    /// Whether the memory suffices for one more trial than there are jobs.
+    [[nodiscard]] bool has_spare_memory() const { return memory_.admits(options_.jobs); }
     [[nodiscard]] bool is_expected(const schedule&, wanted) const;
     /// Returns the trial once it has ended. `check` is called while it waits, and may throw.
     [[nodiscard]] std::shared_ptr<entry> await(const schedule&, wanted, bool is_traced,

@@ -41,9 +41,7 @@ class trial_server {
                 base_ = std::move(*request_.base);
                 trials_.prepare(base_);
             }
-            const bool is_spared =
-                order.spares_first && number == 0 && request_.what == wanted::tally;
-            run_one(number, is_spared ? 0 : order.sentinel_every);
+            run_one(number, order.sentinel_every);
         }
         send_reply();
     }

@@ -22,11 +22,8 @@ struct work_order {
     std::uint64_t first = 0;  ///< trials are numbered across all batches
     std::uint32_t count = 0;
     std::uint32_t sentinel_every = 0;  ///< 0 = no trial is run twice
-    /// Whether the first trial of a random search is exempt. It is the most expensive one where
-    /// trials share their beginning, and the twin has it in its sample.
-    bool spares_first = false;
 };
-PARTITA_MESSAGE(work_order, first, count, sentinel_every, spares_first)
+PARTITA_MESSAGE(work_order, first, count, sentinel_every)
 
 struct ordered_trial {
     std::optional<schedule> base{};  ///< empty if the same as in the previous trial

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <span>
 #include <system_error>
 #include <thread>
 
@@ -134,18 +135,32 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
     ::_exit(1);
 }
 
-/// A worker that executes the program again.
-class twin_process {
+void wait_beyond(std::time_t second) {
+    while (std::time(nullptr) == second) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+}
+
+}  // namespace
+
+/// A worker that executes the program again. It answers its questions in order.
+class twin_check::twin_process {
    public:
     explicit twin_process(std::chrono::milliseconds watchdog) : watchdog_(watchdog) {}
 
-    /// Returns nullopt if the twin has exited, or has no result. Throws interrupted after a signal.
-    [[nodiscard]] std::optional<twin_answer> ask(twin_question question) {
+    /// Returns the number of the question.
+    [[nodiscard]] std::uint64_t send(twin_question question) {
         question.watchdog_ms = watchdog_.count();
+        // If the twin has exited, answer() finds that out.
+        (void)process_.pipe().write_all(frame_of(question).bytes());
+        return questions_++;
+    }
+
+    /// Returns nullopt if the twin has exited, or has no result. Throws interrupted after a signal.
+    /// Requires: no answer to this or a later question has been read.
+    [[nodiscard]] std::optional<twin_answer> answer(std::uint64_t question) {
         const pipe_end& pipe = process_.pipe();
-        if (!pipe.write_all(frame_of(question).bytes())) return std::nullopt;
         for (;;) {
             if (const auto frame = frames_.next()) {
+                if (answers_++ != question) continue;
                 auto answer = frame_reader(*frame).take<twin_answer>();
                 return answer.is_timed_out ? std::nullopt : std::optional(std::move(answer));
             }
@@ -157,28 +172,81 @@ class twin_process {
         }
     }
 
+    [[nodiscard]] std::optional<twin_answer> ask(twin_question question) {
+        return answer(send(std::move(question)));
+    }
+
    private:
     std::chrono::milliseconds watchdog_;
     worker process_{[](pipe_end& pipe, heartbeat&) { become_twin(pipe); }};
     frame_buffer frames_;
+    std::uint64_t questions_ = 0;
+    std::uint64_t answers_ = 0;
 };
 
-void wait_beyond(std::time_t second) {
-    while (std::time(nullptr) == second) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+twin_check::twin_check(const application& application, std::size_t trials_max)
+    : application_(application), trials_max_(trials_max) {}
+
+twin_check::~twin_check() = default;
+
+void twin_check::add(sampled_trial trial) {
+    if (sample_.empty()) first_time_ = std::time(nullptr);
+    if (sample_.size() == trials_max_) sample_.pop_back();
+    sample_.push_back({std::move(trial)});
+}
+
+bool twin_check::start_twin(const isolation_options& options) {
+    try {
+        if (can_start_twin && !twin_) twin_ = std::make_unique<twin_process>(options.watchdog);
+    } catch (const std::system_error&) {
+        return false;  // a limit on processes must not discard a search
+    }
+    return twin_ != nullptr;
+}
+
+void twin_check::ask_about(entry& each) {
+    if (!each.question)
+        each.question = twin_->send(question_about(application_, each.trial.schedule, 0));
+}
+
+void twin_check::begin(const isolation_options& options) {
+    if (std::time(nullptr) == first_time_ || !start_twin(options)) return;
+    for (entry& each : sample_) ask_about(each);
+}
+
+twin_check::finding twin_check::compare(const isolation_options& options, std::size_t trials_max) {
+    if (sample_.empty()) return {std::nullopt, true};
+    if (!start_twin(options)) return {};
+    wait_beyond(first_time_);
+    finding result{std::nullopt, true};
+    for (entry& each : std::span(sample_).first(std::min(sample_.size(), trials_max))) {
+        ask_about(each);
+        const sampled_trial& trial = each.trial;
+        const std::optional<twin_answer> answer = twin_->answer(each.question.value());
+        result.is_complete = answer.has_value();
+        if (!answer) break;
+        if (answer->trace_hash == trial.trace_hash && answer->output_hash == trial.output_hash)
+            continue;
+        result.leak = {trial.schedule, divergence_of(trial, answer->trace_hash, options)};
+        break;
+    }
+    twin_.reset();
+    for (entry& each : sample_) each.question.reset();
+    return result;
 }
 
 /// Finds where the traces diverge. `first` is from this process, `second` from the twin.
-divergence divergence_of(const application& application, sampled_trial trial, twin_process& twin,
-                         std::uint64_t twin_hash, const isolation_options& options) {
+divergence twin_check::divergence_of(sampled_trial trial, std::uint64_t twin_hash,
+                                     const isolation_options& options) {
     // Details such as system calls differ before any message does.
-    if (!application.detail_parameter.empty())
-        trial.schedule.application.parameters[application.detail_parameter] = "on";
-    if (!application.log_parameter.empty())
-        trial.schedule.application.parameters[application.log_parameter] = "on";
-    const outcome local = run_isolated(application, trial.schedule, options);
+    if (!application_.detail_parameter.empty())
+        trial.schedule.application.parameters[application_.detail_parameter] = "on";
+    if (!application_.log_parameter.empty())
+        trial.schedule.application.parameters[application_.log_parameter] = "on";
+    const outcome local = run_isolated(application_, trial.schedule, options);
     const auto events = local.trace.events();
     wait_beyond(std::time(nullptr));  // the clock may be the cause
-    const auto remote = twin.ask(question_about(application, trial.schedule, 1));
+    const auto remote = twin_->ask(question_about(application_, trial.schedule, 1));
     std::uint64_t index = 0;
     while (remote && index < std::min(events.size(), remote->lines.size()) &&
            name_hash(local.trace.line(events[index])) == remote->lines[index]) {
@@ -187,41 +255,11 @@ divergence divergence_of(const application& application, sampled_trial trial, tw
     if (!remote || (index == events.size() && index == remote->lines.size())) {
         return {0, "trace hash " + to_hex(trial.trace_hash), "trace hash " + to_hex(twin_hash)};
     }
-    const auto reply = twin.ask(question_about(application, trial.schedule, index + 1));
+    const auto reply = twin_->ask(question_about(application_, trial.schedule, index + 1));
     const std::string nothing = "(nothing)";
     const std::string line = index < events.size() ? local.trace.line(events[index]) : nothing;
     return with_source({index + 1, line, reply && !reply->line.empty() ? reply->line : nothing},
-                       application, trial.schedule, options);
-}
-
-}  // namespace
-
-std::optional<nondeterminism> compare_with_twin(const application& application,
-                                                const std::vector<sampled_trial>& trials,
-                                                std::time_t start_time,
-                                                const isolation_options& options,
-                                                bool* is_complete) {
-    if (is_complete != nullptr) *is_complete = trials.empty();
-    if (!can_start_twin || trials.empty()) return std::nullopt;
-    std::optional<twin_process> twin;
-    try {
-        twin.emplace(options.watchdog);
-    } catch (const std::system_error&) {
-        return std::nullopt;  // a limit on processes must not discard a finished search
-    }
-    wait_beyond(start_time);
-    std::optional<nondeterminism> leak;
-    for (const sampled_trial& each : trials) {
-        const auto answer = twin->ask(question_about(application, each.schedule, 0));
-        if (!answer) return std::nullopt;
-        if (answer->trace_hash == each.trace_hash && answer->output_hash == each.output_hash)
-            continue;
-        leak = {each.schedule,
-                divergence_of(application, each, *twin, answer->trace_hash, options)};
-        break;
-    }
-    if (is_complete != nullptr) *is_complete = true;
-    return leak;
+                       application_, trial.schedule, options);
 }
 
 bool serve_as_twin(int argc, char** argv, const std::vector<application>& applications) {

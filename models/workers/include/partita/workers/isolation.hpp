@@ -83,6 +83,8 @@ class process_runner final : public runner {
 
     /// The first nondeterministic trial detected, if any.
     [[nodiscard]] const std::optional<nondeterminism>& leak() const;
+    /// Announces compare_with_twin(), which a long search with several jobs then begins early.
+    void expect_twin();
     /// Repeats a sample of the trials in a twin process (see twin.hpp). A difference sets leak().
     /// Returns false if the check could not be made.
     bool compare_with_twin(std::size_t trials_max = SIZE_MAX);

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include <partita/workers/memory_gate.hpp>
 #include <partita/workers/process_pool.hpp>
 
 namespace partita::engine {
@@ -15,7 +16,7 @@ namespace partita::engine {
 /// Lets a task send values to the process that has started it.
 class task_output {
    public:
-    enum class tag : std::uint8_t { value, error, end };
+    enum class tag : std::uint8_t { value, error, end, first_trial };
 
     explicit task_output(const pipe_end& pipe) : pipe_(pipe) {}
 
@@ -52,6 +53,18 @@ class task_pool {
    public:
     using clock = std::chrono::steady_clock;
 
+    /// How the first tasks begin.
+    enum class beginning : std::uint8_t {
+        together,
+        /// The others wait until the first has run a trial. They then share what it has booted, and
+        /// it has shown how much memory a task needs.
+        after_first_trial
+    };
+
+    explicit task_pool(beginning = beginning::together);
+
+    /// Whether another task should start now, if a job is free. One can always run.
+    [[nodiscard]] bool has_room();
     /// Throws std::system_error if no process or descriptor is available.
     void start(const task&);
 
@@ -74,6 +87,11 @@ class task_pool {
 
     std::list<running_task> running_;
     process_pool workers_;
+    memory_gate memory_;
+    bool is_first_alone_;
 };
+
+/// Tells the pool of this task that a trial has ended. Does nothing outside a task.
+void note_trial_of_task();
 
 }  // namespace partita::engine
