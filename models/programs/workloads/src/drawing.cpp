@@ -12,7 +12,6 @@
 
 #include <partita/text/assert.hpp>
 #include <partita/trials/sampling.hpp>
-#include <partita/workloads/call.hpp>
 
 namespace partita::workloads {
 namespace {
@@ -36,6 +35,20 @@ rc::Gen<std::uint64_t> weighted(
     return rc::gen::weightedElement<std::uint64_t>(choices);
 }
 
+/// `must_write`: a transaction does not only read.
+void draw_arguments_of(call& request, random_source& random, bool must_write) {
+    constexpr int attempts_max = 256;
+    const operation& definition = *request.operation;
+    const argument_generator generator = generator_of(definition);
+    for (int attempt = 0;; ++attempt) {
+        PARTITA_ASSERT(attempt < attempts_max);
+        request.arguments = detail::draw_arguments(generator, random);
+        if (call_of(definition, request.arguments) &&
+            (!must_write || is_update(request) == definition.is_update))
+            return;
+    }
+}
+
 /// Turns calls into steps, and gives them their arguments.
 class step_writer {
    public:
@@ -44,9 +57,12 @@ class step_writer {
     /// `server` is an index of repertoire::servers. `is_enabled`: the call gets the first argument
     /// of the last update; see operation::enabled_by.
     void add(call request, std::size_t server, duration gap, bool is_enabled = false) {
-        draw_arguments_of(request);
+        // A workload without an update would show nothing, so its first transaction must write.
+        draw_arguments_of(request, random_, !has_update_);
+        has_update_ = has_update_ || is_update(request);
         if (is_enabled && !request.arguments.empty())
             request.arguments.front() = last_update_.arguments.at(0);
+        follow_owner(request, is_enabled);
         if (is_update(request)) last_update_ = request;
         for (const std::size_t index : unique_arguments(request))
             request.arguments[index] = std::to_string(++last_unique_);
@@ -58,19 +74,14 @@ class step_writer {
     [[nodiscard]] std::vector<step> take() { return std::move(steps_); }
 
    private:
-    /// A workload without an update would show nothing, so its first transaction must write.
-    void draw_arguments_of(call& request) {
-        constexpr int attempts_max = 256;
-        const operation& definition = *request.operation;
-        const argument_generator generator = generator_of(definition);
-        for (int attempt = 0;; ++attempt) {
-            PARTITA_ASSERT(attempt < attempts_max);
-            request.arguments = detail::draw_arguments(generator, random_);
-            if (call_of(definition, request.arguments) &&
-                (has_update_ || is_update(request) == definition.is_update))
-                break;
-        }
-        has_update_ = has_update_ || is_update(request);
+    /// A lock would stay with its first owner for long if all clients tried equally often to
+    /// release it.
+    void follow_owner(call& request, bool is_enabled) {
+        if (request.operation == &offer_.workload->operations.front() && owner_ == 0)
+            owner_ = request.client;
+        if (!request.operation->needs_owner || owner_ == 0) return;
+        if (is_enabled || random_.chance(3, 4)) request.client = owner_;
+        if (request.client == owner_) owner_ = 0;
     }
 
     const repertoire& offer_;
@@ -78,6 +89,7 @@ class step_writer {
     std::vector<step> steps_;
     call last_update_;
     std::uint64_t last_unique_ = 0;
+    std::uint32_t owner_ = 0;  // the client that holds a lock, if no calls overlap or fail
     bool has_update_ = false;
 };
 
@@ -171,6 +183,15 @@ std::vector<step> draw_steps(const repertoire& offer, random_source& random, std
         steps.add(std::move(request), server, 1ms * gap_ms);
     }
     return steps.take();
+}
+
+call draw_probe(const workload& row, std::uint64_t& last_unique) {
+    random_source random(++last_unique);
+    call request{&row.operations.front()};
+    draw_arguments_of(request, random, true);
+    for (const std::size_t index : unique_arguments(request))
+        request.arguments[index] = std::to_string(++last_unique);
+    return request;
 }
 
 }  // namespace partita::workloads

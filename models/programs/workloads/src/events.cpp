@@ -90,6 +90,8 @@ history_value result_of(const call& request, const json_value& reply) {
             return {};
         case reply_form::flag:
             return {single != history_value{false} && single != zero};
+        case reply_form::token:
+            return single.nothing() || single == zero ? history_value{false} : single;
         case reply_form::value:
             return single;
         case reply_form::number:

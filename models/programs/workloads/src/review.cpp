@@ -20,6 +20,8 @@ bool must_succeed(const ended_call& ended, const ended_call* last_update) {
     return enabler.empty() ||
            (last_update != nullptr && last_update->was_alone && last_update->has_succeeded() &&
             last_update->request.operation->function == enabler &&
+            (!ended.request.operation->needs_owner ||
+             last_update->request.client == ended.request.client) &&
             first_argument_of(*last_update) == first_argument_of(ended));
 }
 
@@ -86,7 +88,7 @@ std::optional<objection> review_of_reads(const workload& row,
 
 bool ended_call::has_succeeded() const {
     return outcome == response_kind::ok &&
-           (request.operation->reply != reply_form::flag || value == history_value{true});
+           (!request.operation->may_be_refused() || value != history_value{false});
 }
 
 objection blind_reads(const std::string& results) {

@@ -20,11 +20,27 @@ namespace partita::workloads {
 [[nodiscard]] workload bank_row();
 [[nodiscard]] workload list_append_row();
 
+// Those of contract_table().
+[[nodiscard]] workload unordered_queue_row();
+[[nodiscard]] workload redelivering_queue_row();
+[[nodiscard]] workload owned_lock_row();
+[[nodiscard]] workload fenced_lock_row();
+
 /// The argument `value`, of the kind `unique`.
 [[nodiscard]] argument unique_value();
 /// A workload::final_calls: one `read`.
 [[nodiscard]] std::vector<call> one_final_read(const workload&, const std::vector<call>& earlier);
 /// `results`: what all reads have returned, as a clause.
 [[nodiscard]] objection blind_reads(const std::string& results);
+
+/// `the final `get 3``.
+[[nodiscard]] std::string final_call_text(const client_operation&);
+/// The operation in quotes, with its line in the history.
+[[nodiscard]] std::string cited(const client_operation&);
+/// Whether it is ok, and no refusal.
+[[nodiscard]] bool is_acknowledged(const client_operation&);
+/// A workload::lost_update for registers and maps.
+[[nodiscard]] std::optional<std::string> overwritten_value(const client_history& earlier,
+                                                           const client_history& finals);
 
 }  // namespace partita::workloads

@@ -16,6 +16,12 @@ const std::vector<workload>& table() {
     return rows;
 }
 
+const std::vector<workload>& contract_table() {
+    static const std::vector<workload> rows{unordered_queue_row(), redelivering_queue_row(),
+                                            owned_lock_row(), fenced_lock_row()};
+    return rows;
+}
+
 const workload* find_workload(std::string_view name) {
     const auto row = std::ranges::find(table(), name, &workload::name);
     return row == table().end() ? nullptr : &*row;

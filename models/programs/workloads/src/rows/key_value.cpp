@@ -36,7 +36,8 @@ workload key_value_row() {
                             .is_removal = true}},
             .model = "kv",
             .consistency = "linearizable",
-            .final_calls = get_each_key};
+            .final_calls = get_each_key,
+            .lost_update = overwritten_value};
 }
 
 }  // namespace partita::workloads

@@ -1,5 +1,6 @@
 // Transactions that append to lists and read them. Each read shows the order of all earlier writes.
 
+#include <map>
 #include <set>
 
 #include "rows.hpp"
@@ -17,6 +18,32 @@ std::vector<call> read_each_list(const workload& row, const std::vector<call>& e
     call reads{&row.at("txn")};
     for (const std::string& key : keys) reads.arguments.insert(reads.arguments.end(), {"r", key});
     return {reads};
+}
+
+/// A micro-operation is a list of a verb, a key and a value.
+std::optional<std::string> lost_append(const client_history& earlier,
+                                       const client_history& finals) {
+    const client_operation& read = finals.back();
+    std::map<history_value, std::set<history_value>> lists;
+    for (const history_value& each : *read.result.list()) {
+        std::set<history_value>& present = lists[each.list()->at(1)];
+        if (const history_values* const elements = each.list()->at(2).list())
+            present.insert(elements->begin(), elements->end());
+    }
+    for (const client_operation& each : earlier) {
+        if (!is_acknowledged(each) || each.argument.list() == nullptr) continue;
+        for (const history_value& step : *each.argument.list()) {
+            const history_values* const parts = step.list();
+            if (parts == nullptr || parts->size() != 3 ||
+                parts->front() != history_value{std::string("append")})
+                continue;
+            const auto list = lists.find(parts->at(1));
+            if (list == lists.end() || list->second.contains(parts->back())) continue;
+            return "the final read of the list " + to_text(list->first) + " lacks " +
+                   to_text(parts->back()) + ", which " + cited(each) + " had appended";
+        }
+    }
+    return std::nullopt;
 }
 
 }  // namespace
@@ -46,7 +73,9 @@ workload list_append_row() {
             .operations = {transaction("append")},
             .model = "list-append",
             .consistency = "strict-serializable",
-            .final_calls = read_each_list};
+            .final_calls = read_each_list,
+            .lost_update = lost_append,
+            .only_grows = true};
 }
 
 }  // namespace partita::workloads

@@ -18,7 +18,8 @@ workload register_row() {
                             .enabled_by = "write"}},
             .model = "cas-register",
             .consistency = "linearizable",
-            .final_calls = one_final_read};
+            .final_calls = one_final_read,
+            .lost_update = overwritten_value};
 }
 
 }  // namespace partita::workloads

@@ -6,6 +6,7 @@
 
 #include <partita/runtime/random_source.hpp>
 #include <partita/schedules/schedule.hpp>
+#include <partita/workloads/call.hpp>
 #include <partita/workloads/table.hpp>
 
 /// The steps of a generated workload: calls, and the waits between them.
@@ -28,5 +29,9 @@ struct repertoire {
 /// about that many times as many as the usual steps have, and may have more clients.
 [[nodiscard]] std::vector<step> draw_steps(const repertoire&, random_source&,
                                            std::uint32_t growth = 1);
+
+/// An update that shows whether the store works. Its unique values follow `last_unique`, which it
+/// raises. Successive calls differ, because a working store may refuse some.
+[[nodiscard]] call draw_probe(const workload&, std::uint64_t& last_unique);
 
 }  // namespace partita::workloads

@@ -37,6 +37,7 @@ struct argument {
 enum class reply_form : std::uint8_t {
     none,    ///< ignored
     flag,    ///< `false` and 0 are a definite refusal; any other reply is a success
+    token,   ///< `false`, 0 and nothing are a definite refusal; a success is another number
     value,   ///< one value, or nothing if the key or the queue has none
     number,  ///< nothing is 0
     list,    ///< nothing is the empty list
@@ -54,8 +55,12 @@ struct operation {
     /// If not empty, a working store may refuse the operation, but not directly after an update of
     /// this function with the same first argument.
     std::string enabled_by{};
-    bool is_removal = false;  ///< of the key that it names, or else of any value
+    bool is_removal = false;   ///< of the key that it names, or else of any value
+    bool needs_owner = false;  ///< only the client of the update in `enabled_by` can carry it out
 
+    [[nodiscard]] bool may_be_refused() const {
+        return reply == reply_form::flag || reply == reply_form::token;
+    }
     /// `cas FROM TO`
     [[nodiscard]] std::string usage() const;
 };
@@ -76,6 +81,18 @@ struct workload {
     /// Replaces the general test of reads in review(), and may find what the checker does not look
     /// for. May be null. Requires: the first and the last call are reads that have succeeded.
     std::optional<objection> (*review_reads)(const std::vector<ended_call>&) = nullptr;
+    /// Says which acknowledged update the final calls show to be lost, as a clause that begins with
+    /// such a call. May be null if each level of the model finds that. Requires: all operations are
+    /// those of this workload, and have results of the right form.
+    std::optional<std::string> (*lost_update)(const client_history& earlier,
+                                              const client_history& finals) = nullptr;
+    bool only_grows = false;  ///< no operation undoes another
+    /// A function without arguments, after which the first update need not be refused. May be empty.
+    std::string preparation{};
+    bool may_have_lease = false;
+    /// The words after its name that select this row, each time in alphabetical order. Empty in
+    /// the rows of table().
+    std::vector<std::string> contracts{};
 
     /// Returns null if there is none.
     [[nodiscard]] const operation* find(std::string_view function) const;
@@ -87,6 +104,8 @@ struct workload {
 [[nodiscard]] const std::vector<workload>& table();
 /// Returns null if there is none.
 [[nodiscard]] const workload* find_workload(std::string_view name);
+/// The variants of the rows of table(), which have their names and other contracts.
+[[nodiscard]] const std::vector<workload>& contract_table();
 
 /// Requires: it exists.
 [[nodiscard]] const history_checker& checker_named(std::string_view model,
