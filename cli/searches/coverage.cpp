@@ -225,6 +225,7 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     report.inventory = result.inventory;
     report.earlier_points = result.earlier_points;
     report.growth_max = result.growth_max;
+    report.outage_ms_max = result.longest_outage / std::chrono::milliseconds(1);
     report.last_new_behaviour = result.last_fresh;
     report.virtual_ms_max = result.most.time / std::chrono::milliseconds(1);
     report.clients_max = result.most.clients;
@@ -274,6 +275,14 @@ std::vector<std::string> function_lines(const coverage_report& report) {
     return report.operations ? operation_lines(*report.operations) : std::vector<std::string>{};
 }
 
+/// Single failures are usual, and say nothing.
+std::string outage_text(const coverage_report& report) {
+    const std::chrono::milliseconds longest(report.outage_ms_max);
+    if (longest < std::chrono::seconds(1)) return "";
+    return "updates failed for " + rounded_time(longest) +
+           " while most servers were healthy; `available:` sets a bound";
+}
+
 std::string effects_text(const coverage_report& report) {
     std::vector<std::string> totals;  // a partition appears as the messages that it drops
     for (const auto& [key, count] : report.faults) {
@@ -318,8 +327,8 @@ std::string format_coverage_summary(const coverage_report& report) {
     untried.emplace_back("all that is beyond the bounds, which --verbose prints");
     return fields("commands", {joined(command_lines(report), "; ")}) +
            fields("operations", {joined(function_lines(report), "; ")}) +
-           fields("effects", {effects_text(report)}) + fields("tried", {reached_text(report)}) +
-           fields("not tried", untried);
+           fields("outage", {outage_text(report)}) + fields("effects", {effects_text(report)}) +
+           fields("tried", {reached_text(report)}) + fields("not tried", untried);
 }
 
 std::string format_coverage(const coverage_report& report) {
@@ -332,7 +341,7 @@ std::string format_coverage(const coverage_report& report) {
         counted(report.behaviours, "behaviour") + ", the last new one in trial " +
         grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");
     return fields("commands", command_lines(report)) +
-           fields("operations", function_lines(report)) +
+           fields("operations", function_lines(report)) + fields("outage", {outage_text(report)}) +
            fields("effects", {effects_text(report)}) +
            fields("inventory", inventory_lines(report.inventory)) +
            fields("stalls", stall_lines(report)) +

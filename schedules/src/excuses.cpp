@@ -35,6 +35,7 @@ constexpr std::array all_excuses{
     excuse_row{excuse::adapter_restart, "adapter-restart",
                "Partita restarted a client's adapter for the final calls", ""},
     excuse_row{excuse::final_refusal, "final-refusal", "each attempt of the final {} failed", ""},
+    excuse_row{excuse::silent_server, "silent-server", "{} did not answer the final read", ""},
     excuse_row{excuse::serial_commands, "serial-commands", "the commands on {} ran one at a time",
                ""},
     excuse_row{excuse::gap, "gap", "a failure followed a call that is not simulated", ""},

@@ -435,6 +435,7 @@ class random_search {
         outcome_.work += report.work;
         if (outcome_.unshared.empty()) outcome_.unshared = report.tally.unshared;
         outcome_.disturbed += report.tally.has_met_workload ? 1 : 0;
+        outcome_.longest_outage = std::max(outcome_.longest_outage, report.tally.longest_outage);
         // The first trial has no fault of the search.
         if (outcome_.trials > 1) acting_kinds_ |= report.tally.acting_kinds;
         outcome_.digest = mix_bits(outcome_.digest ^ report.trace_hash);

@@ -102,6 +102,7 @@ class program_attachment final : public trial_attachment {
             each.time = std::max(each.time - steps_start.time_since_epoch(), duration{0});
         result.tally.start_work = parts_.resources.start_work;
         result.tally.wakeups = parts_.resources.wakeups;
+        result.tally.longest_outage = parts_.resources.longest_outage;
         const bool is_early_failure = parts_.resources.has_failed_before_acknowledging &&
                                       has_kind(result, violation_kind::server_failed);
         result.tally.has_acknowledged = parts_.resources.has_acknowledged && !is_early_failure;

@@ -84,6 +84,7 @@ class trial_run final : private venue, private trial_control {
             nemesis_.at_disk(id, probe);
             return probe.error.has_value();
         };
+        resources_.faults = [this] { return faults_now(); };
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
@@ -341,6 +342,25 @@ class trial_run final : private venue, private trial_control {
     [[nodiscard]] time_point end_of_faults() const {
         const time_point last = nemesis_.last_fault();
         return gate_.is_open && last > world_.now() ? time_point{} : last;
+    }
+
+    [[nodiscard]] current_faults faults_now() {
+        current_faults faults{resources_.impaired, nemesis_.last_fault()};
+        for (const read_fault& each : nemesis_.active()) {
+            const bool is_partition = !each.arguments.groups.empty();
+            const std::vector<node_id> nodes = is_partition ? each.faulty() : each.nodes();
+            for (const node_id id : nodes.empty() ? schedule_.nodes : nodes)
+                faults.nodes.insert(id);
+        }
+        // Only its machine knows whether a child is still frozen.
+        const bool may_have_frozen_child =
+            nemesis_.programs().count_of(fault_kind::freeze_child) != 0;
+        for (const node_id id : schedule_.nodes) {
+            if (world_.find(id) == nullptr || world_.is_paused(id) ||
+                nemesis_.programs().is_ended_or_frozen(id) || may_have_frozen_child)
+                faults.nodes.insert(id);
+        }
+        return faults;
     }
 
     // ---- trial_control ----

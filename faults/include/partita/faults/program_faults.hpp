@@ -41,6 +41,9 @@ class program_faults {
     void start_all();
     void freeze(node_id);
     void thaw(node_id);
+    [[nodiscard]] bool is_ended_or_frozen(node_id id) const {
+        return ended_.contains(id) || frozen_.contains(id);
+    }
     /// Call when the node loses power. Its program then starts with the machine.
     void forget(node_id);
 

@@ -34,6 +34,7 @@ enum class excuse : std::uint8_t {
     adapter_timeout,
     adapter_restart,
     final_refusal,
+    silent_server,
     serial_commands,
     // Of one trial: limits of the simulation.
     gap,

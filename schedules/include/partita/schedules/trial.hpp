@@ -185,6 +185,9 @@ struct trial_tally {
     bool has_acknowledged = false;  ///< see supervised_resources
     /// The part of trial_report::work that precedes the first step. Trials share it.
     std::uint64_t setup_work = 0;
+    /// How long the updates of a generated workload failed in a row, although at most a minority of
+    /// the servers was faulty.
+    std::chrono::nanoseconds longest_outage{0};
 };
 
 /// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator

@@ -150,6 +150,7 @@ struct explore_outcome {
     /// The tried points of `inventory` that only earlier searches have tried.
     std::uint64_t earlier_points = 0;
     std::uint32_t growth_max = 1;  ///< how many times longer than usual a trial was drawn
+    duration longest_outage{0};    ///< see trial_tally
 
     void add_shortfall(const std::string& text) {
         left_out.push_back(text);

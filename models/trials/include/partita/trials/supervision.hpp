@@ -30,6 +30,15 @@ inline constexpr std::string_view late_seed_parameter = "late-seed";
 /// Whether a step or a deviation is a power loss.
 [[nodiscard]] bool injects_power_loss(const schedule&);
 
+/// A search lets a fault of each server outlast the workload if the application has this property.
+inline constexpr std::string_view availability_property = "availability";
+
+struct current_faults {
+    std::set<node_id> nodes;  ///< that are down, cut off, slow or affected in any other way
+    /// When a fault last began or ended. In the future while a program is still delayed.
+    time_point last_change{};
+};
+
 struct machine_errand;
 
 /// The type of node::resources() in each simulated trial. None of this is a part of the trace.
@@ -40,6 +49,10 @@ struct supervised_resources : trial_resources {
     std::map<node_id, std::function<void()>> on_disk_error{};
     /// Whether a lasting fault would let a write of the node fail now.
     std::function<bool(node_id)> has_disk_fault{};
+    /// The nodes whose program has had a disk error since its start, and so may refuse work.
+    std::set<node_id> impaired{};
+    std::function<current_faults()> faults{};
+    duration longest_outage{0};  ///< see trial_tally
     /// The servers that have done their work during the set-up and exited. They stay down.
     std::set<node_id> finished{};
     bool has_ended_setup = false;
