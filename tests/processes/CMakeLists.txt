@@ -14,14 +14,15 @@ add_custom_command(
     OUTPUT small_stores DEPENDS programs/small_stores.cpp VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -g -static-libstdc++ -static-libgcc
             ${CMAKE_CURRENT_SOURCE_DIR}/programs/small_stores.cpp -o small_stores)
-foreach(name chain takeover)
+foreach(name chain promised_store takeover)
     add_custom_command(
         OUTPUT ${name} DEPENDS programs/${name}.cpp VERBATIM
         COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -O1 -static
                 ${CMAKE_CURRENT_SOURCE_DIR}/programs/${name}.cpp -o ${name})
 endforeach()
 add_custom_target(
-    partita_process_programs ALL DEPENDS chain edited_store random_calls small_stores takeover)
+    partita_process_programs ALL
+    DEPENDS chain edited_store promised_store random_calls small_stores takeover)
 
 # Adds a test for each class of check_NAME.py that has test cases. CTest reports the whole
 # class as skipped if one case is, so a case that may be skipped has a class of its own.
@@ -46,6 +47,7 @@ partita_add_process_tests(replies)
 partita_add_process_tests(steps)
 partita_add_process_tests(operations)
 partita_add_process_tests(reviews)
+partita_add_process_tests(promises ${CMAKE_CURRENT_BINARY_DIR}/promised_store)
 partita_add_process_tests(sharing)
 partita_add_process_tests(depth ${CMAKE_CURRENT_BINARY_DIR})
 partita_add_process_tests(clues)

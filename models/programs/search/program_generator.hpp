@@ -81,6 +81,7 @@ class program_generator {
     [[nodiscard]] bool has_new_recoveries() const;
     [[nodiscard]] std::uint32_t weight_of_extensions() const;
     [[nodiscard]] std::uint32_t weight_of_recalled() const;
+    [[nodiscard]] std::uint32_t weight_of_outages() const;
     [[nodiscard]] bool is_turn_of_growth() const;
     [[nodiscard]] bool is_turn_of_first_start() const;
     [[nodiscard]] std::uint64_t first_start_draws() const { return first_start_draws_; }
@@ -98,6 +99,8 @@ class program_generator {
     [[nodiscard]] program_draft draw_together();
     /// The same fault several times, with a recovery in between.
     [[nodiscard]] program_draft draw_repeated();
+    /// One fault that outlasts the workload, at each node in turn.
+    [[nodiscard]] program_draft draw_outage();
     /// A fault that lasts until the clients have had a number of answers.
     [[nodiscard]] program_draft draw_for_operations();
     /// An earlier trial, and a point that only follows its faults.
@@ -241,6 +244,7 @@ class program_generator {
     // Growth.
     std::optional<std::uint64_t> growth_begin_;  // in trials
     std::uint32_t growth_bound_ = 1;             // so that a trial stays within its bounds
+    std::uint64_t outages_ = 0;
     std::uint32_t growth_max_ = 1;
     std::uint64_t usual_work_ = 0;  // of the first trial, after its set-up
     std::uint64_t own_work_ = 0;    // the same, of all that have not grown

@@ -161,6 +161,8 @@ constexpr std::array shapes_of_programs{
     program_shape{"after a reply",
                   weight_if<program_odds.after_reply, &programs::is_turn_of_durability>,
                   of_programs<&programs::draw_loss_after_reply>},
+    program_shape{"outage", weight_by<&programs::weight_of_outages>,
+                  of_programs<&programs::draw_outage>},
     program_shape{"other kinds", weight_if<program_odds.other_kinds, &programs::has_other_kinds>,
                   of_programs<&programs::draw_other_kind>},
     // A search that gets deeper.

@@ -67,6 +67,9 @@ struct program_search_odds {
     std::uint32_t after_reply = 10'000;  ///< has few turns, and takes them at once
     std::uint32_t each_sync_of_store = 100;
     std::uint32_t work_in_fault = 8;
+    /// With the property `availability`. The second applies until each node has had each fault.
+    std::uint32_t outage = 6;
+    std::uint32_t new_outage = 150;
 
     // When things begin, in trials with faults. Cheap and common bugs come first.
     std::uint64_t tears_after = 5;

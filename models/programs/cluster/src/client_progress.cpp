@@ -78,6 +78,8 @@ class client_progress {
             if (note_in<history_line>(log, event)) {
                 ++lines_;
                 if (cluster_.workload && cluster_.workload->host.node == event.node) ++call_lines_;
+            } else if (note_in<watch_call>(log, event)) {
+                ++calls_;
             } else if (note_in<setup_end>(log, event)) {
                 call_lines_ = 0;  // the first read is no step
             } else if (const auto end = note_in<program_exit>(log, event)) {

@@ -101,8 +101,11 @@ class cluster_actor final : public process_actor {
         resources_.on_disk_error[self.node()] = [this, self]() mutable {
             if (options_.is_one_program || !parameters().is(disk_exits_parameter, "restart"))
                 return;
-            if (has_processes_ && !std::exchange(is_impaired_, true)) self.note(disk_error_met{});
+            if (!has_processes_ || std::exchange(is_impaired_, true)) return;
+            resources_.impaired.insert(self.node());
+            self.note(disk_error_met{});
         };
+        resources_.impaired.erase(self.node());
         for (auto& [port, is_open] : resources_.ports[self.node()]) is_open = false;
         if (options_.check) self.note(*options_.check);
         if (options_.template_node) accept_errands(self);
@@ -223,7 +226,7 @@ class cluster_actor final : public process_actor {
 
     void start(context& self) {
         if (host().is_group) return group_->start_clients(self);
-        if (clients_) return;
+        if (clients_) return clients_->start(self);
         if (host().role == host_role::server) on_restart(self);
         boot_once(self);
         has_processes_ = true;
@@ -488,6 +491,7 @@ class cluster_actor final : public process_actor {
     /// Returns whether this end is deliberate, and follows a disk error.
     bool end_run(const program_end& end) {
         has_processes_ = has_lost_child_ = false;
+        resources_.impaired.erase(host().address.node);
         return std::exchange(is_impaired_, false) &&
                is_deliberate_end(end.failure.signal, &end.failure);
     }

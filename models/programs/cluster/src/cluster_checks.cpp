@@ -74,6 +74,11 @@ std::optional<finding> judge_by_model(const cluster_check& check, const name_map
         return !check.functions.empty() && std::ranges::count(check.functions, it.function) == 0;
     });
     client_history operations = *printed;
+    if (check.adapt) {
+        std::vector<time_point> times;
+        for (const auto& each : facts.trace.notes<history_line>()) times.push_back(each.at);
+        check.adapt(operations, times);
+    }
     const auto outcome = apply_check(check, operations);
     // A server that has lost its data may answer with null where a number belongs.
     if (!outcome && facts.is_disturbed && has_unexpected_result(*check.checker, *printed))

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -20,9 +21,11 @@ struct cluster_check {
     std::optional<std::string> initial{};  ///< see initial_value()
     std::vector<node_id> clients{};        ///< whose lines it reads; empty: all
     std::vector<std::string> functions{};  ///< whose operations it reads; empty: all
+    /// Rewrites the operations for the checker, given the time of each line. May be empty.
+    std::function<void(client_history&, std::span<const time_point>)> adapt{};
 
     [[nodiscard]] bool has_options() const {
-        return initial || !clients.empty() || !functions.empty();
+        return adapt || initial || !clients.empty() || !functions.empty();
     }
 };
 

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <vector>
 
 #include <partita/partita.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/explore.hpp>
 #include <partita/trials/live_trial.hpp>
 
 #include "cluster_actor.hpp"
@@ -43,6 +46,12 @@ void request(live_trial& trial, const std::vector<node_id>& nodes, const Request
             self.send(self.local(cluster_actor_name), content);
         });
     }
+}
+
+/// A random search abandons a trial that is busy during one long wait.
+inline void wait_in_pieces(live_trial& trial, duration time) {
+    constexpr duration piece = long_wait / 2;
+    for (; time > duration{0}; time -= piece) trial.take("wait " + to_text(std::min(time, piece)));
 }
 
 std::vector<node_id> nodes_where(const cluster_layout& cluster, const auto& condition) {

@@ -3,6 +3,7 @@
 #include <partita/text/list.hpp>
 
 #include "program_assertions.hpp"
+#include "workload/cluster_workload.hpp"
 
 namespace partita::detail {
 namespace {
@@ -38,6 +39,10 @@ std::vector<std::string> parts_of_property(const cluster_layout& cluster,
     std::vector<std::string> parts;
     for (const cluster_check& each : cluster.checks) {
         if (each.property == property) parts.push_back(part_of_check(each));
+    }
+    if (cluster.workload && property == "history") {
+        if (cluster.workload->is_durable) parts.emplace_back("durable");
+        if (cluster.workload->converges) parts.emplace_back("converges");
     }
     const bool needs_clients = !parts.empty() || property == "exits" || property == "recovers" ||
                                property == assertions_property;

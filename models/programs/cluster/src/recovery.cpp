@@ -12,7 +12,6 @@
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
-#include <partita/trials/explore.hpp>
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_control.hpp"
@@ -21,6 +20,7 @@
 #include "noted_failures.hpp"
 #include "program_assertions.hpp"
 #include "workload/cluster_workload.hpp"
+#include "workload/promise_checks.hpp"
 #include "workload/workload_phases.hpp"
 
 namespace partita::detail {
@@ -91,6 +91,7 @@ class recovery {
    private:
     void run_clients() {
         if (trial_.is_disturbed()) {
+            if (cluster_.workload) finish_outage_watch(trial_, cluster_);
             end_faults();
             control_.allow_deviations(true);
         }
@@ -115,8 +116,17 @@ class recovery {
         } else if (needs_steady && !wait_for_steady_servers()) {
             return;
         }
+        const std::size_t earlier_lines = trial_.trace().notes<history_line>().size();
         if (workload != nullptr && !run_final_calls(*workload)) return;
+        if (workload != nullptr) check_final_reads(trial_, cluster_, earlier_lines);
         if (!finals.empty()) run_final_clients(finals);
+        // Last, because final clients would not expect its update.
+        if (workload == nullptr || !trial_.is_disturbed() || is_decided_ || has_given_up_ ||
+            !control_.has_property("recovers") ||
+            resources_of(trial_, cluster_).parameters->is("recovers", "off"))
+            return;
+        if (const auto failure = check_updates(trial_, cluster_, earlier_lines, bound_))
+            (void)give_up(workload->host.node, *failure);
     }
 
     /// Returns whether they have succeeded. The clients repeat them.
@@ -181,12 +191,7 @@ class recovery {
         trial_.take("fault resolve_all");
     }
 
-    /// A random search abandons a trial that is busy during one long wait.
-    void wait(duration time) {
-        constexpr duration piece = long_wait / 2;
-        for (; time > duration{0}; time -= piece)
-            trial_.take("wait " + to_text(std::min(time, piece)));
-    }
+    void wait(duration time) { wait_in_pieces(trial_, time); }
 
     [[nodiscard]] const std::string& name_of(node_id id) const { return cluster_.name_of(id); }
 

@@ -130,6 +130,16 @@ std::optional<finding> check_recovery(const evidence& facts) {
         });
 }
 
+std::optional<finding> check_outages(const name_map& hosts, const evidence& facts) {
+    // A name selects the assertion that has it too.
+    if (auto failure =
+            one_assertion(std::string(availability_property), hosts).value().check(facts))
+        return failure;
+    return first_finding<long_outage>(facts.trace, [](const auto&, const long_outage& note) {
+        return finding{"outage", note.explanation};
+    });
+}
+
 property history_property(const std::shared_ptr<const cluster_file>& file, const name_map& hosts,
                           const std::string& name) {
     return {
@@ -178,6 +188,11 @@ std::vector<property> cluster_properties(const std::shared_ptr<const cluster_fil
     }
     all.push_back({"recovers", "after the faults, clients end and final clients succeed",
                    check_recovery, unless_off("recovers")});
+    if (cluster.workload && cluster.workload->outage_max) {
+        all.push_back({std::string(availability_property),
+                       "updates succeed while only a minority of the servers is faulty",
+                       [hosts](const evidence& facts) { return check_outages(hosts, facts); }});
+    }
     if (cluster.checks.empty()) all.push_back(history_property(file, hosts, "history"));
     for (const cluster_check& each : cluster.checks) {
         if (std::ranges::count(all, each.property, &property::name) == 0)

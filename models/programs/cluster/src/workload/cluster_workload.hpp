@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,8 @@
 namespace partita::detail {
 
 inline constexpr std::uint32_t workload_clients_max = 99;
+/// With fewer, each faulty server is at least half of them.
+inline constexpr std::ptrdiff_t servers_with_minority_min = 3;
 
 /// Where the operations run.
 enum class operation_place : std::uint8_t {
@@ -38,8 +41,28 @@ struct cluster_workload {
     duration timeout = std::chrono::seconds(5);
     duration settle_time{0};          ///< before the final calls
     std::int64_t process_offset = 0;  ///< keeps its processes apart from those of `client` lines
+    std::optional<duration> lease;    ///< of a lock
+
+    // The promises.
+    bool is_durable = true;
+    bool converges = true;
+    /// The names of those that must converge. Empty unless a read can select its server.
+    word_list read_servers;
+    duration catch_up_time{0};  ///< after the first final read, for those that lack an update
+    std::optional<duration> outage_max;  ///< from the line `available`
+    std::vector<node_id> members;        ///< all servers, of which a minority may be faulty
 
     [[nodiscard]] const workloads::workload& row() const { return *repertoire.workload; }
+    /// A client is a new process of the history after each unknown outcome: client 2 is the
+    /// processes 2, 102, 202, ...
+    [[nodiscard]] std::int64_t process_of(std::uint32_t client,
+                                          std::int64_t unknown_outcomes) const {
+        return process_offset + client + unknown_outcomes * (workload_clients_max + 1);
+    }
+    /// Requires: the process is one of the workload.
+    [[nodiscard]] std::uint32_t client_of(std::int64_t process) const {
+        return static_cast<std::uint32_t>((process - process_offset) % (workload_clients_max + 1));
+    }
 };
 
 // Requests to the machine of the clients.
@@ -53,6 +76,15 @@ struct start_operation {
     std::uint64_t size = 0;
 };
 PARTITA_MESSAGE(start_operation, function, arguments, client, server, size)
+[[nodiscard]] inline start_operation message_for(const workloads::call& request) {
+    return {request.operation->function, request.arguments, request.client, request.server,
+            request.size};
+}
+[[nodiscard]] inline workloads::call call_for(const cluster_workload& workload,
+                                              const start_operation& message) {
+    return {&workload.row().at(message.function), message.arguments, message.client, message.server,
+            message.size};
+}
 /// setup_done follows when workload::first_read has succeeded, or else job_failure.
 struct start_first_read {};
 PARTITA_MESSAGE(start_first_read)
@@ -61,6 +93,14 @@ struct start_final_calls {
     duration time_max{0};  ///< for the attempts of one call
 };
 PARTITA_MESSAGE(start_final_calls, time_max)
+/// A call that is no part of the history. probe_answer follows. Requires: all clients are idle.
+struct start_probe {
+    start_operation call;
+};
+PARTITA_MESSAGE(start_probe, call)
+/// watch_end follows when the outage_watch has nothing more to find out about the current faults.
+struct finish_watch {};
+PARTITA_MESSAGE(finish_watch)
 
 // Between that machine and a server that is an adapter or a shell.
 
@@ -123,5 +163,28 @@ struct final_call_failure {
     std::string reason;  ///< of the last attempt
 };
 PARTITA_MESSAGE(final_call_failure, call, attempts, reason)
+struct probe_answer {
+    std::string lines;   ///< its invocation and its response, as in a history
+    std::string reason;  ///< empty if the outcome is ok
+};
+PARTITA_MESSAGE(probe_answer, lines, reason)
+/// The store is not durable, or its servers do not converge.
+struct broken_promise {
+    std::string kind;
+    std::string explanation;
+};
+PARTITA_MESSAGE(broken_promise, kind, explanation)
+/// The outage_watch has handed a call to its client, as a step does.
+struct watch_call {
+    start_operation call;
+};
+PARTITA_MESSAGE(watch_call, call)
+struct watch_end {};
+PARTITA_MESSAGE(watch_end)
+/// Updates have failed for longer than cluster_workload::outage_max.
+struct long_outage {
+    std::string explanation;
+};
+PARTITA_MESSAGE(long_outage, explanation)
 
 }  // namespace partita::detail

@@ -173,6 +173,10 @@ result<void> check_result(const workloads::workload& row, const workloads::call&
     using workloads::reply_form;
     const reply_form form = request.operation->reply;
     if (form == reply_form::none || form == reply_form::flag) return {};
+    if (form == reply_form::token) {
+        if (value == history_value{false} || value.number() != nullptr) return {};
+        return expected_form("the fencing token as a whole number, or `false` for a refusal");
+    }
     if (form == reply_form::list) return check_list_result(request, *value.list());
     if (form == reply_form::rows) {
         if (std::ranges::all_of(*value.list(), is_numeric_row)) return {};

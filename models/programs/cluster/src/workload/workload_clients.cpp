@@ -20,6 +20,7 @@ constexpr int late_timeouts_max = 3;
 constexpr std::chrono::milliseconds final_pause_min{250};
 constexpr std::uint64_t final_pause_doublings_max = 7;
 constexpr std::uint64_t refused_rounds_max = 4;
+constexpr std::chrono::seconds watch_period{1};
 
 struct operation_timeout {
     std::uint64_t serial = 0;
@@ -29,6 +30,8 @@ struct next_operation {
     std::uint32_t client = 0;
 };
 PARTITA_MESSAGE(next_operation, client)
+struct watch_timeout {};
+PARTITA_MESSAGE(watch_timeout)
 
 operation_answer error_answer(std::string reason, response_kind outcome = response_kind::unknown) {
     return {.outcome = outcome, .reason = std::move(reason)};
@@ -36,10 +39,24 @@ operation_answer error_answer(std::string reason, response_kind outcome = respon
 
 }  // namespace
 
+void workload_clients::start(context& self) {
+    is_watching_ = workload_.outage_max.has_value();
+    if (is_watching_) self.send_after(watch_period, watch_timeout{});
+}
+
 bool workload_clients::receive(context& self, const envelope& message) {
     const message_type& type = *message.type;
     if (type == message_type_of<start_operation>) {
-        add(self, content_of<start_operation>(message));
+        add(self, call_for(workload_, content_of<start_operation>(message)));
+    } else if (type == message_type_of<start_probe>) {
+        const workloads::call request = call_for(workload_, content_of<start_probe>(message).call);
+        is_probing_ = true;
+        clients_[request.client].waiting.push_back(request);
+        begin_next(self, clients_[request.client]);
+    } else if (type == message_type_of<watch_timeout>) {
+        continue_watch(self);
+    } else if (type == message_type_of<finish_watch>) {
+        ends_watch_ = true;
     } else if (type == message_type_of<next_operation>) {
         client& caller = clients_.at(content_of<next_operation>(message).client);
         caller.is_pausing = false;
@@ -58,6 +75,7 @@ bool workload_clients::receive(context& self, const envelope& message) {
             complete(self, *caller, error_answer(error.reason, outcome));
     } else if (type == message_type_of<finish_commands>) {
         notes_exit_ = true;
+        is_watching_ = false;
     } else if (type == message_type_of<start_first_read>) {
         begin_first_read(self);
     } else if (type == message_type_of<start_final_calls>) {
@@ -71,21 +89,32 @@ bool workload_clients::receive(context& self, const envelope& message) {
 
 // ---- beginning calls ----
 
-void workload_clients::add(context& self, const start_operation& step) {
-    earlier_.push_back({.operation = &workload_.row().at(step.function),
-                        .arguments = step.arguments,
-                        .client = step.client,
-                        .server = step.server,
-                        .size = step.size});
+void workload_clients::add(context& self, workloads::call request) {
+    earlier_.push_back(std::move(request));
     if (!claim_values(earlier_.back())) {
         self.note(adapter_mistake{"'op " + call_text(earlier_.back()) +
                                   "': expected a value that no earlier operation has, so that the "
                                   "check can tell them apart"});
         is_stopped_ = true;
     }
-    client& caller = clients_[step.client];
+    client& caller = clients_[earlier_.back().client];
     caller.waiting.push_back(earlier_.back());
     begin_next(self, caller);
+}
+
+void workload_clients::continue_watch(context& self) {
+    if (!is_watching_) return;
+    const current_faults faults = resources_.faults();
+    const client& caller = clients_[outage_watch::client];
+    if (is_stopped_ || !watch_.has_doubt(faults)) {
+        if (ends_watch_) return self.note(watch_end{});
+    } else if (!caller.open && caller.waiting.empty() && faults.last_change <= self.now()) {
+        for (workloads::call& each : watch_.next_calls(faults)) {
+            self.note(watch_call{message_for(each)});
+            add(self, std::move(each));
+        }
+    }
+    self.send_after(watch_period, watch_timeout{});
 }
 
 bool workload_clients::claim_values(const workloads::call& request) {
@@ -109,10 +138,12 @@ void workload_clients::begin_first_read(context& self) {
 
 void workload_clients::begin_final_calls(context& self, duration time_max) {
     const workloads::workload& row = workload_.row();
-    // A queue that returns more elements than it was given has failed its check.
+    // A queue that returns more elements than it was given has failed its check, unless it may
+    // repeat them.
+    const std::size_t copies_max = row.consistency == "at-least-once" ? 8 : 1;
     final_ = {.time_max = time_max,
               .since = self.now(),
-              .repeats_left = row.repeats_until_empty ? earlier_.size() : 0};
+              .repeats_left = row.repeats_until_empty ? copies_max * earlier_.size() : 0};
     notes_exit_ = true;
     client& caller = clients_[1];
     for (workloads::call& each : row.final_calls(row, earlier_))
@@ -131,12 +162,14 @@ void workload_clients::begin_next(context& self, client& caller) {
     const bool is_command = workload_.commands.contains(request.operation->function);
     caller.open = {.request = std::move(request),
                    .serial = serial,
+                   .begin = self.now(),
                    .timer = self.send_after(workload_.timeout, operation_timeout{serial}),
                    .is_command = is_command};
     for (auto& [number, each] : clients_) {
         if (each.open && &each != &caller) each.open->is_alone = caller.open->is_alone = false;
     }
-    record_event(self, workloads::invocation_line(caller.open->request, process_of(caller)));
+    if (!is_probing_)
+        record_event(self, workloads::invocation_line(caller.open->request, process_of(caller)));
     hand_over(self, caller);
 }
 
@@ -293,29 +326,64 @@ void workload_clients::complete(context& self, client& caller, const operation_a
     response_kind outcome = answer.outcome;
     if (outcome == response_kind::unknown && !workloads::is_update(request))
         outcome = response_kind::fail;
-    const history_value value = workloads::result_of(request, answer.value);
-    record_event(self, workloads::response_line(request, process_of(caller), outcome, value));
+    const workloads::ended_call result{.request = request,
+                                       .outcome = outcome,
+                                       .value = workloads::result_of(request, answer.value),
+                                       .wording = workloads::wording_of(answer.value),
+                                       .was_alone = caller.open->is_alone,
+                                       .error = answer.reason};
+    if (std::exchange(is_probing_, false)) {
+        answer_probe(self, caller, result);
+    } else {
+        record_end(self, caller, result);
+    }
     if (outcome != response_kind::ok) {
         self.note(
             operation_error{"`" + call_text(request) + "`: " + answer.reason, is_silent_adapter});
     }
-    if (outcome == response_kind::unknown) ++caller.unknown_outcomes;
-    if (outcome == response_kind::ok && workloads::is_update(request))
-        resources_.has_acknowledged = true;
-    ended_.push_back({.request = request,
-                      .outcome = outcome,
-                      .value = value,
-                      .wording = workloads::wording_of(answer.value),
-                      .was_alone = caller.open->is_alone,
-                      .error = answer.reason});
     self.cancel(caller.open->timer);
     const workloads::call ended = std::exchange(caller.open, std::nullopt)->request;
     caller.late_timeouts = 0;
     // Even a pause of 0 lets an adapter finish first, in case it exits or prints a second line.
     caller.is_pausing = true;
     const duration pause =
-        final_ ? continue_final_calls(self, caller, ended, answer, value) : duration{0};
+        final_ ? continue_final_calls(self, caller, ended, answer, result.value) : duration{0};
     self.send_after(pause, next_operation{ended.client});
+}
+
+void workload_clients::record_end(context& self, client& caller,
+                                  const workloads::ended_call& result) {
+    const workloads::call& request = result.request;
+    const bool is_ok = result.outcome == response_kind::ok;
+    record_event(
+        self, workloads::response_line(request, process_of(caller), result.outcome, result.value));
+    if (result.outcome == response_kind::unknown) ++caller.unknown_outcomes;
+    if (is_ok && workloads::is_update(request)) resources_.has_acknowledged = true;
+    ended_.push_back(result);
+    if (final_) return;
+    const auto outage = watch_.count({request, caller.open->begin, self.now(),
+                                      is_ok ? std::nullopt : std::optional(result.error)},
+                                     resources_.faults());
+    resources_.longest_outage = watch_.longest();
+    if (outage) self.note(long_outage{*outage});
+}
+
+void workload_clients::answer_probe(context& self, client& caller,
+                                    const workloads::ended_call& result) {
+    const bool is_ok = result.outcome == response_kind::ok;
+    self.note(probe_answer{
+        .lines = workloads::invocation_line(result.request, 0) + "\n" +
+                 workloads::response_line(result.request, 0, result.outcome, result.value) + "\n",
+        .reason = is_ok ? "" : result.error});
+    if (!is_ok) restart_adapter(self, caller);
+}
+
+/// It may keep a connection that a fault has broken.
+void workload_clients::restart_adapter(context& self, client& caller) {
+    if (caller.adapter == 0 || !resources_.excuses.grant(excuse::adapter_restart)) return;
+    const job_id adapter = std::exchange(caller.adapter, 0);
+    owners_.at(adapter) = nullptr;
+    jobs_.kill(self, adapter);
 }
 
 duration workload_clients::continue_final_calls(context& self, client& caller,
@@ -336,7 +404,7 @@ duration workload_clients::continue_final_calls(context& self, client& caller,
     const std::uint64_t round = phase.attempts++ / workload_.servers.size();
     // A working store may refuse such a call each time, and an exit code does not tell that from
     // an error.
-    const bool may_be_refusal = request.operation->reply == workloads::reply_form::flag;
+    const bool may_be_refusal = request.operation->may_be_refused();
     if (is_stopped_ ||
         (may_be_refusal && (round == refused_rounds_max || time_left <= duration{0}) &&
          resources_.excuses.grant(excuse::final_refusal, "`" + request.operation->function + "`")))
@@ -352,12 +420,7 @@ duration workload_clients::continue_final_calls(context& self, client& caller,
         caller.waiting.clear();
         return duration{0};
     }
-    // It may keep a connection that a fault has broken.
-    if (caller.adapter != 0 && resources_.excuses.grant(excuse::adapter_restart)) {
-        const job_id adapter = std::exchange(caller.adapter, 0);
-        owners_.at(adapter) = nullptr;
-        jobs_.kill(self, adapter);
-    }
+    restart_adapter(self, caller);
     phase.server = (phase.server + 1) % workload_.servers.size();
     caller.waiting.push_front(std::move(request));
     return std::min<duration>(final_pause_min * (1 << std::min(round, final_pause_doublings_max)),
@@ -383,10 +446,9 @@ void workload_clients::exit_if_idle(context& self) {
     self.note(program_exit{false, workload_.host.name + " has ended all its operations"});
 }
 
-/// Client 2 is the processes 2, 102, 202, ... Requires: it has an open call.
+/// Requires: it has an open call.
 std::int64_t workload_clients::process_of(const client& caller) const {
-    return workload_.process_offset + caller.open->request.client +
-           caller.unknown_outcomes * (workload_clients_max + 1);
+    return workload_.process_of(caller.open->request.client, caller.unknown_outcomes);
 }
 
 }  // namespace partita::detail

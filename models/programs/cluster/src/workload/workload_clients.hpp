@@ -15,6 +15,7 @@
 
 #include "cluster_workload.hpp"
 #include "operation_texts.hpp"
+#include "outage_watch.hpp"
 #include "stray_lines.hpp"
 
 namespace partita::detail {
@@ -39,6 +40,8 @@ class workload_clients {
                      machine jobs)
         : workload_(workload), resources_(resources), jobs_(std::move(jobs)) {}
 
+    /// Call at the end of the set-up.
+    void start(context&);
     /// Returns false for a message that is not for them.
     [[nodiscard]] bool receive(context&, const envelope&);
 
@@ -51,6 +54,7 @@ class workload_clients {
     struct open_call {
         workloads::call request;
         std::uint64_t serial = 0;
+        time_point begin{};
         timer_id timer{};
         bool is_command = false;
         job_id job = 0;  ///< the command or the adapter; 0 if a server has the request
@@ -75,7 +79,8 @@ class workload_clients {
         bool is_first_read = false;
     };
 
-    void add(context&, const start_operation&);
+    void add(context&, workloads::call);
+    void continue_watch(context&);
     /// Returns whether the call is the first with its unique values.
     [[nodiscard]] bool claim_values(const workloads::call&);
     void begin_first_read(context&);
@@ -93,6 +98,10 @@ class workload_clients {
     void on_adapter_answer(context&);
     /// Requires: the client has an open call.
     void complete(context&, client&, const operation_answer&, bool is_silent_adapter = false);
+    /// These two require that too.
+    void record_end(context&, client&, const workloads::ended_call&);
+    void answer_probe(context&, client&, const workloads::ended_call&);
+    void restart_adapter(context&, client&);
     /// Returns the pause before the next call.
     [[nodiscard]] duration continue_final_calls(context&, client&, workloads::call,
                                                 const operation_answer&, const history_value&);
@@ -102,6 +111,7 @@ class workload_clients {
 
     const cluster_workload& workload_;
     supervised_resources& resources_;
+    outage_watch watch_{workload_};
     stray_lines strays_;
     machine jobs_;
     std::map<std::uint32_t, client> clients_;
@@ -114,6 +124,9 @@ class workload_clients {
     std::uint64_t serials_ = 0;
     bool has_adapter_answered_ = false;
     bool has_assumed_success_ = false;
+    bool is_probing_ = false;  // the open call comes from start_probe
+    bool is_watching_ = false;
+    bool ends_watch_ = false;  // as soon as it has no doubt
     bool is_stopped_ = false;  // by a reply that decides the trial
     bool notes_exit_ = false;  // when all clients are idle
 };

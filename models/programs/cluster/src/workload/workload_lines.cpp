@@ -12,6 +12,9 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/supervision.hpp>
+#include <partita/workloads/contracts.hpp>
+#include <partita/workloads/final_reads.hpp>
 
 #include "cluster_workload.hpp"
 #include "layout_builder.hpp"
@@ -26,6 +29,7 @@ struct workload_draft {
     word_list adapter_servers;
     std::size_t line = 0;  ///< of `workload`; 0: there is none
     std::optional<duration> settle_time;
+    std::optional<duration> catch_up_time;
 };
 
 namespace {
@@ -59,17 +63,28 @@ result<const workloads::operation*> operation_named(const workloads::workload& r
 
 // ---- the line `workload` ----
 
-result<void> set_consistency(cluster_workload& workload, const std::string& level) {
-    word_list levels;
+/// The words name a contract, in any order, or a level of the row's model.
+result<void> set_contract(cluster_workload& workload, word_list words) {
+    std::ranges::sort(words);
+    const std::string phrase = joined(words, " ");
+    word_list choices;
     for (const history_checker& each : history_checkers()) {
         if (each.model != workload.row().model) continue;
-        levels.push_back(each.consistency);
-        if (each.consistency != lower_case(level)) continue;
+        choices.push_back(each.consistency);
+        if (each.consistency != phrase) continue;
         workload.checker = &each;
         return {};
     }
-    return refuse_workload("found " + shown(level) +
-                           ", expected an option or a consistency level: " + joined(levels, ", "));
+    for (const workloads::workload& each : workloads::contract_table()) {
+        if (each.name != workload.row().name) continue;
+        choices.push_back(each.contracts.front());
+        if (std::ranges::count(each.contracts, phrase) == 0) continue;
+        workload.repertoire.workload = &each;
+        workload.checker = &each.checker();
+        return {};
+    }
+    return refuse_workload("found " + shown(phrase) +
+                           ", expected an option or a consistency level: " + joined(choices, ", "));
 }
 
 result<void> set_servers(layout_builder& builder, const word_list& names) {
@@ -108,6 +123,9 @@ result<void> set_workload_option(layout_builder& builder, const std::string& nam
     } else if (name == "settle") {
         if (!time || *time > 1h) return refuse("a duration from 0s to 1h");
         draft.settle_time = *time;
+    } else if (name == "lease" && draft.workload.row().may_have_lease) {
+        if (!time || *time < 1ms || *time > 1h) return refuse("a duration from 1ms to 1h");
+        draft.workload.lease = *time;
     } else if (name == "servers" && !items.empty()) {
         return set_servers(builder, items);
     } else if (name == "functions" && !items.empty()) {
@@ -117,22 +135,32 @@ result<void> set_workload_option(layout_builder& builder, const std::string& nam
         }
         repertoire.functions = items;
     } else {
-        return refuse("clients=N, timeout=DURATION, settle=DURATION, servers=A,B or functions=F,G");
+        return refuse(std::string(draft.workload.row().may_have_lease ? "lease=DURATION, " : "") +
+                      "clients=N, timeout=DURATION, settle=DURATION, servers=A,B or functions=F,G");
     }
     return {};
 }
 
 result<void> set_workload_options(layout_builder& builder, const word_list& words) {
     std::set<std::string> names;
+    word_list contract;
     for (auto word = words.begin() + 1; word != words.end(); ++word) {
         const std::size_t sign = word->find('=');
-        const std::string name = sign == std::string::npos ? "" : lower_case(word->substr(0, sign));
+        const std::string name = lower_case(word->substr(0, sign));
         if (!names.insert(name).second)
             return refuse_workload("found " + shown(*word) + ", expected each option once");
-        auto status = name.empty() ? set_consistency(builder.workload->workload, *word)
-                                   : set_workload_option(builder, name, word->substr(sign + 1));
-        if (!status) return status;
+        if (sign == std::string::npos) {
+            contract.push_back(name);
+        } else if (auto status = set_workload_option(builder, name, word->substr(sign + 1));
+                   !status) {
+            return status;
+        }
     }
+    cluster_workload& workload = builder.workload->workload;
+    if (auto status = contract.empty() ? result<void>{} : set_contract(workload, contract); !status)
+        return status;
+    if (workload.lease && workloads::allows_stale_final_reads(*workload.checker))
+        return refuse_workload("a lease is a promise about real time: expected linearizable");
     return {};
 }
 
@@ -159,6 +187,7 @@ result<void> add_workload_hosts(layout_builder& builder) {
     }
     for (cluster_host& each : builder.layout.hosts) {
         if (each.role != host_role::server || each.is_task) continue;
+        workload.members.push_back(each.address.node);
         each.serves_operations = std::ranges::count(draft.adapter_servers, each.address.name) != 0;
         if (each.serves_operations || draft.adapter_servers.empty())
             workload.servers.push_back(each.address);
@@ -245,6 +274,37 @@ void complete_repertoire(workload_draft& draft) {
     workload.settle_time = draft.settle_time.value_or(converges ? convergence_time : duration{0});
 }
 
+void complete_promises(workload_draft& draft) {
+    // Longer than the usual timers of replication, such as the wait before a full copy.
+    constexpr duration usual_catch_up_time = 60s;
+    cluster_workload& workload = draft.workload;
+    const workloads::workload& row = workload.row();
+    const auto command =
+        workload.commands.find(row.final_calls(row, {}).front().operation->function);
+    if (command == workload.commands.end() || uses_placeholder(command->second, server_placeholder))
+        workload.read_servers = workload.repertoire.servers;
+    // `settle` says how long the servers may need.
+    workload.catch_up_time =
+        draft.catch_up_time.value_or(draft.settle_time ? duration{0} : usual_catch_up_time);
+}
+
+/// Empty if the history suits the checker as it is.
+auto adaptation_for(const cluster_workload& workload) -> decltype(cluster_check::adapt) {
+    const workloads::workload& row = workload.row();
+    if (row.model == "unordered-queue")
+        return [](client_history& history, auto) { workloads::end_with_drain(history); };
+    const bool has_owner = row.operations.back().needs_owner;
+    if (!has_owner && !workload.lease) return nullptr;
+    return [workload, has_owner](client_history& history, std::span<const time_point> times) {
+        // A client stays the owner after an unknown outcome.
+        for (client_operation& each : history) {
+            if (has_owner && each.process >= workload.process_offset)
+                each.process = workload.process_of(workload.client_of(each.process), 0);
+        }
+        if (workload.lease) workloads::add_expiries(history, *workload.lease, has_owner, times);
+    };
+}
+
 /// `check` lines are for the written clients, if there are any. One that no such line reads may
 /// still print operations on the data of the workload, which then join its history.
 void add_workload_check(cluster_layout& layout, cluster_workload& workload) {
@@ -269,8 +329,26 @@ void add_workload_check(cluster_layout& layout, cluster_workload& workload) {
         if (host.may_print_logs) own.clients.push_back(host.address.node);
     }
     if (own.clients.size() == written.size() + 1) own.clients.clear();
-    layout.checks.insert(layout.checks.begin(), std::move(own));
     if (!written.empty()) workload.process_offset = process_offset;
+    own.adapt = adaptation_for(workload);
+    layout.checks.insert(layout.checks.begin(), std::move(own));
+}
+
+// ---- the lines of promises ----
+
+/// Nothing for `off`.
+result<std::optional<duration>> promised_time(const layout_builder& builder,
+                                              const cluster_line& line, duration least) {
+    if (!builder.workload || builder.workload->line == 0) {
+        return refuse_workload("a line `" + std::string(line.keyword->word) +
+                               "` needs a line `workload: NAME`");
+    }
+    const std::string text = lower_case(joined(line.words, ""));
+    if (text == "off") return std::nullopt;
+    const auto time = parse_duration(text);
+    if (time && *time >= least && *time <= 1h) return *time;
+    return refuse_workload("found " + shown(joined(line.words, " ")) +
+                           ", expected off or a duration from " + to_text(least) + " to 1h");
 }
 
 }  // namespace
@@ -333,6 +411,34 @@ result<void> apply_op(layout_builder& builder, const cluster_line& line) {
     return {};
 }
 
+result<void> apply_durable(layout_builder& builder, const cluster_line& line) {
+    if (!builder.workload || builder.workload->line == 0)
+        return refuse_workload("a line `durable` needs a line `workload: NAME`");
+    const std::string text = lower_case(joined(line.words, " "));
+    if (text != "on" && text != "off") return bad_values(line);
+    builder.workload->workload.is_durable = text == "on";
+    return {};
+}
+
+result<void> apply_converges(layout_builder& builder, const cluster_line& line) {
+    return promised_time(builder, line, 0s).map([&](std::optional<duration> it) {
+        builder.workload->workload.converges = it.has_value();
+        builder.workload->catch_up_time = it;
+    });
+}
+
+result<void> apply_available(layout_builder& builder, const cluster_line& line) {
+    const auto time = promised_time(builder, line, 1s);
+    if (!time) return tl::unexpected(time.error());
+    cluster_workload& workload = builder.workload->workload;
+    workload.outage_max = *time;
+    if (*time && std::ssize(workload.members) < servers_with_minority_min)
+        return refuse_workload("expected at least three servers, so that one is a minority");
+    if (std::ranges::count(builder.layout.checks, availability_property, &cluster_check::property))
+        return refuse_workload("a check has the name of the property `availability`: rename it");
+    return {};
+}
+
 result<void> finish_workload(layout_builder& builder) {
     if (!builder.workload) return {};
     workload_draft& draft = *builder.workload;
@@ -343,6 +449,10 @@ result<void> finish_workload(layout_builder& builder) {
     if (const auto status = complete_functions(draft); !status)
         return fail_at_line(builder.path(), draft.line, status.error().message);
     complete_repertoire(draft);
+    complete_promises(draft);
+    // A store can measure a lease only with its own clock.
+    if (draft.workload.lease && builder.layout.faults.kinds.empty())
+        builder.layout.faults.kinds = "usual,clock=0";
     add_workload_check(builder.layout, draft.workload);
     for (cluster_host& each : builder.layout.hosts) {
         each.awaits_connections =

@@ -13,6 +13,9 @@ class layout_builder;
 [[nodiscard]] result<void> apply_adapter(layout_builder&, const cluster_line&);
 [[nodiscard]] result<void> apply_workload(layout_builder&, const cluster_line&);
 [[nodiscard]] result<void> apply_op(layout_builder&, const cluster_line&);
+[[nodiscard]] result<void> apply_durable(layout_builder&, const cluster_line&);
+[[nodiscard]] result<void> apply_converges(layout_builder&, const cluster_line&);
+[[nodiscard]] result<void> apply_available(layout_builder&, const cluster_line&);
 
 /// Call after all lines. Refuses a workload that lacks something, and adds its check. The error
 /// names the line.

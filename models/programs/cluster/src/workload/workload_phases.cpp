@@ -42,12 +42,7 @@ command_definition op_command(const cluster_workload& workload) {
     const auto start = [workload](fiber_context& self, const command& step) {
         auto request = checked_call(workload, step.arguments);
         if (!request) throw bad_argument("'" + to_text(step) + "': " + request.error().message);
-        self.send(self.local(cluster_actor_name),
-                  start_operation{.function = request->operation->function,
-                                  .arguments = request->arguments,
-                                  .client = request->client,
-                                  .server = request->server,
-                                  .size = request->size});
+        self.send(self.local(cluster_actor_name), message_for(*request));
         return response::ok();
     };
     return {
@@ -99,7 +94,8 @@ void add_workload(application& app, const cluster_workload& workload) {
         draft.steps = workloads::draw_steps(repertoire, random, growth);
     };
     app.minor_messages.insert(app.minor_messages.end(),
-                              {"start_first_read", "start_operation", "start_final_calls"});
+                              {"start_first_read", "start_operation", "start_final_calls",
+                               "start_probe", "finish_watch", "watch_timeout"});
 }
 
 bool has_same_steps(const cluster_workload& one, const cluster_workload& other) {
@@ -148,6 +144,11 @@ std::optional<finding> with_review(std::optional<finding> failure, const cluster
         return failure;
     }
     for (const traced_event& each : log.events()) {
+        if (const auto promise = note_in<broken_promise>(log, each)) {
+            return finding{.kind = promise->kind,
+                           .explanation = promise->explanation,
+                           .citation = {.event = each.id.value}};
+        }
         const auto note = note_in<workload_objection>(log, each);
         if (!note || note->violation_kind.empty()) continue;
         return finding{.kind = note->violation_kind,

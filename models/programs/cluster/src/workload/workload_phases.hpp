@@ -22,7 +22,7 @@ void refuse_bad_answers(const trace&, bool is_disturbed);
 /// The first result that the workload cannot have. After a fault, the store may have corrupted it.
 [[nodiscard]] std::optional<finding> unexpected_result_in(const trace&);
 /// Adds a hint to the failure that the checker has found. Without one, returns any that the review
-/// of the calls has found.
+/// of the calls or the check of the final reads has found.
 [[nodiscard]] std::optional<finding> with_review(std::optional<finding>, const cluster_workload&,
                                                  const trace&);
 /// For a trial without faults: the reason why its check proves nothing, if there is one.

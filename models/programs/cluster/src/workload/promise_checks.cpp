@@ -1,0 +1,316 @@
+#include "promise_checks.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <span>
+#include <utility>
+
+#include <partita/checkers/history_codec.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/number.hpp>
+#include <partita/trials/printed_history.hpp>
+#include <partita/workloads/final_reads.hpp>
+
+#include "cluster_control.hpp"
+#include "cluster_workload.hpp"
+#include "workload_phases.hpp"
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// The pause between two rounds of calls doubles, because each call may start a program.
+duration pause_after(std::uint64_t round) {
+    constexpr std::uint64_t doublings_max = 6;
+    return 500ms * (1 << std::min(round, doublings_max));
+}
+
+/// The operations of the workload's own clients.
+struct split_history {
+    client_history earlier;
+    client_history finals;
+
+    split_history(const trace& log, const cluster_workload& workload, std::size_t earlier_lines) {
+        for (client_operation& each :
+             printed_history(log, {}, {workload.host.node}).value_or(client_history{}))
+            (each.line <= earlier_lines ? earlier : finals).push_back(std::move(each));
+    }
+};
+
+/// Makes one call at a time, outside the history.
+class prober {
+   public:
+    prober(live_trial& trial, const cluster_layout& cluster)
+        : trial_(trial), workload_(*cluster.workload), notes_(trial) {}
+
+    struct answer {
+        std::optional<client_operation> operation;  ///< nothing unless its outcome is ok
+        std::string error;
+    };
+
+    [[nodiscard]] answer call(workloads::call probe, const std::string& server) {
+        if (is_decided()) return {};
+        probe.server = server;
+        request(trial_, {workload_.host.node}, start_probe{message_for(probe)});
+        answer_.reset();
+        if (!trial_.control()->run_until([this] { return is_decided() || answer_; },
+                                         workload_.timeout + 1s)) {
+            trial_.take("wait 1ms");  // throws if the trial has ended
+            throw bound_reached{"the clients of the workload did not end their operations"};
+        }
+        if (!answer_) return {};
+        client_operation operation = parse_history(answer_->lines, "").value().front();
+        if (operation.outcome != response_kind::ok) return {std::nullopt, answer_->reason};
+        return {std::move(operation), ""};
+    }
+
+    /// Whether a program has failed or has broken the rules, which is the better finding.
+    [[nodiscard]] bool is_decided() {
+        notes_.advance([this](const trace& log, const traced_event& event) {
+            if (auto note = note_in<probe_answer>(log, event)) answer_ = std::move(note);
+            const auto end = note_in<program_exit>(log, event);
+            is_decided_ = is_decided_ || note_in<unexpected_result>(log, event) ||
+                          note_in<adapter_mistake>(log, event) ||
+                          (end && end->is_failure && trial_.control()->has_property("exits"));
+        });
+        return is_decided_;
+    }
+
+   private:
+    live_trial& trial_;
+    const cluster_workload& workload_;
+    note_cursor notes_;
+    std::optional<probe_answer> answer_;
+    bool is_decided_ = false;
+};
+
+/// Repeats the final reads on each server until all that answer have the same, complete data.
+class final_read_check {
+   public:
+    final_read_check(live_trial& trial, const cluster_layout& cluster, std::size_t earlier_lines)
+        : trial_(trial),
+          cluster_(cluster),
+          workload_(*cluster.workload),
+          history_(trial.trace(), workload_, earlier_lines),
+          prober_(trial, cluster) {}
+
+    [[nodiscard]] std::optional<broken_promise> run() {
+        const client_history& finals = history_.finals;
+        if (finals.empty() || finals.back().outcome != response_kind::ok) return std::nullopt;
+        const bool may_be_stale = workloads::allows_stale_final_reads(*workload_.checker);
+        const workloads::workload& row = workload_.row();
+        reads_ = row.final_calls(row, calls_of_history());
+        // Calls that change the store cannot be repeated.
+        if (std::ranges::any_of(reads_, workloads::is_update))
+            return may_be_stale ? as_loss(lost_in(finals)) : std::nullopt;
+        // The checker names that in its own words.
+        if (auto loss = may_be_stale ? std::nullopt : as_loss(lost_in(finals))) return loss;
+        return repeat_reads();
+    }
+
+   private:
+    /// Stands for whichever server answers, if the servers are not compared.
+    static inline const std::string any_server;
+
+    [[nodiscard]] std::vector<workloads::call> calls_of_history() const {
+        std::vector<workloads::call> calls;
+        for (const auto& each : trial_.trace().notes<watch_call>())
+            calls.push_back(call_for(workload_, each.value.call));
+        for (const operation& each : trial_.history()) {
+            if (each.command.name == workloads::call_command)
+                calls.push_back(
+                    workloads::parse_call(workload_.row(), each.command.arguments).value());
+        }
+        return calls;
+    }
+
+    [[nodiscard]] std::optional<std::string> lost_in(const client_history& reads) const {
+        const workloads::workload& row = workload_.row();
+        // Written clients may have changed the data.
+        const bool is_known = row.only_grows || workload_.process_offset == 0;
+        if (!workload_.is_durable || row.lost_update == nullptr || !is_known) return std::nullopt;
+        return row.lost_update(history_.earlier, reads);
+    }
+
+    [[nodiscard]] static std::optional<broken_promise> as_loss(std::optional<std::string> text) {
+        if (!text) return std::nullopt;
+        return broken_promise{"lost write", std::move(*text)};
+    }
+
+    [[nodiscard]] std::optional<broken_promise> repeat_reads() {
+        const bool compares = workload_.converges && !workload_.read_servers.empty();
+        const word_list servers = compares ? workload_.read_servers : word_list{any_server};
+        // The final calls go to the first server, until one of them fails.
+        const bool has_first = !compares || history_.finals.size() == reads_.size();
+        for (const client_operation& each : has_first ? history_.finals : client_history{}) {
+            if (each.outcome == response_kind::ok) answers_[servers.front()].push_back(each);
+        }
+        const time_point start = trial_.control()->now();
+        std::optional<broken_promise> problem;
+        for (std::uint64_t round = 0;; ++round) {
+            for (const std::string& each : std::span(servers).subspan(round == 0 && has_first))
+                read_from(each);
+            if (prober_.is_decided()) return std::nullopt;
+            problem = judge_answers();
+            const duration time_left =
+                later(start, workload_.catch_up_time) - trial_.control()->now();
+            // An update of unknown outcome may have taken effect between two reads.
+            const bool may_be_late = problem && problem->kind == different_servers && round == 0;
+            if (!problem || (time_left <= 0s && !may_be_late)) break;
+            wait_in_pieces(trial_, std::clamp<duration>(time_left, 1ms, pause_after(round)));
+        }
+        if (problem && workload_.catch_up_time > 0s)
+            problem->explanation += ", even after " + time_in_words(workload_.catch_up_time);
+        if (!problem) excuse_silent(servers);
+        return problem;
+    }
+
+    /// A server that stops answering keeps its earlier answers.
+    void read_from(const std::string& server) {
+        // The first may meet a broken connection, and the second a server that is still starting.
+        constexpr std::size_t attempts_per_server = 3;
+        const std::size_t attempts =
+            attempts_per_server * (server == any_server ? workload_.servers.size() : 1);
+        std::size_t failures = 0;
+        for (const workloads::call& read : reads_) {
+            std::optional<client_operation> answer;
+            do {
+                const std::string& target =
+                    server == any_server
+                        ? workload_.servers[failures % workload_.servers.size()].name
+                        : server;
+                answer = prober_.call(read, target).operation;
+                // A shard refuses the keys of the others, so the later reads get one attempt.
+                if (!answer && ++failures < attempts)
+                    wait_in_pieces(trial_, pause_after(failures - 1));
+            } while (!answer && failures < attempts);
+            if (!answer) continue;
+            client_history& own = answers_[server];
+            std::erase_if(own, [&](const client_operation& it) { return it.key == answer->key; });
+            own.push_back(std::move(*answer));
+        }
+    }
+
+    [[nodiscard]] std::optional<broken_promise> judge_answers() const {
+        std::map<std::string, std::string> losses;
+        for (const auto& [server, reads] : answers_) {
+            if (auto loss = lost_in(reads)) losses.emplace(server, std::move(*loss));
+        }
+        if (!losses.empty()) {
+            const auto& [server, loss] = *losses.begin();
+            if (losses.size() == answers_.size()) return as_loss(loss);
+            return broken_promise{"stale server", "on " + server + ", " + loss};
+        }
+        for (auto one = answers_.begin(); one != answers_.end(); ++one) {
+            for (auto other = std::next(one); other != answers_.end(); ++other) {
+                if (auto text = workloads::difference_between(one->first, one->second, other->first,
+                                                              other->second))
+                    return broken_promise{different_servers, std::move(*text)};
+            }
+        }
+        return std::nullopt;
+    }
+
+    void excuse_silent(const word_list& servers) {
+        for (const std::string& each : servers) {
+            if (!answers_.contains(each) &&
+                !resources_of(trial_, cluster_).excuses.grant(excuse::silent_server, each))
+                throw bound_reached{"a server did not answer the final read"};
+        }
+    }
+
+    static constexpr const char* different_servers = "servers differ";
+
+    live_trial& trial_;
+    const cluster_layout& cluster_;
+    const cluster_workload& workload_;
+    split_history history_;
+    prober prober_;
+    std::vector<workloads::call> reads_;
+    std::map<std::string, client_history> answers_;  // by server; one for each key
+};
+
+/// The clients that must release a lock, so that it is free.
+std::set<std::uint32_t> preparing_clients(const cluster_workload& workload,
+                                          const client_history& earlier) {
+    const workloads::workload& row = workload.row();
+    if (row.preparation.empty()) return {};
+    std::set<std::uint32_t> clients{1};
+    if (!row.at(row.preparation).needs_owner) return clients;
+    for (const client_operation& each : earlier) clients.insert(workload.client_of(each.process));
+    return clients;
+}
+
+}  // namespace
+
+void finish_outage_watch(live_trial& trial, const cluster_layout& cluster) {
+    // Faults that have a length end in the meantime, and each end begins a new outage.
+    constexpr int outages_max = 8;
+    const cluster_workload& workload = *cluster.workload;
+    trial_control& control = *trial.control();
+    if (!workload.outage_max || !control.has_property(availability_property)) return;
+    control.allow_deviations(false);
+    request<finish_watch>(trial, {workload.host.node});
+    const duration round_time = 2 * (workload.timeout + 1s) * (std::ssize(workload.servers) + 1);
+    const time_point limit =
+        later(control.now(), outages_max * (*workload.outage_max + round_time));
+    note_cursor notes(trial);
+    for (bool has_ended = false; !has_ended;) {
+        if (control.now() > limit) throw bound_reached{"the faults did not come to rest"};
+        trial.take("wait 1s");
+        notes.advance([&](const trace& log, const traced_event& event) {
+            has_ended = has_ended || note_in<watch_end>(log, event);
+        });
+    }
+}
+
+void check_final_reads(live_trial& trial, const cluster_layout& cluster,
+                       std::size_t earlier_lines) {
+    if (!trial.control()->has_property("history")) return;
+    const auto problem = final_read_check(trial, cluster, earlier_lines).run();
+    refuse_bad_answers(trial.trace(), trial.is_disturbed());
+    if (!problem) return;
+    act_on(trial, cluster.workload->host.node,
+           [problem](fiber_context& self) { self.note(*problem); });
+    trial.take("wait 1ms");  // lets the fiber run
+}
+
+std::optional<recovery_failure> check_updates(live_trial& trial, const cluster_layout& cluster,
+                                              std::size_t earlier_lines, duration bound) {
+    const cluster_workload& workload = *cluster.workload;
+    const workloads::workload& row = workload.row();
+    const std::string& function = row.operations.front().function;
+    const split_history history(trial.trace(), workload, earlier_lines);
+    // The last final call of a lock is such an update.
+    if (std::ranges::any_of(row.final_calls(row, {}), workloads::is_update) &&
+        !history.finals.empty() && history.finals.back().function == function &&
+        history.finals.back().outcome == response_kind::ok)
+        return std::nullopt;
+
+    prober store(trial, cluster);
+    std::uint64_t last_unique = 20'000;  // beyond those of the steps and of the outage_watch
+    const time_point limit = later(trial.control()->now(), bound);
+    for (std::uint64_t attempt = 0;; ++attempt) {
+        const std::string& server = workload.servers[attempt % workload.servers.size()].name;
+        for (const std::uint32_t client : preparing_clients(workload, history.earlier))
+            (void)store.call({.operation = &row.at(row.preparation), .client = client}, server);
+        const prober::answer answer = store.call(workloads::draw_probe(row, last_unique), server);
+        refuse_bad_answers(trial.trace(), trial.is_disturbed());
+        if (answer.operation || store.is_decided()) return std::nullopt;
+        const duration time_left = limit - trial.control()->now();
+        const bool has_tried_all = (attempt + 1) % workload.servers.size() == 0;
+        if (!has_tried_all) continue;
+        if (time_left <= 0s) {
+            return recovery_failure{"updates fail", "no `" + function + "` succeeded within " +
+                                                        time_in_words(bound) +
+                                                        " after the faults had ended, in " +
+                                                        counted(attempt + 1, "attempt") +
+                                                        "; in the last, " + answer.error};
+        }
+        wait_in_pieces(trial, std::min(pause_after(attempt / workload.servers.size()), time_left));
+    }
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include <partita/trials/live_trial.hpp>
+
+#include "cluster_layout.hpp"
+#include "recovery.hpp"
+
+/// What each generated workload checks at the end of a trial, at every consistency level. The calls
+/// for that are no part of the history, so they cannot change what its checker says. All functions
+/// require that the cluster has a workload.
+namespace partita::detail {
+
+/// Lets the faults of the steps last until an update has succeeded under them, or the clients have
+/// noted a long_outage. Does nothing without the line `available`.
+void finish_outage_watch(live_trial&, const cluster_layout&);
+
+/// Notes a broken_promise if a server that answers lacks an acknowledged update for too long, or
+/// differs from another. Requires: the final calls have ended, and began after `earlier_lines`
+/// lines of the history.
+void check_final_reads(live_trial&, const cluster_layout&, std::size_t earlier_lines);
+
+/// Returns a failure if no server accepts or refuses an update within the bound. Requires: the
+/// final calls have ended, and began after `earlier_lines` lines of the history.
+[[nodiscard]] std::optional<recovery_failure> check_updates(live_trial&, const cluster_layout&,
+                                                            std::size_t earlier_lines,
+                                                            duration bound);
+
+}  // namespace partita::detail
