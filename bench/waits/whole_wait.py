@@ -31,7 +31,8 @@ BUGS = [
 
 
 def wait_for(program: Path, bug: Bug, seed: int, label: str) -> float | None:
-    """Prints one row. Returns the processor time, or None if the search has missed the bug."""
+    """Prints one row. Returns the processor time, or None if the search has missed the bug or
+    ended at another one, which the fix does not remove."""
     with copy_of(bug.file) as file:
         correct = file.read_text()
         file.write_text(correct.replace(bug.correct, bug.broken))
@@ -51,7 +52,7 @@ def wait_for(program: Path, bug: Bug, seed: int, label: str) -> float | None:
     lines = len(stored["schedule"]["steps"]) + len(stored["schedule"]["deviations"])
     print_row(label, seed, trials[1] if trials else "?", lines, neighbours[1] if neighbours else 0,
               "fixed" if regress.code == 0 else f"exit {regress.code}", *times, sum(times))
-    return sum(times)
+    return sum(times) if regress.code == 0 else None
 
 
 def run(plan: Plan) -> None:
