@@ -212,7 +212,7 @@ campaign_report read_report(const std::vector<std::string>& files) {
 }
 
 known_failures failures_in(const session& invocation, const std::string& corpus_or_directory,
-                           const std::filesystem::path& results) {
+                           const std::vector<std::string>& results) {
     known_failures failures;
     for (stored_schedule& each : read_schedules(corpus_or_directory)) {
         if (!each.finding || each.finding->status == counterexample_status::fixed) continue;
@@ -224,8 +224,11 @@ known_failures failures_in(const session& invocation, const std::string& corpus_
         const auto app = find_application(invocation, name);
         const auto path = app ? parameters.find((*app)->file_parameter) : parameters.end();
         if (path == parameters.end()) continue;
-        path->second = path_from(results.parent_path(), path_within(each.directory, path->second));
-        failures.emplace(key_of(each.schedule, problem), problem);
+        const std::string file = path_within(each.directory, path->second);
+        for (const std::string& other : results) {
+            path->second = path_from(std::filesystem::path(other).parent_path(), file);
+            failures.emplace(key_of(each.schedule, problem), problem);
+        }
     }
     return failures;
 }

@@ -40,9 +40,9 @@ struct campaign_report {
 [[nodiscard]] campaign_report read_report(const std::vector<std::string>& files);
 
 /// Returns the failures in a corpus or a directory of exported files, except those of fixed
-/// entries. `results` is the file with which they will be compared. Throws failure.
+/// entries. `results` are the files with which they will be compared. Throws failure.
 [[nodiscard]] known_failures failures_in(const session&, const std::string& corpus_or_directory,
-                                         const std::filesystem::path& results);
+                                         const std::vector<std::string>& results);
 
 /// `6 of 8 shards, missing 3/8, 5/8`, then a line for each search.
 [[nodiscard]] std::string progress_in_words(const campaign_results&);

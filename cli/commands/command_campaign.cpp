@@ -269,7 +269,7 @@ int gate(const session& invocation, const campaign_arguments& args) {
     check_reports(args, args.baselines);
     campaign_report read = read_report(args.results);
     for (const std::string& each : args.baselines)
-        read.baseline.merge(failures_in(invocation, each, args.results.front()));
+        read.baseline.merge(failures_in(invocation, each, args.results));
     return print_results(invocation, read, args);
 }
 
