@@ -279,8 +279,7 @@ std::vector<std::string> function_lines(const coverage_report& report) {
 std::string outage_text(const coverage_report& report) {
     const std::chrono::milliseconds longest(report.outage_ms_max);
     if (longest < std::chrono::seconds(1)) return "";
-    return "updates failed for " + rounded_time(longest) +
-           " while most servers were healthy; `available:` sets a bound";
+    return "updates failed for " + rounded_time(longest) + " while most servers had no fault";
 }
 
 std::string effects_text(const coverage_report& report) {

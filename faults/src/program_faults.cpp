@@ -19,6 +19,7 @@ bool program_faults::end(node_id id, program_action action, duration grace) {
     // SIGKILL also ends a frozen program, but SIGTERM waits until it continues.
     if (kills) frozen_.erase(id);
     ended_.insert(id);
+    partly_frozen_.erase(id);
     machine->control(action, grace);
     return true;
 }
@@ -51,11 +52,21 @@ child_port* program_faults::children_of(node_id id) const {
 
 void program_faults::thaw(node_id id) {
     if (child_port* const children = children_of(id)) children->thaw_children();
+    partly_frozen_.erase(id);
     if (frozen_.erase(id) == 0) return;
     if (machine_port* const machine = machine_of(id)) machine->control(program_action::thaw, {});
 }
 
+void program_faults::note_frozen_children(node_id id, bool are_frozen) {
+    if (are_frozen) {
+        partly_frozen_.insert(id);
+    } else {
+        partly_frozen_.erase(id);
+    }
+}
+
 void program_faults::forget(node_id id) {
+    partly_frozen_.erase(id);
     ended_.erase(id);
     frozen_.erase(id);
 }

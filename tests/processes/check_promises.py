@@ -39,6 +39,7 @@ for it in map(json.loads, sys.stdin):
     if it['f'] == 'add':
         answers = [ask(host, b'%d' % it['value']) for host in hosts]
         answer = {} if len(hosts) - answers.count(None) >= quorum else None
+        if mode == 'primary' and it['server'] != 'a': answer = None
     else:
         asks_all = mode == 'all' or mode == 'lags' and time.monotonic() > start + 20
         answers = [ask(host, b'get') for host in (hosts if asks_all else [it['server']])]
@@ -119,6 +120,11 @@ class Recovery(PromiseCase):
                                      "recovers", "updates fail")
                 self.search(self.store(workload, "correct"))
 
+    def test_a_lock_that_cannot_be_released_is_no_refusal(self):
+        report = self.steps(self.store("lock", "never-releases"), "op acquire", "wait 1s",
+                            "fault kill db", code=1)
+        self.assert_violates(report, "recovers", "updates fail")
+
     def test_one_line_switches_it_off(self):
         self.steps(self.store("set", "wedged", "recovers: off"), "op add 1", "wait 1s",
                    "fault kill db")
@@ -141,17 +147,27 @@ class Availability(PromiseCase):
         self.steps(file, "op add 1", "wait 1s", "fault pause a", "wait 30s", "fault resume a",
                    code=1)
 
+    def test_a_faulty_server_may_be_the_one_that_works(self):
+        file = self.servers("a 1 primary", "available: 10s", "converges: off")
+        self.steps(file, "op add 1", "wait 1s", "fault clock a +1s", "wait 30s")
+
+    def test_a_slow_disk_is_one_fault_however_often_it_delays(self):
+        file = self.store("set", "correct", "node b: sleep 9999", "node c: sleep 9999",
+                          "available: 10s")
+        self.steps(file, "op add 1", "wait 1s", "fault slow_disk db 10ms", "wait 5s")
+
     def test_without_the_line_the_longest_outage_is_reported(self):
         file = self.servers("a 1 all", "converges: off", self.FAULTS)
         self.assertRegex(self.text("explore", file, "--seed=1", "--trials=30"),
-                         "outage updates failed for .* while most servers were healthy")
+                         "outage updates failed for .* while most servers had no fault")
 
     def test_mistakes_are_refused(self):
         self.assertIn("at least three servers",
                       self.text("run", self.servers("a 1 all", "available: 10s", names="ab"),
                                 code=2))
-        for line in "available: soon", "available: 0s", "converges: on", "durable: 5s":
-            self.assertIn("expected", self.text("run", self.servers("a 1 all", line), code=2))
+        for line, hint in (("available: 0s", "from 1s to 1h"), ("converges: on", "off or a"),
+                           ("durable: 5s", "durable: on|off")):
+            self.assertIn(hint, self.text("run", self.servers("a 1 all", line), code=2))
         self.assertIn("needs a line `workload",
                       self.text("run", self.cluster("node: sleep 9", "durable: off"), code=2))
 
@@ -167,6 +183,11 @@ class Queues(PromiseCase):
         for contract in "Unordered at-least-once", "unordered":
             self.assert_violates(self.search(self.store(f"queue {contract}", "forgets"), code=1),
                                  "history", "lost element")
+
+    def test_a_queue_that_repeats_its_head_for_ever_has_lost_the_rest(self):
+        report = self.steps(self.store("queue at-least-once", "peeks"), "op enqueue 1",
+                            "op enqueue 2", code=1)
+        self.assertIn("kept repeating elements", report["violation"]["explanation"])
 
     def test_an_unordered_queue_does_not_repeat(self):
         self.assert_violates(self.search(self.store("queue unordered", "redelivers"), code=1),
@@ -196,8 +217,10 @@ class Locks(PromiseCase):
                 self.assertEqual(report["violation"]["property"], "history")
 
     def test_mistakes_are_refused(self):
-        for workload in "set lease=2s", "lock sequential lease=2s", "lock lease=0s", "lock kv":
-            self.assertIn("expected", self.text("run", self.store(workload, "correct"), code=2))
+        for workload, hint in (("set lease=2s", "expected clients=N"),
+                               ("lock sequential lease=2s", "expected linearizable"),
+                               ("lock lease=0s", "from 1ms to 1h"), ("lock kv", "owner, fenced")):
+            self.assertIn(hint, self.text("run", self.store(workload, "correct"), code=2))
 
 
 if __name__ == "__main__":

@@ -142,4 +142,16 @@ TEST(add_expiries, a_lease_that_was_released_late_excuses_no_later_holder) {
               verdict::violated);
 }
 
+TEST(overlapping_leases, an_old_acquire_of_unknown_outcome_excuses_nothing) {
+    const std::vector times{time_point(0s),  time_point(0s),  time_point(20s), time_point(20s),
+                            time_point(21s), time_point(21s), time_point(22s), time_point(22s)};
+    std::vector<written_call> calls{{3, "acquire", "null", "null", "info"},
+                                    {1, "acquire", "null", "true"},
+                                    {2, "acquire", "null", "true"}};
+    EXPECT_TRUE(workloads::overlapping_leases(history_of(calls), 10s, times));
+    EXPECT_FALSE(workloads::overlapping_leases(history_of(calls), 1s, times));
+    calls.insert(calls.end() - 1, {1, "release", "null", "true"});
+    EXPECT_FALSE(workloads::overlapping_leases(history_of(calls), 10s, times));
+}
+
 }  // namespace partita::final_reads_test

@@ -7,6 +7,7 @@ void freeze_one_child(node_id id, const std::string& word, nemesis& injector) {
     child_port* const children = injector.programs().children_of(id);
     if (children == nullptr) return;
     injector.programs().count(fault_kind::freeze_child);
+    injector.programs().note_frozen_children(id, true);
     children->freeze_child(child_named(word));
 }
 
@@ -21,6 +22,7 @@ constexpr std::array freeze_child_windows{window_form{
                            freeze_one_child(arguments.node, arguments.text, injector);
                        },
                        [](const fault_arguments& arguments, nemesis& injector) {
+                           injector.programs().note_frozen_children(arguments.node, false);
                            if (auto* const children =
                                    injector.programs().children_of(arguments.node))
                                children->thaw_children();

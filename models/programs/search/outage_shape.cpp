@@ -25,7 +25,8 @@ std::uint32_t program_generator::weight_of_outages() const {
     if (!can_place_any_ || plan_.tolerance == 0 ||
         std::ranges::count(application_.properties, availability_property, &property::name) == 0)
         return 0;
-    const std::size_t turns = lasting_rules(rules_, plan_).size() * nodes_.size();
+    const std::size_t turns =
+        lasting_rules(rules_, plan_).size() * (plan_.nodes.empty() ? nodes_ : plan_.nodes).size();
     if (turns == 0) return 0;
     return outages_ < turns ? program_odds.new_outage : program_odds.outage;
 }

@@ -344,20 +344,31 @@ class trial_run final : private venue, private trial_control {
         return gate_.is_open && last > world_.now() ? time_point{} : last;
     }
 
+    /// Unlike nemesis::last_fault(), it ignores what a lasting fault adds to each packet or write.
+    [[nodiscard]] time_point last_change_of_faults() {
+        const auto events = world_.trace().events();
+        for (; unread_event_ < events.size(); ++unread_event_) {
+            if (events[unread_event_].kind == event_kind::fault)
+                last_change_ = std::max(last_change_, events[unread_event_].at);
+        }
+        duration lasting_delay{0};
+        for (const read_fault& each : nemesis_.active()) lasting_delay += each.arguments.time;
+        if (nemesis_.last_fault() > later(world_.now(), lasting_delay))
+            last_change_ = std::max(last_change_, nemesis_.last_fault());
+        return last_change_;
+    }
+
     [[nodiscard]] current_faults faults_now() {
-        current_faults faults{resources_.impaired, nemesis_.last_fault()};
+        current_faults faults{resources_.impaired, last_change_of_faults()};
         for (const read_fault& each : nemesis_.active()) {
             const bool is_partition = !each.arguments.groups.empty();
             const std::vector<node_id> nodes = is_partition ? each.faulty() : each.nodes();
             for (const node_id id : nodes.empty() ? schedule_.nodes : nodes)
                 faults.nodes.insert(id);
         }
-        // Only its machine knows whether a child is still frozen.
-        const bool may_have_frozen_child =
-            nemesis_.programs().count_of(fault_kind::freeze_child) != 0;
         for (const node_id id : schedule_.nodes) {
             if (world_.find(id) == nullptr || world_.is_paused(id) ||
-                nemesis_.programs().is_ended_or_frozen(id) || may_have_frozen_child)
+                nemesis_.programs().is_ended_or_frozen(id))
                 faults.nodes.insert(id);
         }
         return faults;
@@ -567,6 +578,9 @@ class trial_run final : private venue, private trial_control {
     partita::nemesis nemesis_;
     time_point steps_start_{};
     time_point last_fault_step_{};
+    // Of last_change_of_faults().
+    std::size_t unread_event_ = 0;
+    time_point last_change_{};
     bool has_begun_steps_ = !schedule_.application->prologue;
     shared_beginning beginning_;
     setup_pause* continued_pause_ = nullptr;  // null unless it has replaced the schedule

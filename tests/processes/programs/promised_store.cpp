@@ -85,6 +85,7 @@ class store {
 
     std::string dequeue() {
         if (state_.begin == state_.end) return "{}";
+        if (has("peeks")) return with_value(std::to_string(state_.items.at(state_.begin)));
         const long item = state_.items.at(has("newest-first") ? --state_.end : state_.begin++);
         if (!has("redelivers")) save();
         return with_value(std::to_string(item));
@@ -105,6 +106,7 @@ class store {
     }
 
     std::string release(long client) {
+        if (is_restarted_ && has("never-releases")) return R"({"error": "locked"})";
         if (has("owner") ? state_.holder != client : state_.holder == 0) return with_value("0");
         state_.holder = 0;
         save();

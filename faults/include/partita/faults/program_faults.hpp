@@ -41,8 +41,11 @@ class program_faults {
     void start_all();
     void freeze(node_id);
     void thaw(node_id);
+    /// Call when children of the program are frozen, and when they continue.
+    void note_frozen_children(node_id, bool are_frozen);
+    /// Also if only a child is frozen.
     [[nodiscard]] bool is_ended_or_frozen(node_id id) const {
-        return ended_.contains(id) || frozen_.contains(id);
+        return ended_.contains(id) || frozen_.contains(id) || partly_frozen_.contains(id);
     }
     /// Call when the node loses power. Its program then starts with the machine.
     void forget(node_id);
@@ -68,6 +71,7 @@ class program_faults {
     const nemesis_environment& environment_;
     std::set<node_id> ended_;
     std::set<node_id> frozen_;
+    std::set<node_id> partly_frozen_;
     std::array<std::uint32_t, fault_kinds> counts_{};
     std::uint32_t starts_ = 0;
 };

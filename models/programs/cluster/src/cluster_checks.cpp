@@ -77,7 +77,7 @@ std::optional<finding> judge_by_model(const cluster_check& check, const name_map
     if (check.adapt) {
         std::vector<time_point> times;
         for (const auto& each : facts.trace.notes<history_line>()) times.push_back(each.at);
-        check.adapt(operations, times);
+        if (auto failure = check.adapt(operations, times)) return failure;
     }
     const auto outcome = apply_check(check, operations);
     // A server that has lost its data may answer with null where a number belongs.

@@ -21,8 +21,9 @@ struct cluster_check {
     std::optional<std::string> initial{};  ///< see initial_value()
     std::vector<node_id> clients{};        ///< whose lines it reads; empty: all
     std::vector<std::string> functions{};  ///< whose operations it reads; empty: all
-    /// Rewrites the operations for the checker, given the time of each line. May be empty.
-    std::function<void(client_history&, std::span<const time_point>)> adapt{};
+    /// Rewrites the operations for the checker, given the time of each line. Returns a failure that
+    /// the checker might miss. May be empty.
+    std::function<std::optional<finding>(client_history&, std::span<const time_point>)> adapt{};
 
     [[nodiscard]] bool has_options() const {
         return adapt || initial || !clients.empty() || !functions.empty();

@@ -1,6 +1,8 @@
 #include "property_parts.hpp"
 
+#include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "program_assertions.hpp"
 #include "workload/cluster_workload.hpp"
@@ -43,7 +45,10 @@ std::vector<std::string> parts_of_property(const cluster_layout& cluster,
     if (cluster.workload && property == "history") {
         if (cluster.workload->is_durable) parts.emplace_back("durable");
         if (cluster.workload->converges) parts.emplace_back("converges");
+        if (const auto lease = cluster.workload->lease) parts.push_back("lease=" + to_text(*lease));
     }
+    if (cluster.workload && cluster.workload->outage_max && property == availability_property)
+        parts.push_back("available: " + to_text(*cluster.workload->outage_max));
     const bool needs_clients = !parts.empty() || property == "exits" || property == "recovers" ||
                                property == assertions_property;
     for (const cluster_host& host : cluster.hosts) {

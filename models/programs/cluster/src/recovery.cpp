@@ -91,8 +91,9 @@ class recovery {
    private:
     void run_clients() {
         if (trial_.is_disturbed()) {
-            if (cluster_.workload) finish_outage_watch(trial_, cluster_);
+            if (cluster_.workload) await_outage_watch(trial_, cluster_);
             end_faults();
+            if (cluster_.workload) await_outage_watch(trial_, cluster_);
             control_.allow_deviations(true);
         }
         if (const auto stepped = cluster_.stepped_client()) {

@@ -153,9 +153,17 @@ property history_property(const std::shared_ptr<const cluster_file>& file, const
             // incomplete_trial() has the better reason why little was printed.
             const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
             const auto& cluster = file->layout(facts.settings);
-            auto failure = check_histories(cluster->checks, name, hosts, facts, is_cut_short);
-            if (name != "history" || !cluster->workload) return failure;
-            return with_review(std::move(failure), *cluster->workload, facts.trace);
+            const auto check = [&] {
+                return check_histories(cluster->checks, name, hosts, facts, is_cut_short);
+            };
+            if (name != "history" || !cluster->workload) return check();
+            try {
+                return with_review(check(), *cluster->workload, facts.trace);
+            } catch (const bound_reached&) {
+                // What the checker cannot decide may be clear from the final calls.
+                if (auto failure = with_review({}, *cluster->workload, facts.trace)) return failure;
+                throw;
+            }
         }};
 }
 

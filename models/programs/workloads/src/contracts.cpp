@@ -1,7 +1,9 @@
 #include <partita/workloads/contracts.hpp>
 
 #include <algorithm>
-#include <optional>
+#include <utility>
+
+#include <partita/text/duration.hpp>
 
 #include "rows.hpp"
 
@@ -80,13 +82,37 @@ void add_expiries(client_history& history, duration lease, bool has_owner,
     std::ranges::stable_sort(history, {}, &client_operation::invoked);
 }
 
-void end_with_drain(client_history& history) {
-    if (history.empty()) return;
-    client_operation& last = history.back();
-    if (last.function != "dequeue" || last.outcome != response_kind::ok || !last.result.nothing())
+std::optional<std::string> overlapping_leases(const client_history& history, duration lease,
+                                              std::span<const time_point> line_times) {
+    const client_operation* previous = nullptr;
+    for (const client_operation& grant : history) {
+        if (grant.function != "acquire" || !is_acknowledged(grant)) continue;
+        const client_operation* const first = std::exchange(previous, &grant);
+        if (first == nullptr) continue;
+        const client_operation& last = first->responded > grant.responded ? *first : grant;
+        const duration gap = line_times[last.response_line - 1] - line_times[first->line - 1];
+        const auto may_be_between = [&](const client_operation& it) {
+            return it.function == "release" && it.invoked < last.responded &&
+                   (it.outcome == response_kind::unknown ||
+                    (is_acknowledged(it) && it.responded > first->invoked));
+        };
+        if (gap >= lease || std::ranges::any_of(history, may_be_between)) continue;
+        return cited(*first) + " and " + cited(grant) + " both got the lock within " +
+               to_text(std::chrono::ceil<std::chrono::milliseconds>(gap)) +
+               " and without a `release`, but its lease is " + to_text(lease);
+    }
+    return std::nullopt;
+}
+
+void end_with_drain(client_history& history, std::int64_t first_process) {
+    const auto last =
+        std::find_if(history.rbegin(), history.rend(),
+                     [&](const client_operation& it) { return it.process >= first_process; });
+    if (last == history.rend() || last->function != "dequeue" ||
+        last->outcome != response_kind::ok || !last->result.nothing())
         return;
-    last.function = "drain";
-    last.result = {history_values{}};
+    last->function = "drain";
+    last->result = {history_values{}};
 }
 
 }  // namespace partita::workloads

@@ -99,8 +99,8 @@ std::optional<std::string> overwritten_value(const client_history& earlier,
     for (const client_operation& read : finals) {
         if (read.outcome != response_kind::ok) continue;
         if (const client_operation* const update = update_after(read.result, by_key[read.key])) {
-            return final_call_text(read) + " returned " + short_text(read.result) + ", although " +
-                   cited(*update) + " had replaced that";
+            return final_call_text(read) + " returned " + short_text(read.result) + ", but " +
+                   cited(*update) + " came later";
         }
     }
     return std::nullopt;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include <partita/workloads/call.hpp>
+#include <partita/workloads/final_reads.hpp>
 #include <partita/workloads/review.hpp>
 #include <partita/workloads/table.hpp>
 
@@ -37,8 +38,6 @@ namespace partita::workloads {
 [[nodiscard]] std::string final_call_text(const client_operation&);
 /// The operation in quotes, with its line in the history.
 [[nodiscard]] std::string cited(const client_operation&);
-/// Whether it is ok, and no refusal.
-[[nodiscard]] bool is_acknowledged(const client_operation&);
 /// A workload::lost_update for registers and maps.
 [[nodiscard]] std::optional<std::string> overwritten_value(const client_history& earlier,
                                                            const client_history& finals);

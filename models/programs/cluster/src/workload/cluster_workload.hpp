@@ -99,8 +99,8 @@ struct start_probe {
 };
 PARTITA_MESSAGE(start_probe, call)
 /// watch_end follows when the outage_watch has nothing more to find out about the current faults.
-struct finish_watch {};
-PARTITA_MESSAGE(finish_watch)
+struct await_watch {};
+PARTITA_MESSAGE(await_watch)
 
 // Between that machine and a server that is an adapter or a shell.
 

@@ -104,7 +104,7 @@ class final_read_check {
         reads_ = row.final_calls(row, calls_of_history());
         // Calls that change the store cannot be repeated.
         if (std::ranges::any_of(reads_, workloads::is_update))
-            return may_be_stale ? as_loss(lost_in(finals)) : std::nullopt;
+            return workload_.lease ? std::nullopt : as_loss(lost_in(finals));
         // The checker names that in its own words.
         if (auto loss = may_be_stale ? std::nullopt : as_loss(lost_in(finals))) return loss;
         return repeat_reads();
@@ -158,7 +158,9 @@ class final_read_check {
                 later(start, workload_.catch_up_time) - trial_.control()->now();
             // An update of unknown outcome may have taken effect between two reads.
             const bool may_be_late = problem && problem->kind == different_servers && round == 0;
-            if (!problem || (time_left <= 0s && !may_be_late)) break;
+            const bool may_be_starting = std::ranges::any_of(
+                servers, [this](const std::string& it) { return is_silent_after_restart(it); });
+            if ((!problem && !may_be_starting) || (time_left <= 0s && !may_be_late)) break;
             wait_in_pieces(trial_, std::clamp<duration>(time_left, 1ms, pause_after(round)));
         }
         if (problem && workload_.catch_up_time > 0s)
@@ -213,6 +215,13 @@ class final_read_check {
         return std::nullopt;
     }
 
+    /// Such a server may still be loading its data.
+    [[nodiscard]] bool is_silent_after_restart(const std::string& server) const {
+        return !answers_.contains(server) &&
+               std::ranges::count(trial_.trace().notes<program_start>(), server,
+                                  [](const auto& it) { return it.value.name; }) > 1;
+    }
+
     void excuse_silent(const word_list& servers) {
         for (const std::string& each : servers) {
             if (!answers_.contains(each) &&
@@ -245,15 +254,16 @@ std::set<std::uint32_t> preparing_clients(const cluster_workload& workload,
 
 }  // namespace
 
-void finish_outage_watch(live_trial& trial, const cluster_layout& cluster) {
+void await_outage_watch(live_trial& trial, const cluster_layout& cluster) {
     // Faults that have a length end in the meantime, and each end begins a new outage.
     constexpr int outages_max = 8;
     const cluster_workload& workload = *cluster.workload;
     trial_control& control = *trial.control();
     if (!workload.outage_max || !control.has_property(availability_property)) return;
     control.allow_deviations(false);
-    request<finish_watch>(trial, {workload.host.node});
-    const duration round_time = 2 * (workload.timeout + 1s) * (std::ssize(workload.servers) + 1);
+    const std::size_t earlier_events = trial.trace().size();
+    request<await_watch>(trial, {workload.host.node});
+    const duration round_time = 4 * (workload.timeout + 1s) * (std::ssize(workload.servers) + 1);
     const time_point limit =
         later(control.now(), outages_max * (*workload.outage_max + round_time));
     note_cursor notes(trial);
@@ -261,7 +271,8 @@ void finish_outage_watch(live_trial& trial, const cluster_layout& cluster) {
         if (control.now() > limit) throw bound_reached{"the faults did not come to rest"};
         trial.take("wait 1s");
         notes.advance([&](const trace& log, const traced_event& event) {
-            has_ended = has_ended || note_in<watch_end>(log, event);
+            has_ended =
+                has_ended || (event.id.value > earlier_events && note_in<watch_end>(log, event));
         });
     }
 }
@@ -286,8 +297,11 @@ std::optional<recovery_failure> check_updates(live_trial& trial, const cluster_l
     // The last final call of a lock is such an update.
     if (std::ranges::any_of(row.final_calls(row, {}), workloads::is_update) &&
         !history.finals.empty() && history.finals.back().function == function &&
-        history.finals.back().outcome == response_kind::ok)
+        workloads::is_acknowledged(history.finals.back()))
         return std::nullopt;
+    // A written client may hold the lock, or have taken the money.
+    const bool may_refuse = row.must_accept == nullptr || workload.process_offset != 0 ||
+                            !row.must_accept(history.finals);
 
     prober store(trial, cluster);
     std::uint64_t last_unique = 20'000;  // beyond those of the steps and of the outage_watch
@@ -298,16 +312,18 @@ std::optional<recovery_failure> check_updates(live_trial& trial, const cluster_l
             (void)store.call({.operation = &row.at(row.preparation), .client = client}, server);
         const prober::answer answer = store.call(workloads::draw_probe(row, last_unique), server);
         refuse_bad_answers(trial.trace(), trial.is_disturbed());
-        if (answer.operation || store.is_decided()) return std::nullopt;
+        if (store.is_decided() ||
+            (answer.operation && (may_refuse || workloads::is_acknowledged(*answer.operation))))
+            return std::nullopt;
         const duration time_left = limit - trial.control()->now();
         const bool has_tried_all = (attempt + 1) % workload.servers.size() == 0;
         if (!has_tried_all) continue;
         if (time_left <= 0s) {
-            return recovery_failure{"updates fail", "no `" + function + "` succeeded within " +
-                                                        time_in_words(bound) +
-                                                        " after the faults had ended, in " +
-                                                        counted(attempt + 1, "attempt") +
-                                                        "; in the last, " + answer.error};
+            return recovery_failure{
+                "updates fail", "no `" + function + "` succeeded within " + time_in_words(bound) +
+                                    " after the faults had ended, in " +
+                                    counted(attempt + 1, "attempt") + "; in the last, " +
+                                    (answer.operation ? "the store refused" : answer.error)};
         }
         wait_in_pieces(trial, std::min(pause_after(attempt / workload.servers.size()), time_left));
     }

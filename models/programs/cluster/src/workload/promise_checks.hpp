@@ -13,16 +13,16 @@
 /// require that the cluster has a workload.
 namespace partita::detail {
 
-/// Lets the faults of the steps last until an update has succeeded under them, or the clients have
-/// noted a long_outage. Does nothing without the line `available`.
-void finish_outage_watch(live_trial&, const cluster_layout&);
+/// Waits until it is known that updates work under the current faults, or the clients have noted a
+/// long_outage. Does nothing without the line `available`.
+void await_outage_watch(live_trial&, const cluster_layout&);
 
 /// Notes a broken_promise if a server that answers lacks an acknowledged update for too long, or
 /// differs from another. Requires: the final calls have ended, and began after `earlier_lines`
 /// lines of the history.
 void check_final_reads(live_trial&, const cluster_layout&, std::size_t earlier_lines);
 
-/// Returns a failure if no server accepts or refuses an update within the bound. Requires: the
+/// Returns a failure if no server takes an update within the bound, or refuses it for a reason. Requires: the
 /// final calls have ended, and began after `earlier_lines` lines of the history.
 [[nodiscard]] std::optional<recovery_failure> check_updates(live_trial&, const cluster_layout&,
                                                             std::size_t earlier_lines,

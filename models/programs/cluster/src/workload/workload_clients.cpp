@@ -55,8 +55,8 @@ bool workload_clients::receive(context& self, const envelope& message) {
         begin_next(self, clients_[request.client]);
     } else if (type == message_type_of<watch_timeout>) {
         continue_watch(self);
-    } else if (type == message_type_of<finish_watch>) {
-        ends_watch_ = true;
+    } else if (type == message_type_of<await_watch>) {
+        is_watch_awaited_ = true;
     } else if (type == message_type_of<next_operation>) {
         client& caller = clients_.at(content_of<next_operation>(message).client);
         caller.is_pausing = false;
@@ -105,11 +105,14 @@ void workload_clients::add(context& self, workloads::call request) {
 void workload_clients::continue_watch(context& self) {
     if (!is_watching_) return;
     const current_faults faults = resources_.faults();
-    const client& caller = clients_[outage_watch::client];
-    if (is_stopped_ || !watch_.has_doubt(faults)) {
-        if (ends_watch_) return self.note(watch_end{});
-    } else if (!caller.open && caller.waiting.empty() && faults.last_change <= self.now()) {
-        for (workloads::call& each : watch_.next_calls(faults)) {
+    const auto is_idle = [this](std::uint32_t number) {
+        return !clients_[number].open && clients_[number].waiting.empty();
+    };
+    if ((is_stopped_ || watch_.knows_enough(faults)) && std::exchange(is_watch_awaited_, false))
+        self.note(watch_end{});
+    if (!is_stopped_ && watch_.is_call_due(faults, self.now()) && is_idle(outage_watch::client)) {
+        for (workloads::call& each : watch_.next_calls()) {
+            if (each.client != outage_watch::client && !is_idle(each.client)) continue;
             self.note(watch_call{message_for(each)});
             add(self, std::move(each));
         }

@@ -126,7 +126,7 @@ class workload_clients {
     bool has_assumed_success_ = false;
     bool is_probing_ = false;  // the open call comes from start_probe
     bool is_watching_ = false;
-    bool ends_watch_ = false;  // as soon as it has no doubt
+    bool is_watch_awaited_ = false;
     bool is_stopped_ = false;  // by a reply that decides the trial
     bool notes_exit_ = false;  // when all clients are idle
 };

@@ -291,18 +291,23 @@ void complete_promises(workload_draft& draft) {
 /// Empty if the history suits the checker as it is.
 auto adaptation_for(const cluster_workload& workload) -> decltype(cluster_check::adapt) {
     const workloads::workload& row = workload.row();
-    if (row.model == "unordered-queue")
-        return [](client_history& history, auto) { workloads::end_with_drain(history); };
+    const bool is_unordered = row.model == "unordered-queue";
     const bool has_owner = row.operations.back().needs_owner;
-    if (!has_owner && !workload.lease) return nullptr;
-    return [workload, has_owner](client_history& history, std::span<const time_point> times) {
-        // A client stays the owner after an unknown outcome.
-        for (client_operation& each : history) {
-            if (has_owner && each.process >= workload.process_offset)
-                each.process = workload.process_of(workload.client_of(each.process), 0);
-        }
-        if (workload.lease) workloads::add_expiries(history, *workload.lease, has_owner, times);
-    };
+    if (!is_unordered && !has_owner && !workload.lease) return nullptr;
+    return
+        [=](client_history& history, std::span<const time_point> times) -> std::optional<finding> {
+            if (is_unordered) workloads::end_with_drain(history, workload.process_offset);
+            // A client stays the owner after an unknown outcome.
+            for (client_operation& each : history) {
+                if (has_owner && each.process >= workload.process_offset)
+                    each.process = workload.process_of(workload.client_of(each.process), 0);
+            }
+            if (!workload.lease) return std::nullopt;
+            if (auto text = workloads::overlapping_leases(history, *workload.lease, times))
+                return finding{"two holders", std::move(*text)};
+            workloads::add_expiries(history, *workload.lease, has_owner, times);
+            return std::nullopt;
+        };
 }
 
 /// `check` lines are for the written clients, if there are any. One that no such line reads may
@@ -432,9 +437,11 @@ result<void> apply_available(layout_builder& builder, const cluster_line& line) 
     if (!time) return tl::unexpected(time.error());
     cluster_workload& workload = builder.workload->workload;
     workload.outage_max = *time;
-    if (*time && std::ssize(workload.members) < servers_with_minority_min)
+    if (!*time) return {};
+    if (std::ssize(workload.members) < servers_with_minority_min)
         return refuse_workload("expected at least three servers, so that one is a minority");
-    if (std::ranges::count(builder.layout.checks, availability_property, &cluster_check::property))
+    if (std::ranges::count(builder.layout.checks, availability_property,
+                           &cluster_check::property) != 0)
         return refuse_workload("a check has the name of the property `availability`: rename it");
     return {};
 }

@@ -95,7 +95,7 @@ void add_workload(application& app, const cluster_workload& workload) {
     };
     app.minor_messages.insert(app.minor_messages.end(),
                               {"start_first_read", "start_operation", "start_final_calls",
-                               "start_probe", "finish_watch", "watch_timeout"});
+                               "start_probe", "await_watch", "watch_timeout"});
 }
 
 bool has_same_steps(const cluster_workload& one, const cluster_workload& other) {

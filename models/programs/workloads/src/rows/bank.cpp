@@ -16,6 +16,7 @@ namespace partita::workloads {
 namespace {
 
 constexpr std::size_t account_count = 4;
+constexpr std::int64_t amount_max = 5;
 /// Sums of fewer than a million numbers up to this size cannot overflow.
 constexpr std::int64_t money_max = std::int64_t{1} << 42;
 
@@ -87,6 +88,14 @@ bool can_lead_to(const balance_changes& changes, balances first, balances last) 
     return false;
 }
 
+/// Whether an account of the final read can pay any amount.
+bool has_funds(const client_history& finals) {
+    const history_values* const items = finals.empty() ? nullptr : finals.back().result.list();
+    return items != nullptr && std::ranges::any_of(*items, [](const history_value& it) {
+               return *(it.list() != nullptr ? it.list()->back() : it).number() >= amount_max;
+           });
+}
+
 /// A store that ignores or forgets whole transfers keeps the total, and so passes the checker.
 std::optional<objection> review_balances(const std::vector<ended_call>& calls) {
     const std::optional<balance_changes> changes = changes_by(calls);
@@ -126,7 +135,8 @@ workload bank_row() {
             .operations = {{.function = "transfer",
                             .arguments = {{"from", argument_kind::number, accounts},
                                           {"to", argument_kind::other, accounts},
-                                          {"amount", argument_kind::number, one_integer(1, 5)}},
+                                          {"amount", argument_kind::number,
+                                           one_integer(1, amount_max)}},
                             .reply = reply_form::flag,
                             .weight = 3},
                            {.function = "read", .is_update = false, .reply = reply_form::rows}},
@@ -134,7 +144,8 @@ workload bank_row() {
             .consistency = "total",
             .first_read = "read",
             .final_calls = one_final_read,
-            .review_reads = review_balances};
+            .review_reads = review_balances,
+            .must_accept = has_funds};
 }
 
 }  // namespace partita::workloads

@@ -42,6 +42,7 @@ workload lock_row() {
         .final_calls = one_final_acquire,
         .lost_update = lost_acquire,
         .preparation = "release",
+        .must_accept = [](const client_history&) { return true; },
         .may_have_lease = true};
 }
 

@@ -14,7 +14,6 @@ std::vector<call> one_final_dequeue(const workload& row, const std::vector<call>
 /// Each `dequeue` with an unknown outcome may have taken one element.
 std::optional<std::string> lost_enqueue(const client_history& earlier,
                                         const client_history& finals) {
-    if (!finals.back().result.nothing()) return std::nullopt;  // the queue has further elements
     std::set<history_value> returned;
     std::size_t unseen = 0;
     for (const client_history* const part : {&earlier, &finals}) {
@@ -29,7 +28,8 @@ std::optional<std::string> lost_enqueue(const client_history& earlier,
             returned.contains(each.argument) || unseen-- > 0)
             continue;
         return final_call_text(finals.back()) +
-               " found nothing, but no earlier one returned the element of " + cited(each);
+               (finals.back().result.nothing() ? " found nothing" : " kept repeating elements") +
+               ", and no `dequeue` returned the element of " + cited(each);
     }
     return std::nullopt;
 }

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <optional>
 #include <span>
+#include <string>
 
 #include <partita/checkers/client_history.hpp>
 #include <partita/runtime/ids.hpp>
@@ -14,7 +16,13 @@ namespace partita::workloads {
 void add_expiries(client_history&, duration lease, bool has_owner,
                   std::span<const time_point> line_times);
 
-/// If the history ends with a `dequeue` that has found nothing, that becomes an empty `drain`.
-void end_with_drain(client_history&);
+/// Finds two clients that got the lock within one lease, with no `release` in between. The releases
+/// of add_expiries() can hide that, because one may stand in for another. Returns an explanation.
+[[nodiscard]] std::optional<std::string> overlapping_leases(const client_history&, duration lease,
+                                                            std::span<const time_point> line_times);
+
+/// If the last operation of the processes from `first_process` on is a `dequeue` that has found
+/// nothing, it becomes an empty `drain`.
+void end_with_drain(client_history&, std::int64_t first_process);
 
 }  // namespace partita::workloads

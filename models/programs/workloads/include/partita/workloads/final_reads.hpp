@@ -9,6 +9,9 @@
 /// What the final reads of all workloads must show; see also workload::lost_update.
 namespace partita::workloads {
 
+/// Whether it is ok, and no refusal.
+[[nodiscard]] bool is_acknowledged(const client_operation&);
+
 /// Whether the level lets a read precede updates that were acknowledged before it began. Its
 /// checker then accepts a store that has lost them.
 [[nodiscard]] bool allows_stale_final_reads(const history_checker&);
