@@ -106,14 +106,33 @@ void simulated_volume::read(inode_number file, const content_reader& reader) con
     });
 }
 
+/// Trials share a machine only while it gets the same parts. So these must not depend on the
+/// extents, which are joined wherever their blocks happen to be neighbours in memory.
 void simulated_volume::read_blocks(inode_number file, const part_reader& reader) const {
+    constexpr std::uint64_t part_bytes_max = 64 << 10;
     const sparse_content& content = state_of(file).content;
-    // An extent in a block can have any length, but a part must fit into one record.
-    constexpr std::uint64_t part_bytes_max = 256 << 10;
+    std::uint64_t begin = 0;
+    std::string collected;  // from `begin` on
+    const auto pass_collected = [&] {
+        if (!collected.empty()) reader(begin, {collected, nullptr});
+        collected.clear();
+    };
     for (const content_extent& each : content.extents({0, content.size()})) {
-        for (std::uint64_t done = 0; done < each.length; done += part_bytes_max)
-            reader(each.offset + done, {each.bytes().substr(done, part_bytes_max), each.block});
+        if (each.offset != begin + collected.size()) pass_collected();
+        for (std::uint64_t offset = each.offset; offset < each.end();) {
+            const std::string_view piece =
+                each.bytes().substr(offset - each.offset, part_bytes_max - offset % part_bytes_max);
+            if (collected.empty()) begin = offset;
+            if (piece.size() == part_bytes_max) {
+                reader(offset, {piece, each.block});
+            } else {
+                collected += piece;
+            }
+            offset += piece.size();
+            if (offset % part_bytes_max == 0) pass_collected();
+        }
     }
+    pass_collected();
 }
 
 // ---- labels ------------------------------------------------------------------------------------
