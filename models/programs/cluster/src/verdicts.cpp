@@ -20,6 +20,7 @@
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "recovery.hpp"
+#include "workload/cluster_workload.hpp"
 #include "workload/stray_lines.hpp"
 #include "workload/workload_phases.hpp"
 

@@ -16,6 +16,7 @@
 #include <partita/workloads/contracts.hpp>
 #include <partita/workloads/final_reads.hpp>
 
+#include "cluster_keywords.hpp"
 #include "cluster_workload.hpp"
 #include "layout_builder.hpp"
 #include "operation_texts.hpp"
