@@ -8,7 +8,7 @@ from measuring import ROOT, Plan, copy_of, measure, print_row
 SYSTEMS = {"shop": ROOT / "bench" / "bugs" / "programs" / "shop" / "shop.cluster",
            "postgresql": ROOT / "examples" / "servers" / "postgresql" / "postgresql.cluster"}
 # 64 cores run more trials in a night, so the narrow window at the start weighs more here.
-NIGHT_TRIALS = 300_000
+NIGHT_TRIALS = 100_000
 
 
 def run(plan: Plan) -> None:
