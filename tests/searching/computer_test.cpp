@@ -58,9 +58,11 @@ TEST(memory_gate, admits_as_many_trials_as_fit_next_to_the_first) {
     engine::memory_gate gate([&] { return figures; });
     const engine::memory_gate::clock::time_point start(1s);
     gate.observe(0, start);
-    figures.available_bytes -= 2 * gibibyte;
+    figures.available_bytes -= gibibyte;
     gate.observe(1, start + 1s);
     EXPECT_TRUE(gate.admits(3));
+    EXPECT_FALSE(gate.admits(4));
+    gate.observe(4, start + 1500ms);  // they have not grown yet
     EXPECT_FALSE(gate.admits(4));
 
     figures.available_bytes = 0;

@@ -24,8 +24,11 @@ void memory_gate::observe(std::size_t running, clock::time_point now) {
         running_max_ = std::max<std::size_t>(running / 2, 1);
         return;
     }
-    const std::uint64_t room = (available - reserve) / std::max(trial_bytes_, trial_bytes_min);
-    running_max_ = std::max<std::size_t>(running + room, 1);
+    const std::uint64_t each = std::max(trial_bytes_, trial_bytes_min);
+    const std::uint64_t room = (available - reserve) / each;
+    // The trials that run may not have taken their memory yet, and snapshots get the other half.
+    const std::uint64_t share = (std::max(idle_bytes_, available) - reserve) / 2 / each;
+    running_max_ = std::max<std::size_t>(std::min(running + room, share), 1);
 }
 
 }  // namespace partita::engine
