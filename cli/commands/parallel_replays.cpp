@@ -116,7 +116,11 @@ void replay_in_parallel(const session& invocation, std::vector<stored_schedule> 
             listener.on_replay(index, replay_from(inputs[index], answer), answer.seconds);
     };
 
-    task_pool pool(task_pool::beginning::after_first_trial);
+    const bool has_machines = std::ranges::any_of(inputs, [](const stored_schedule& it) {
+        return it.app != nullptr && it.app->share_machines;
+    });
+    task_pool pool(has_machines ? task_pool::beginning::after_first_trial
+                                : task_pool::beginning::together);
     for (std::size_t next = 0;;) {
         const bool may_start = next < end && interruptions::came() == 0;
         if (!may_start && (pool.size() == 0 || awaited.empty() || *awaited.begin() >= end)) break;

@@ -246,7 +246,9 @@ class StoredFailures(SuiteCase):
         words = self.listed("wrong", "timeout", "booking")
         command = [PARTITA, "test", "--json", "--jobs=1", "--seed=1", "--budget=1h", *words]
         with subprocess.Popen(command, stdout=subprocess.PIPE) as first:
-            while not any(it.stat().st_size for it in pathlib.Path().glob(".partita/progress-*")):
+            # The header of the file precedes the first test.
+            while not any(it.stat().st_size > 64
+                          for it in pathlib.Path().glob(".partita/progress-*")):
                 time.sleep(0.01)
             first.send_signal(signal.SIGINT)
             self.assertTrue(json.load(first.stdout)["interrupted"])
