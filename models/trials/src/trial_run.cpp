@@ -15,6 +15,7 @@
 #include "behaviour.hpp"
 #include "command_bound.hpp"
 #include "driver.hpp"
+#include "fault_tracker.hpp"
 #include "gated_chooser.hpp"
 #include "joining.hpp"
 #include "recording_player.hpp"
@@ -84,7 +85,9 @@ class trial_run final : private venue, private trial_control {
             nemesis_.at_disk(id, probe);
             return probe.error.has_value();
         };
-        resources_.faults = [this] { return faults_now(); };
+        resources_.faults = [this] {
+            return fault_tracker_.read(world_, nemesis_, schedule_.nodes, resources_.impaired);
+        };
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
@@ -344,36 +347,6 @@ class trial_run final : private venue, private trial_control {
         return gate_.is_open && last > world_.now() ? time_point{} : last;
     }
 
-    /// Unlike nemesis::last_fault(), it ignores what a lasting fault adds to each packet or write.
-    [[nodiscard]] time_point last_change_of_faults() {
-        const auto events = world_.trace().events();
-        for (; unread_event_ < events.size(); ++unread_event_) {
-            if (events[unread_event_].kind == event_kind::fault)
-                last_change_ = std::max(last_change_, events[unread_event_].at);
-        }
-        duration lasting_delay{0};
-        for (const read_fault& each : nemesis_.active()) lasting_delay += each.arguments.time;
-        if (nemesis_.last_fault() > later(world_.now(), lasting_delay))
-            last_change_ = std::max(last_change_, nemesis_.last_fault());
-        return last_change_;
-    }
-
-    [[nodiscard]] current_faults faults_now() {
-        current_faults faults{resources_.impaired, last_change_of_faults()};
-        for (const read_fault& each : nemesis_.active()) {
-            const bool is_partition = !each.arguments.groups.empty();
-            const std::vector<node_id> nodes = is_partition ? each.faulty() : each.nodes();
-            for (const node_id id : nodes.empty() ? schedule_.nodes : nodes)
-                faults.nodes.insert(id);
-        }
-        for (const node_id id : schedule_.nodes) {
-            if (world_.find(id) == nullptr || world_.is_paused(id) ||
-                nemesis_.programs().is_ended_or_frozen(id))
-                faults.nodes.insert(id);
-        }
-        return faults;
-    }
-
     // ---- trial_control ----
 
     bool run_until(const std::function<bool()>& condition, duration bound) override {
@@ -578,9 +551,7 @@ class trial_run final : private venue, private trial_control {
     partita::nemesis nemesis_;
     time_point steps_start_{};
     time_point last_fault_step_{};
-    // Of last_change_of_faults().
-    std::size_t unread_event_ = 0;
-    time_point last_change_{};
+    fault_tracker fault_tracker_;
     bool has_begun_steps_ = !schedule_.application->prologue;
     shared_beginning beginning_;
     setup_pause* continued_pause_ = nullptr;  // null unless it has replaced the schedule

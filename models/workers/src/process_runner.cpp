@@ -337,7 +337,7 @@ struct process_runner::pool {
         // The twin runs ordinary trials, from which a survey may differ.
         if (is_survey(request.what)) return;
         twin_.add({local_.describe(request), report.trace_hash, report.output_hash});
-        // The twin boots all machines anew, and would leave the other jobs idle at the end. Until
+        // The twin boots all machines again, and would leave the other jobs idle at the end. Until
         // this trial, a search is likely to end at a failure, which needs no twin.
         constexpr std::uint64_t early_twin_trial = 64;
         if (number >= early_twin_trial && budgets().shares_worker && options_.jobs > 1 &&

@@ -13,7 +13,7 @@
 namespace partita::detail {
 
 /// Measures how long updates fail while only a minority of the servers is faulty. Each beginning or
-/// end of a fault starts that time anew, because it may need a new election. With
+/// end of a fault starts that time again, because it may need a new election. With
 /// cluster_workload::outage_max, it also makes updates of its own.
 class outage_watch {
    public:

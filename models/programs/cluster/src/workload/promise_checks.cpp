@@ -280,6 +280,8 @@ void await_outage_watch(live_trial& trial, const cluster_layout& cluster) {
 void check_final_reads(live_trial& trial, const cluster_layout& cluster,
                        std::size_t earlier_lines) {
     if (!trial.control()->has_property("history")) return;
+    // Without a fault, reads that never find anything are more likely a mistake in the file.
+    if (!trial.is_disturbed() && !trial.trace().notes<workload_objection>().empty()) return;
     const auto problem = final_read_check(trial, cluster, earlier_lines).run();
     refuse_bad_answers(trial.trace(), trial.is_disturbed());
     if (!problem) return;

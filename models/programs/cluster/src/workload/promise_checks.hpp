@@ -22,8 +22,8 @@ void await_outage_watch(live_trial&, const cluster_layout&);
 /// lines of the history.
 void check_final_reads(live_trial&, const cluster_layout&, std::size_t earlier_lines);
 
-/// Returns a failure if no server takes an update within the bound, or refuses it for a reason. Requires: the
-/// final calls have ended, and began after `earlier_lines` lines of the history.
+/// Returns a failure if no server takes an update within the bound, or refuses it for a reason.
+/// Requires: the final calls have ended, and began after `earlier_lines` lines of the history.
 [[nodiscard]] std::optional<recovery_failure> check_updates(live_trial&, const cluster_layout&,
                                                             std::size_t earlier_lines,
                                                             duration bound);

@@ -87,10 +87,10 @@ struct workload {
     std::optional<std::string> (*lost_update)(const client_history& earlier,
                                               const client_history& finals) = nullptr;
     bool only_grows = false;  ///< no operation undoes another
-    /// A function without arguments, after which the first update need not be refused. May be empty.
+    /// A function without arguments, after which the first update can succeed. May be empty.
     std::string preparation{};
-    /// Whether a working store must accept one of many first updates, given the final calls. Null if
-    /// it never refuses one.
+    /// Whether a working store must accept one of many first updates, given the final calls. Null
+    /// if it never refuses one.
     bool (*must_accept)(const client_history& finals) = nullptr;
     bool may_have_lease = false;
     /// The words after its name that select this row, each time in alphabetical order. Empty in
