@@ -156,6 +156,16 @@ class Availability(PromiseCase):
                           "available: 10s")
         self.steps(file, "op add 1", "wait 1s", "fault slow_disk db 10ms", "wait 5s")
 
+    def test_a_parameter_may_switch_it_off_but_not_on(self):
+        outage = "--with=op add 1", "--with=wait 1s", "--with=fault pause a", "--with=wait 30s"
+        lines = "available: ${BOUND}", "converges: off"
+        file = self.servers("a 1 all", "param BOUND=10s", *lines)
+        self.text("run", file, *outage, code=1)
+        self.text("run", file, "--set=BOUND=off", *outage)
+        file = self.servers("a 1 all", "param BOUND=off", *lines)
+        self.assertIn("cannot switch `available` on",
+                      self.text("run", file, "--set=BOUND=10s", *outage, code=2))
+
     def test_without_the_line_the_longest_outage_is_reported(self):
         file = self.servers("a 1 all", "converges: off", self.FAULTS)
         self.assertRegex(self.text("explore", file, "--seed=1", "--trials=30"),

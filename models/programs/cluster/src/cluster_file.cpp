@@ -10,6 +10,7 @@
 #include "cluster_keywords.hpp"
 #include "cluster_mistakes.hpp"
 #include "layout_builder.hpp"
+#include "workload/cluster_workload.hpp"
 #include "workload/workload_phases.hpp"
 
 namespace partita::detail {
@@ -118,6 +119,12 @@ const result<cluster_layout>& cluster_file::layout(const settings& parameters) c
                         path_ +
                             ": the name, clients, servers and functions of a workload cannot "
                             "depend on a parameter");
+        }
+        // The properties are those of the usual layout.
+        if (it.workload && it.workload->outage_max && !usual_.workload->outage_max) {
+            return fail(error_code::bad_input,
+                        path_ + ": a parameter cannot switch `available` on: make a duration its " +
+                            "default, which `off` can replace");
         }
         it.search_path = search_path_in(search_path).value_or(it.search_path);
         for (cluster_host& each : it.hosts) each.program.search_path = it.search_path;
