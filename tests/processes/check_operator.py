@@ -319,6 +319,32 @@ class ReplicatedSearch(OperatorCase):
                 trials = self.drawn(self.replicas(*lines), *options, trials=8)
                 self.assertEqual(len({shape for shape, _ in trials} & {"full stop"}), count)
 
+    def slow_replicas(self, *lines):
+        """They are ready 20 s after they have started."""
+        write("slow.sh", "rm -f is-ready; (sleep 20; touch is-ready) &", 'exec "$@"')
+        file = self.replicas(*(f"ready {it}: test -e is-ready" for it in "abc"), *lines)
+        path = pathlib.Path(file)
+        path.write_text(path.read_text().replace(REPLICA_COMMAND, f"sh slow.sh {REPLICA_COMMAND}"))
+        return file
+
+    def test_the_step_ready_waits_for_a_node_unless_its_fault_lasts(self):
+        file = self.slow_replicas()
+
+        def second_of_the_last_start(*steps):
+            lines = self.partita("logs", self.schedule(
+                file, "op add 1", "fault kill a", *steps, "fault kill b", "fault restart b"))
+            times = re.findall(r"^([0-9.]+)s? +b +\| version", lines, re.MULTILINE)
+            return int(float(times[-1]) - float(times[0])) // 10
+
+        self.assertEqual(second_of_the_last_start("fault restart a", "wait 1s", "ready"), 4)
+        self.assertEqual(second_of_the_last_start("wait 1s", "ready"), 2)
+
+    def test_under_at_most_a_node_is_ready_before_the_next_one_has_a_fault(self):
+        for line, waits in [("faults: kill, at most 1", 2), ("faults: kill", 0)]:
+            with self.subTest(line):
+                trials = self.drawn(self.slow_replicas(line), trials=5)
+                self.assertEqual(dict(trials)["rounds"].count("ready"), waits)
+
     def test_the_commands_of_a_cold_start_follow_only_a_full_stop(self):
         file = self.replicas(f"cold-start b: {REPLICA_COMMAND} cold",
                              "cold-start: echo version of the cluster")

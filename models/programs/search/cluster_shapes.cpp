@@ -21,6 +21,8 @@ using namespace std::chrono_literals;
 
 /// Calls that begin this long before a step of an operator are under way at that step.
 constexpr duration calls_lead = 2ms;
+/// Calls begin at most this long before the beginning or the end of a fault.
+constexpr duration fault_lead_max = 6ms;
 
 /// From 1 ms to `most`, in whole milliseconds.
 duration time_up_to(duration most, random_source& random) {
@@ -180,13 +182,25 @@ fault_step program_generator::draw_cut(node_id victim) {
     return cut_between("partition", {victim}, others);
 }
 
+/// Under `at most`, a node counts as faulty until it is ready again. Otherwise a fault may come at
+/// any time, and one during another node's recovery is worth trying.
+void program_generator::await_recovery(cluster_sketch& trial, node_id victim) {
+    trial.recovering.insert(victim);
+    if (plan_.allows_full_stop || trial.recovering.size() <= plan_.tolerance || !offer_->ready_step)
+        return;
+    trial.recovering = {victim};
+    trial.faults.add_work(trial.time, *offer_->ready_step);
+    // The calls that lead up to the fault must follow that step.
+    trial.time += fault_lead_max + 1ms;
+}
+
 /// Calls are under way when the fault begins and when it ends, and others follow at once.
 void program_generator::add_round(cluster_sketch& trial, const placement_rule& rule, node_id victim,
                                   duration length) {
-    constexpr duration lead_max = 6ms;
+    await_recovery(trial, victim);
     const fault_step line =
         rule.kind == fault_kind::partition ? draw_cut(victim) : node_step(rule.kind, victim);
-    add_burst(trial, trial.time - time_up_to(lead_max, random_));
+    add_burst(trial, trial.time - time_up_to(fault_lead_max, random_));
     trial.faults.add_step(trial.time, line, length);
     const duration reaction = trial.time + time_up_to_one_of(cluster_odds.reactions, random_);
     add_burst(trial, reaction);
@@ -195,7 +209,8 @@ void program_generator::add_round(cluster_sketch& trial, const placement_rule& r
                               offer_->draw_admin(victim, random_));
     }
     add_work(trial, length, victim);
-    add_burst(trial, trial.time + time_up_to_one_of(cluster_odds.reactions, random_) - lead_max);
+    add_burst(trial,
+              trial.time + time_up_to_one_of(cluster_odds.reactions, random_) - fault_lead_max);
 }
 
 /// Has no effect if the plan allows no such fault.

@@ -210,6 +210,7 @@ class program_generator {
         std::vector<work_burst> bursts{};
         duration time{0};  ///< up to which it is drawn
         percent_chance admin_with_burst{0};
+        std::set<node_id> recovering{};  ///< have had a fault, and may not be ready yet
     };
     [[nodiscard]] cluster_sketch begin_cluster_trial();
     /// Those that the plan covers. The one that the others talk to is usually the first.
@@ -220,6 +221,7 @@ class program_generator {
     void add_burst(cluster_sketch&, duration time);
     /// Lets that time pass, with calls and `admin` steps. Those prefer the victim, if there is one.
     void add_work(cluster_sketch&, duration length, node_id victim = {});
+    void await_recovery(cluster_sketch&, node_id victim);
     /// Adds a fault that begins now, and lets its time pass.
     void add_round(cluster_sketch&, const placement_rule&, node_id victim, duration length);
     void add_any_round(cluster_sketch&, node_id victim);

@@ -301,11 +301,14 @@ class cluster_actor final : public operated_actor {
     }
 
     void begin_probes(context& self, duration time_max) {
+        const bool is_under_way =
+            is_probing_ && command_ < commands().size() && self.now() < probes_end_;
+        probes_end_ = later(self.now(), time_max);
+        probes_time_max_ = time_max;
+        if (is_under_way) return;
         is_probing_ = true;
         command_ = 0;
         pause_ = probe_pause_min;
-        probes_end_ = later(self.now(), time_max);
-        probes_time_max_ = time_max;
         if (!host().health) return run_probe(self);
         self.send_after(timing_.time_to_check(self.now(), true), probe_timeout{});
     }

@@ -34,6 +34,7 @@
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "property_parts.hpp"
+#include "ready_step.hpp"
 #include "recovery.hpp"
 #include "verdicts.hpp"
 #include "workload/cluster_workload.hpp"
@@ -290,6 +291,7 @@ application cluster_application(const shared_file& file) {
                       .effect = command_effect::time})
             .command(final_command(file))
             .command(operations_command(file))
+            .command(ready_command(file))
             .workload({"sleep 5"})
             .commands_most(3)
             .clients_most(1)

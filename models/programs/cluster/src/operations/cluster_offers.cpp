@@ -8,8 +8,10 @@
 #include <partita/text/list.hpp>
 #include <partita/workloads/drawing.hpp>
 
+#include "cluster_control.hpp"
 #include "cluster_operator.hpp"
 #include "operation_steps.hpp"
+#include "ready_step.hpp"
 #include "workload/cluster_workload.hpp"
 
 namespace partita::detail {
@@ -171,6 +173,8 @@ std::shared_ptr<const cluster_offer> offer_of(const cluster_layout& cluster) {
             return workloads::draw_bursts(repertoire, earlier, bursts, random);
         };
     }
+    if (std::ranges::any_of(cluster.hosts, has_probes))
+        offer->ready_step = command{.node = {}, .name = ready_step_name, .arguments = {}};
     if (cluster.operations) offer_operations(*offer, cluster);
     return offer;
 }

@@ -36,6 +36,8 @@ struct cluster_offer {
         draw_calls{};
     bool has_several_processes = false;  ///< they share the files of one server
     bool has_cold_start = false;         ///< the file says what follows a full stop
+    /// Waits until all servers are ready. Nothing if the file cannot tell.
+    std::optional<command> ready_step{};
 
     // The steps of an operator. All of them run in the background.
 
