@@ -12,6 +12,7 @@
 #include <models/replaying/replaying.hpp>
 #include <models/searching/power_loss.hpp>
 #include <models/wording/outcome_text.hpp>
+#include <partita/faults/fault_row.hpp>
 #include "debugging.hpp"
 #include "stored_commands.hpp"
 
@@ -124,8 +125,9 @@ traced_replay replay_isolated(const session& invocation, const stored_schedule& 
         refuse_bad_input(*answer.trial);
         answer.leak = find_nondeterminism(*app, repaired, *answer.trial, isolation);
         // A report of a torn write suggests a power loss, although a kill may be enough.
-        if (!answer.leak &&
-            std::ranges::count(repaired.deviations, "keep", &deviation::action) != 0) {
+        if (!answer.leak && std::ranges::any_of(repaired.deviations, [](const deviation& it) {
+                return is_action_of(fault_kind::writeback, it);
+            })) {
             process_runner trials(*app, {}, isolation);
             answer.power_loss = power_loss_of(*app, repaired, answer.trial->verdict, trials);
         }

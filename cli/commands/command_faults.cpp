@@ -57,7 +57,8 @@ int print_faults(const session& invocation, const faults_arguments& args) {
         "         with 'after' or 'until': MESSAGE, NODE at timer TYPE #1,\n"
         "             NODE at command #1, and others in docs/schedules.md\n"
         "VERB     " +
-        joined(disk_verbs, "|") + " ('keep' takes no sync)\nFILE     db #1\n");
+        joined(disk_verbs, "|") +
+        " ('keep' takes no sync, but also 'attributes' and 'clear')\nFILE     db #1\n");
     return exit_code::holds;
 }
 

@@ -47,10 +47,11 @@ PARTITA_PARTIAL_MESSAGE(counts_report, tried, failing, listed, total, total_max,
 /// g++ 12 fails on this initialisation within the default value of a member.
 counts_report report_of_counts(const state_counts& counts) { return {counts}; }
 
-/// `all 214 states`, `214 of 90,000 states`, `all 214 listed states, of at most 2^40`.
-std::string states_text(const counts_report& counts) {
-    const std::string part =
-        counts.tried == counts.listed ? "all " : grouped(counts.tried) + " of ";
+/// `all 214 states`, `214 of 90,000 states`, `214 listed states, of at most 2^40`.
+std::string states_text(const counts_report& counts, const unlisted_states& unlisted) {
+    const std::string part = counts.tried != counts.listed ? grouped(counts.tried) + " of "
+                             : counts.complete && unlisted.is_empty() ? "all "
+                                                                      : "";
     if (counts.total.value_or_null) return part + counted(counts.listed, "state");
     const std::string listed = part + counted(counts.listed, "listed state");
     if (const auto& bound = counts.total_max.value_or_null)
@@ -141,10 +142,15 @@ std::vector<std::string> untried_kinds(const crash_arguments& args, const unlist
         unlisted.late_points
             ? "crashes at the later prints and changes of attributes or memory, which are too many"
             : "",
+        unlisted.late_children ? "what the command's children do after it has exited" : "",
+        unlisted.late_timers ? "a commit or a writeback that comes some seconds after its time"
+                             : "",
+        unlisted.other_mount ? "a rename or a link between two file systems of this computer: "
+                               "Linux refuses it, and `mv` then copies the file"
+                             : "",
         args.states.crashes_recovery ? "" : "crashes of the check (--crash-recovery)",
         args.states.has_disk_errors ? "" : "operations that fail (--disk-errors)",
         disk == "ext4" ? "other file systems (--set disk=posix)" : "",
-        "zeros at the end of a file, in place of appended data",
         "other orders of threads and processes"};
     std::erase(kinds, "");
     return kinds;
@@ -210,10 +216,11 @@ std::string format_failure(const crash_report& report, std::size_t index) {
 }
 
 std::string format_states(const crash_report& report) {
-    const auto line = [](const std::optional<counts_report>& counts, const std::string& subject) {
+    const auto line = [&](const std::optional<counts_report>& counts, const std::string& subject) {
         if (!counts) return std::string();
         if (counts->complete && counts->listed == 0) return subject + ": no new state";
-        return subject + ": " + states_text(*counts) + "; " + grouped(counts->failing) + " failing";
+        return subject + ": " + states_text(*counts, report.result.unlisted) + "; " +
+               grouped(counts->failing) + " failing";
     };
     std::vector<std::string> bounds;
     bounds.reserve(report.bounds.size());
@@ -237,7 +244,7 @@ std::string format_report(const crash_report& report) {
     const bool has_skipped = report.result.excuses.trials_of(excuse::known_failure) != 0;
     if (report.verdict == verdict::holds)
         text = wrapped((has_skipped ? "verdict: no new failure in " : "verdict: holds in ") +
-                       states_text(report.states));
+                       states_text(report.states, report.result.unlisted));
     if (report.interrupted && !report.reason.value_or_null)
         text += "interrupted: the results are partial\n";
     const bool is_short = report.verdict == verdict::violated && !report.args.is_verbose;

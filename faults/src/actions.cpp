@@ -28,6 +28,10 @@ bool is_site_of(site_place place, const site_parts& site) {
     const bool is_timer = verb == site_of(event_kind::fire).verb;
     if (place == site_place::local) return is_timer || verb == site_of(event_kind::local).verb;
     const std::string_view file = site.object();
+    if (verb == to_text(disk_verb::rest)) return place == site_place::at_rest && !file.empty();
+    if (verb == to_text(disk_verb::attributes) || verb == to_text(disk_verb::clear))
+        return place == site_place::unsynced && !file.empty();
+    if (place == site_place::at_rest) return false;
     const bool is_sync = verb == to_text(disk_verb::sync);
     const bool is_between_events =
         file.empty() ? is_sync || verb == "end" || verb == "command" : is_sync && file == "batch";
@@ -104,6 +108,7 @@ place_words words_for(site_place place) {
     if (place == site_place::local)
         return {"NODE at timer|local TYPE", "'n1 at timer retry #1' or 'n1 at local written #1'"};
     if (place == site_place::writing) return {"NODE at write FILE", write};
+    if (place == site_place::at_rest) return {"NODE at rest FILE", "'n1 at rest db #1'"};
     if (place >= site_place::disk) return {"NODE at VERB FILE", write};
     if (place >= site_place::node)
         return {"NODE at|after EVENT", "'n2 at receive n1 -> n2 commit #1' or 'n1 at sync db #1'"};
@@ -319,6 +324,11 @@ const site_action* action_table::find(action_id id, site_place here) const {
 const site_action* action_table::find(action_id id) const {
     const auto match = std::ranges::find(actions_, id, &std::pair<action_id, site_action>::first);
     return match == actions_.end() ? nullptr : &match->second;
+}
+
+bool is_action_of(fault_kind kind, const deviation& line) {
+    const auto action = parse_action(line);
+    return action && action->kind == kind;
 }
 
 std::vector<site_action> actions_of(const site_offer& offer) {

@@ -40,6 +40,7 @@ disposition hold_for_pause(duration stall_time, direction way, bool is_packet) {
 
 void asked_sites::add(site_place place) {
     if (place >= site_place::thread) return;  // see thread_site_port
+    if (place == site_place::at_rest) return add(asked_sites{.at_rest = true});
     const bool is_unsynced = place == site_place::unsynced;
     const bool is_packet = place >= site_place::packet;
     add(asked_sites{
@@ -58,6 +59,7 @@ void asked_sites::add(const asked_sites& other) {
     disks = disks || other.disks;
     unsynced = unsynced || other.unsynced;
     locals = locals || other.locals;
+    at_rest = at_rest || other.at_rest;
 }
 
 asked_sites asked_sites::of(std::span<const decision> decisions, const action_table& actions) {
@@ -114,7 +116,7 @@ void fault_sites::decide(const site& point, passing context, site_place here, di
     for (const site_action* const action : answers) {
         const bool stops = action->kind == fault_kind::crash || action->kind == fault_kind::pause;
         const bool is_up = stops ? environment_.control->is_up(context.here) : was_up;
-        const bool possible = here == site_place::unsynced ||
+        const bool possible = here == site_place::unsynced || here == site_place::at_rest ||
                               nodes_.returns_when_quiet(context.here) ||
                               (at_node ? is_up : !sum.dropped);
         // A crash at the same site has taken the machine with it.
@@ -396,6 +398,10 @@ void fault_sites::at_disk(node_id here, disk_operation& operation) {
         if (asked_sites_.nodes) choose_at_disk(here, operation);
         return;
     }
+    if (operation.verb == disk_verb::rest) {
+        if (asked_sites_.at_rest) choose_at_disk(here, operation);
+        return;
+    }
     active_.apply_to(here, operation);
     if (is_space_probe(operation)) return;
     if (operation.unsynced ? asked_sites_.unsynced : asked_sites_.disks)
@@ -412,13 +418,14 @@ void fault_sites::at_disk(node_id here, disk_operation& operation) {
 }
 
 void fault_sites::choose_at_disk(node_id here, disk_operation& operation) {
-    const site_place place = operation.unsynced                   ? site_place::unsynced
+    const site_place place = operation.verb == disk_verb::rest    ? site_place::at_rest
+                             : operation.unsynced                 ? site_place::unsynced
                              : finishes_batch(operation)          ? site_place::node_end
                              : operation.verb == disk_verb::write ? site_place::writing
                                                                   : site_place::disk;
     const std::string label = here.name() + " at " + label_of(operation);
     const site_id id = site_id_of(label);
-    const lazy_site point(operation.unsynced ? unsynced_of(id) : id, operation.ordinal,
+    const lazy_site point(place == site_place::unsynced ? unsynced_of(id) : id, operation.ordinal,
                           [&] { return label; });
     const envelope none{};
     passing context = context_of(here, direction::send, none, point.id);

@@ -204,7 +204,9 @@ void add_kills_at_kept_changes(const schedule& base, const schedule& kills, cons
 std::vector<schedule> milder_for_programs(const schedule& base, const label_list& sites) {
     std::vector<schedule> all;
     // What a disk keeps matters only at a power loss, which may have become a kill.
-    const auto is_keep = [](const deviation& it) { return it.action == "keep"; };
+    const auto is_keep = [](const deviation& it) {
+        return is_action_of(fault_kind::writeback, it);
+    };
     if (!has_crash(base) && std::ranges::any_of(base.deviations, is_keep))
         std::erase_if(all.emplace_back(base).deviations, is_keep);
     for (std::size_t index = 0; index < base.steps.size(); ++index)

@@ -1,6 +1,9 @@
 #include <models/crash_states/crash_search.hpp>
 
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 #include <limits>
 #include <memory>
@@ -55,7 +58,7 @@ struct crash_case {
     /// Less is easier to accept and to read.
     [[nodiscard]] auto weight() const {
         return std::tuple(has_power_loss(), run->origin.schedule.deviations.size(),
-                          error ? 0 : recipe().kept_changes);
+                          error ? crash_recipe{}.weight() : recipe().weight());
     }
 
     [[nodiscard]] crash_failure describe() const {
@@ -78,6 +81,20 @@ struct case_group {
 
 double seconds_since(real_clock::time_point start) {
     return std::chrono::duration<double>(real_clock::now() - start).count();
+}
+
+/// The file system of the directory on this computer, or of the nearest one above it that exists.
+dev_t device_of(std::filesystem::path directory) {
+    struct stat status {};
+    while (::stat(directory.empty() ? "." : directory.c_str(), &status) != 0 &&
+           directory.has_relative_path())
+        directory = directory.parent_path();
+    return status.st_dev;
+}
+
+/// A machine has one disk in place of all file systems of the computer.
+bool crosses_mounts(const recorded_move& move) {
+    return device_of(move.from) != device_of(move.to);
 }
 
 /// One run of the source.
@@ -103,10 +120,12 @@ class crash_search {
 
    private:
     void try_states(const std::shared_ptr<crash_run>& command) {
+        result_.unlisted.other_mount = std::ranges::any_of(command->replay.moves(), crosses_mounts);
         const std::vector<crash_case> passed = try_runs({command}, result_.command);
         result_.has_tried_all_kills =
-            !result_.command.is_listing_cut && !result_.unlisted.late_points &&
-            result_.command.cut_kills == 0 && kills_tried_ == result_.command.kills;
+            !result_.unlisted.between_stores && !result_.command.is_listing_cut &&
+            !result_.unlisted.late_points && result_.command.cut_kills == 0 &&
+            kills_tried_ == result_.command.kills;
         if (options_.has_disk_errors) try_disk_errors(command);
         if (options_.crashes_recovery) try_after(passed, crash_window::check, result_.recovery);
         if (!loop_.result.leak) confirm_groups();
@@ -143,6 +162,8 @@ class crash_search {
             return nullptr;
         }
         result_.reads_input = has_check_read_input(first);
+        result_.unlisted.late_children =
+            loop_.result.excuses.trials_of(excuse::ended_children) != 0;
         base_ = with_named_events(base_, first);
         workspace space;
         recorded_trial second = record_trial(base_, crash_window::command, space);
@@ -155,11 +176,7 @@ class crash_search {
 
     /// Requires: the window of the trial has ended.
     std::shared_ptr<crash_run> add_run(crash_failure origin, recorded_trial trial) {
-        unlisted_states& unlisted = result_.unlisted;
-        unlisted.between_stores = unlisted.between_stores || trial.unlisted.between_stores;
-        unlisted.lost_attributes = unlisted.lost_attributes || trial.unlisted.lost_attributes;
-        unlisted.cut_in_memory = unlisted.cut_in_memory || trial.unlisted.cut_in_memory;
-        unlisted.late_points = unlisted.late_points || trial.unlisted.late_points;
+        result_.unlisted.add(trial.unlisted);
         return std::make_shared<crash_run>(++runs_, std::move(origin), std::move(trial));
     }
 
@@ -202,6 +219,7 @@ class crash_search {
              .states_per_point_max = options_.states_per_point_max,
              .must_stop = [&] { return interruptions::came() != 0 || real_clock::now() >= end; }});
         result_.listing_seconds += seconds_since(start);
+        if (listing.relies_on_timers) result_.unlisted.late_timers = true;
         counts.points += listing.points;
         counts.cut_points += listing.cut_points;
         counts.cut_kills += listing.cut_kills;

@@ -14,8 +14,18 @@
 namespace partita {
 namespace {
 
+std::string damage_of(const disk_operation& file, const disk_operation& outcome) {
+    std::vector<std::string_view> all;
+    if (outcome.bytes < file.bytes) all.emplace_back("truncated");
+    if (outcome.lost) all.emplace_back("reverted");
+    if (outcome.flipped) all.emplace_back("rotten");
+    if (outcome.error) all.emplace_back("unreadable");
+    return joined(all);
+}
+
 /// Lists the faults that affected an operation.
 std::string faults_of(const disk_operation& request, const disk_operation& outcome) {
+    if (request.verb == disk_verb::rest) return damage_of(request, outcome);
     std::vector<std::string_view> all;
     if (outcome.error) all.emplace_back(*outcome.error == disk_error::full ? "full" : "failed");
     if (outcome.lost) all.emplace_back("lost");
@@ -28,6 +38,9 @@ std::string faults_of(const disk_operation& request, const disk_operation& outco
             whole = whole && outcome.kept(each);
         all.emplace_back(whole ? "kept" : "kept in part");
     }
+    if (outcome.withheld) all.emplace_back("withheld");
+    if (outcome.kept_size) all.emplace_back("size kept");
+    if (outcome.kept_data) all.emplace_back("data kept");
     return joined(all);
 }
 

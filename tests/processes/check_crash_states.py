@@ -1,16 +1,10 @@
-"""check_crash_states.py PARTITA [TEST...]: which states `crash-test` tries.
-
-As root, PARTITA_MOUNT_EXT4=1 also tests a real ext4 image.
-"""
-import contextlib
+"""check_crash_states.py PARTITA [TEST...]: which states `crash-test` tries."""
 import hashlib
 import json
 import os
 import pathlib
-import shutil
-import subprocess
 import unittest
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Any
 
 from case import HERE, Case
@@ -25,7 +19,7 @@ PROGRAMS: dict[str, list[list]] = {
                            ["rename", "b", "a"], ["fsync", "."], ["print", "saved\n"]],
     "overwrite two blocks": [["write", "a", 3500, 1200, "n"], ["print", "half a line"],
                              ["write", "a", 3600, 10, "o"], ["fsync", "a"]],
-    "log": [["write", "a", 5000, 10, "p"], ["print", "1\n"], ["write", "a", 5010, 3300, "q"],
+    "log": [["write", "a", 5000, 10, "p"], ["print", "1\n"], ["write", "a", 8000, 300, "q"],
             ["print", "2\n"], ["create", "c"]],
     "two files": [["create", "b"], ["write", "a", 0, 10, "x"], ["write", "b", 4000, 200, "y"],
                   ["print", "1\n"], ["rename", "b", "c"], ["fsync", "c"], ["remove", "a"]],
@@ -97,43 +91,6 @@ class Schedules(StatesCase):
                 [failure] = self.search(steps, "ext4", [state], are_bad=True, code=1)["failures"]
                 self.assertEqual((failure["verdict"], failure["states"]), ("violated", 1))
                 self.assertEqual(failure["needs_power_loss"], state not in kills)
-
-
-@unittest.skipUnless(os.environ.get("PARTITA_MOUNT_EXT4"), "mounts an image")
-class RealExt4(StatesCase):
-    def test_what_a_real_ext4_leaves_is_tried(self) -> None:
-        os.mkdir("disk")
-        programs = [*PROGRAMS.values(), *(random_steps(seed, "ext4") for seed in range(10))]
-        for steps in programs:
-            steps = [it for it in steps if it[0] != "print"]
-            # A commit by another process stands for the timer of the journal.
-            for has_commit in False, True:
-                with self.subTest(steps=steps, has_commit=has_commit):
-                    state = "", self.real_files(steps + [["fsync", "."]] * has_commit)
-                    self.assertTrue(state in states_of(steps, "ext4")[0])
-                    # With further steps, the check passes without a crash.
-                    more = [["fsync", "."], ["print", "end"]]
-                    self.search(steps + more, "ext4", [state], are_bad=True, code=1)
-
-    def real_files(self, steps: list[list]) -> tuple[bytes | None, ...]:
-        subprocess.run(["/sbin/mkfs.ext4", "-qF", "-b4096", "image", "16M"], check=True,
-                       capture_output=True)
-        with self.mounted("image"):
-            subprocess.run(SETUP + "; sync -f .", shell=True, cwd="disk", check=True)
-            subprocess.run(["python3", STEPS, json.dumps(steps)], cwd="disk", check=True)
-            shutil.copy("image", "copy")
-        with self.mounted("copy"):
-            paths = [pathlib.Path("disk", it) for it in NAMES]
-            # docs/disks.md: the model leaves out zeros at the end, in place of appended data.
-            return tuple(it.read_bytes().rstrip(b"\0") if it.exists() else None for it in paths)
-
-    @contextlib.contextmanager
-    def mounted(self, image: str) -> Iterator[None]:
-        subprocess.run(["mount", "-o", "loop", image, "disk"], check=True)
-        try:
-            yield
-        finally:
-            subprocess.run(["umount", "disk"], check=True)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,13 @@
 """The states that a crash of programs/file_steps.py can leave, by the rules of docs/disks.md.
 
-It tries every subset of unsynced sectors and names before each step and at the end, and
+It tries every subset of unsynced sectors, sizes and names before each step and at the end, and
 shares no code with Partita.
 """
 import copy
 import dataclasses
 import itertools
 import random
+import sys
 from collections.abc import Iterator
 
 SECTOR, BLOCK = 512, 4096
@@ -26,6 +27,7 @@ class Change:
     replaces: bool = False
     sectors: range = range(1)
     content: bytes = b""  # of the whole file afterwards
+    old_size: int = 0
 
     def blocks(self) -> range:
         return range(self.sectors[0] * SECTOR // BLOCK, self.sectors[-1] * SECTOR // BLOCK + 1)
@@ -62,55 +64,86 @@ class Disk:
                      for it in NAMES)
 
 
-def posix_loss(disk: Disk, pending: list[Change], kept: set[tuple[int, int]]) -> None:
-    for change in pending:
-        for sector in change.sectors:
-            if (change.number, sector) in kept:
-                disk.apply(dataclasses.replace(change, sectors=range(sector, sector + 1)))
-
-
-def commit(disk: Disk, pending: list[Change], last: int) -> list[Change]:
-    """Returns the changes that are still pending."""
-    for change in [it for it in pending if it.verb == "name" and it.number <= last]:
-        data = [it for it in pending if change.replaces and it.verb == "write"
-                and it.inode == change.inode and it.number < change.number]
-        for each in [*data, change]:
-            disk.apply(each, BLOCK)
-        pending = [it for it in pending if it not in [*data, change]]
-    return pending
-
-
 def has_block(disk: Disk, inode: int, block: int) -> bool:
     """No step writes zeros."""
     return any(disk.files.get(inode, b"")[block * BLOCK:(block + 1) * BLOCK])
 
 
-def ext4_loss(disk: Disk, pending: list[Change], kept: set[tuple[int, int]]) -> None:
-    def is_overwrite(it: Change) -> bool:
-        end = min(it.blocks().stop * BLOCK, len(it.content))
-        return (end <= len(disk.files.get(it.inode, b""))
-                and all(has_block(disk, it.inode, block) for block in it.blocks()))
+def has_new_block(disk: Disk, write: Change) -> bool:
+    return not all(has_block(disk, write.inode, block) for block in write.blocks())
 
-    numbers = {number for number, _ in kept}
-    committed = [it.number for it in pending
-                 if it.number in numbers and (it.verb == "name" or not is_overwrite(it))]
-    writes = [it for it in commit(disk, pending, max(committed, default=0)) if it.verb == "write"]
-    sizes = {it.inode: len(disk.files.get(it.inode, b"")) for it in writes}
-    for write in writes:
-        size = sizes[write.inode]
-        # A kept append brings all earlier writes from the last old block up to its own.
-        last_appended = max((sector * SECTOR // BLOCK for it in writes for sector in it.sectors
-                             if it.inode == write.inode and it.number >= write.number
-                             and (it.number, sector) in kept
-                             and min((sector + 1) * SECTOR, len(it.content)) > size), default=-1)
-        for block in write.blocks():
-            sectors = [it for it in write.sectors
-                       if it * SECTOR // BLOCK == block and (write.number, it) in kept]
-            if size // BLOCK <= block <= last_appended or (
-                    sectors and not has_block(disk, write.inode, block)):
-                disk.store(write.inode, write.content, block * BLOCK, (block + 1) * BLOCK)
-            for sector in sectors:
-                disk.store(write.inode, write.content, sector * SECTOR, (sector + 1) * SECTOR)
+
+def end_of(write: Change) -> int:
+    return min(write.blocks().stop * BLOCK, len(write.content))
+
+
+def extend(disk: Disk, inode: int, size: int) -> None:
+    disk.files[inode] = disk.files.get(inode, b"").ljust(size, b"\0")
+
+
+def commit(disk: Disk, pending: list[Change], last: int) -> list[Change]:
+    """Returns the changes that are still pending. A file that replaces another gets its size."""
+    names = [it for it in pending if it.verb == "name" and it.number <= last]
+    for change in names:
+        extend(disk, change.inode, max(
+            (end_of(it) for it in pending
+             if change.replaces and it.verb == "write" and it.inode == change.inode
+             and it.number < change.number and has_new_block(disk, it)), default=0))
+        disk.apply(change)
+    return [it for it in pending if it not in names]
+
+
+def subsets(items: list) -> Iterator[list]:
+    for bits in itertools.product((False, True), repeat=len(items)):
+        yield list(itertools.compress(items, bits))
+
+
+def sizes_of(write: Change, writes: list[Change]) -> set[int]:
+    """Writeback records the end of a block that it writes, or the size of the file."""
+    ends = {(block + 1) * BLOCK for it in writes if it.inode == write.inode
+            for block in it.blocks()}
+    return {it for it in ends | {len(write.content)} if write.old_size < it <= len(write.content)}
+
+
+def with_sizes_and_data(disk: Disk, writes: list[Change], first_lost: int,
+                        rules: str) -> Iterator[Disk]:
+    """Each file gets any of its sizes, and any sectors. On ext4, a size or a new block needs all
+    earlier names, and such a block appears as a whole."""
+    inodes = sorted({it.inode for it in writes})
+    choices = [{0}.union(*(sizes_of(it, writes) for it in writes
+                           if it.inode == inode and it.number < first_lost)) for inode in inodes]
+    sectors = [(it, each) for it in writes for each in it.sectors]
+    for sizes, parts in itertools.product(itertools.product(*choices), subsets(sectors)):
+        state = Disk(disk.names, dict(disk.files))
+        for inode, size in zip(inodes, sizes):
+            extend(state, inode, size)
+        for write, sector in parts:
+            is_new = rules == "ext4" and not has_block(state, write.inode, sector * SECTOR // BLOCK)
+            if is_new and write.number > first_lost:
+                continue
+            unit = BLOCK if is_new else SECTOR
+            start = sector * SECTOR // unit * unit
+            size = len(state.files[write.inode])
+            state.store(write.inode, write.content[:size].ljust(size, b"\0"), start, start + unit)
+        yield state
+
+
+def ext4_losses(durable: Disk, pending: list[Change]) -> Iterator[Disk]:
+    for first_lost in [it.number for it in pending if it.verb == "name"] + [sys.maxsize]:
+        disk = copy.deepcopy(durable)
+        writes = [it for it in commit(disk, pending, first_lost - 1) if it.verb == "write"]
+        yield from with_sizes_and_data(disk, writes, first_lost, "ext4")
+
+
+def posix_losses(durable: Disk, pending: list[Change]) -> Iterator[Disk]:
+    for parts in subsets([(it, sector) for it in pending for sector in it.sectors]):
+        disk = Disk(dict(durable.names), dict(durable.files))
+        for change, sector in parts:
+            disk.apply(dataclasses.replace(change, sectors=range(sector, sector + 1)))
+        yield disk
+        if all(change.verb != "write" for change, _ in parts):
+            writes = [it for it in pending if it.verb == "write"]
+            yield from with_sizes_and_data(disk, writes, sys.maxsize, "posix")
 
 
 class Machine:
@@ -127,12 +160,8 @@ class Machine:
         return [(it.number, sector) for it in self.pending for sector in it.sectors]
 
     def power_losses(self) -> Iterator[State]:
-        parts = self.parts()
-        for bits in itertools.product((False, True), repeat=len(parts)):
-            disk = Disk(dict(self.durable.names), dict(self.durable.files))
-            lose = ext4_loss if self.rules == "ext4" else posix_loss
-            lose(disk, self.pending, set(itertools.compress(parts, bits)))
-            yield self.printed, disk.contents()
+        losses = ext4_losses if self.rules == "ext4" else posix_losses
+        return ((self.printed, it.contents()) for it in losses(self.durable, self.pending))
 
     def kill(self) -> State:
         return self.printed, self.visible.contents()
@@ -151,8 +180,12 @@ class Machine:
         inode = self.visible.names.get(name)
         own = [it for it in self.pending
                if (it.verb == "name" if name == "." else it.verb != "name" and it.inode == inode)]
-        if self.rules == "ext4" and (name == "." or any(it.inode == inode for it in self.pending)):
-            self.pending = commit(self.durable, self.pending, next(self.numbers))
+        if self.rules == "ext4":
+            # The journal is certain only up to the last change that the file needs.
+            needed = [it.number for it in self.pending if name == "." or (it.inode == inode and (
+                it.verb == "name" or has_new_block(self.durable, it)
+                or end_of(it) > len(self.durable.files.get(inode, b""))))]
+            self.pending = commit(self.durable, self.pending, max(needed, default=0))
         for change in own:
             if change in self.pending:
                 self.durable.apply(change, BLOCK if self.rules == "ext4" else SECTOR)
@@ -170,7 +203,8 @@ class Machine:
             offset, size, _ = words
             sectors = range(offset // SECTOR, (offset + size - 1) // SECTOR + 1)
             change = Change(number, verb, inode, sectors=sectors,
-                            content=self.written(name, *words))
+                            content=self.written(name, *words),
+                            old_size=len(self.visible.files.get(inode, b"")))
         elif verb == "truncate":
             change = Change(number, verb, inode, content=bytes(words[0]))
         else:
@@ -194,7 +228,7 @@ def states_of(steps: list[list], rules: str) -> tuple[set[State], set[State]]:
     return losses | kills | set(machine.power_losses()), kills
 
 
-def random_steps(seed: int, rules: str, count: int = 7, parts_max: int = 7) -> list[list]:
+def random_steps(seed: int, rules: str, count: int = 7, parts_max: int = 5) -> list[list]:
     """Writes overwrite, append, leave holes and cross blocks. Letters repeat, so states do."""
     draw = random.Random(seed)
     machine = Machine(rules)

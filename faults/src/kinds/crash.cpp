@@ -1,7 +1,11 @@
+#include <algorithm>
+#include <iterator>
+
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/text/hash.hpp>
 
 namespace partita {
 namespace {
@@ -139,6 +143,13 @@ placed_fault place_power_loss(const placement_draw& draw) {
     placed_fault fault = place_at_node(draw);
     if (draw.plan.allows(fault_kind::writeback) && draw.random.chance(1, 3))
         fault.details = draw_kept_changes(draw);
+    // The length is random already, so it can also select every third of the others.
+    const std::uint64_t choice = mix_bits(
+        static_cast<std::uint64_t>((fault.time + fault.length.value_or(duration{0})).count()));
+    if (draw.plan.allows(fault_kind::writeback) && fault.details.empty() && choice % 3 == 0)
+        fault.details = unordered_changes(draw, choice / 3);
+    if (draw.plan.allows(fault_kind::disk_corruption) && draw.random.chance(2, 3))
+        std::ranges::move(draw_damage_at_rest(draw), std::back_inserter(fault.details));
     return fault;
 }
 

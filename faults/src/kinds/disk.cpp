@@ -45,12 +45,25 @@ disposition fail_with(const fault_arguments&, const passing& context, nemesis&) 
     return disposition::pass();
 }
 
+/// Linux reserves space for one page after the other, and returns what it has written so far.
+disposition fill_disk(const fault_arguments& arguments, const passing& context, nemesis& injector) {
+    constexpr std::uint64_t page_bytes = 4096;
+    disk_operation* const write = context.operation;
+    const std::uint64_t pages = arguments.bit.value_or(0);
+    if (write != nullptr && pages != 0 && pages <= write->bytes / page_bytes + 1) {
+        const std::uint64_t room = pages * page_bytes - write->offset % page_bytes;
+        write->room = room < write->bytes ? room : 0;
+    }
+    return fail_with<disk_error::full>(arguments, context, injector);
+}
+
 std::vector<fault_arguments> offered_failure(const site_offer& offer) {
     return std::vector<fault_arguments>(offer.plan.has_only_slow_disks ? 0 : 1);
 }
 
 std::vector<search_gap> disk_gaps(const fault_plan& plan) {
-    if (!plan.has_only_slow_disks) return {};
+    if (!plan.has_only_slow_disks)
+        return {{gap_subject::argument, "writes that a full disk cuts short", "fill"}};
     const std::string text = "disks that fail or are full (disk)";
     return {{gap_subject::kind_part, text, "fail"}, {gap_subject::kind_part, text, "fill"}};
 }
@@ -85,14 +98,15 @@ constexpr std::array disk_sites{
               .weaker = nothing_weaker},
     site_form{.verb = "fill",
               .place = site_place::writing,
-              .keyword = {},
-              .argument = fault_word::none,
+              .keyword = "pages",
+              .argument = fault_word::bit,
               .required = false,
               .own = nullptr,
-              .about = "the operation fails because the disk is full",
+              .about = "the operation fails because the disk is full; with `pages`, a longer write "
+                       "of a program stores that many pages of 4 KiB, and returns their size",
               .offered = offered_failure,
               .fits = fits_every_message,
-              .act = fail_with<disk_error::full>,
+              .act = fill_disk,
               .weaker = nothing_weaker}};
 
 constexpr std::array disk_sizes{duration(std::chrono::seconds(3))};
@@ -101,6 +115,14 @@ constexpr std::array disk_sizes{duration(std::chrono::seconds(3))};
 placed_fault place_disk_error(const placement_draw& draw, const char* verb, const char* window) {
     if (!draw.place.site.empty()) return draw.at_site(verb);
     return {draw.just_before(), fault_step{window, {draw.place.node.name()}}, draw.length()};
+}
+
+/// A moment does not have the size of its write. One within a page fails in any case.
+placed_fault place_full_disk(const placement_draw& draw) {
+    placed_fault fault = place_disk_error(draw, "fill", "full_disk");
+    auto* const line = std::get_if<deviation>(&fault.line);
+    if (line != nullptr && draw.random.chance(1, 2)) line->arguments = {"pages", "1"};
+    return fault;
 }
 
 bool has_disk_errors(const fault_plan& plan) { return !plan.has_only_slow_disks; }
@@ -129,7 +151,7 @@ constexpr fault_placement full_disk_placement{
     .nodes_min = 1,
     .hits_several_nodes = false,
     .interrupts_recovery = true,
-    .place = [](const placement_draw& it) { return place_disk_error(it, "fill", "full_disk"); },
+    .place = place_full_disk,
     .is_in_plan = has_disk_errors,
     .next = &failing_disk_placement};
 

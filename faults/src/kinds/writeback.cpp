@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -49,9 +50,8 @@ constexpr own_word sectors_word{
     .example = "2..",
     .fits = [](std::string_view word) { return parse_sectors(word).has_value(); }};
 
-/// Adds `ranges` to the sectors that survive a crash.
-void keep(disk_operation& operation, const sector_list& ranges) {
-    operation.kept = [before = std::move(operation.kept), ranges](std::uint64_t sector) {
+void add_sectors(std::function<bool(std::uint64_t)>& selection, const sector_list& ranges) {
+    selection = [before = std::move(selection), ranges](std::uint64_t sector) {
         return (before && before(sector)) ||
                std::any_of(ranges.begin(), ranges.end(), [&](const sector_range& each) {
                    return sector >= each.first && sector <= each.last;
@@ -59,19 +59,29 @@ void keep(disk_operation& operation, const sector_list& ranges) {
     };
 }
 
-constexpr std::array writeback_windows{
-    window_form{.name = "writeback",
-                .ended_by = {},
-                .words = {fault_word::node, fault_word::none, fault_word::none},
-                .own = nullptr,
-                .usual_time = {},
-                .about = "all file changes survive a crash of the node, synced or not",
-                .effect = on_disk{[](const fault_arguments&, disk_operation& operation) {
-                    if (operation.unsynced) keep(operation, {{}});
-                }},
-                .weaker = nothing_weaker}};
+constexpr std::array writeback_windows{window_form{
+    .name = "writeback",
+    .ended_by = {},
+    .words = {fault_word::node, fault_word::none, fault_word::none},
+    .own = nullptr,
+    .usual_time = {},
+    .about = "all file changes survive a crash of the node, synced or not",
+    .effect = on_disk{[](const fault_arguments&, disk_operation& operation) {
+        if (operation.unsynced && !operation.is_expected && operation.verb < disk_verb::attributes)
+            add_sectors(operation.kept, {{}});
+    }},
+    .weaker = nothing_weaker}};
 
-constexpr std::array writeback_sites{site_form{
+void note_fate(const std::string& action, const std::string& verb, const passing& context,
+               nemesis& injector) {
+    const disk_operation& operation = *context.operation;
+    injector.note("the disk of " + context.here.name() + " " + action + " " +
+                      std::string(to_text(operation.verb)) + " " + std::string(operation.file) +
+                      " #" + std::to_string(operation.ordinal),
+                  verb, context.here);
+}
+
+constexpr site_form keep_form{
     .verb = "keep",
     .place = site_place::unsynced,
     .keyword = "sectors",
@@ -91,27 +101,102 @@ constexpr std::array writeback_sites{site_form{
     .fits =
         [](const fault_arguments& arguments, const passing& context) {
             const std::uint64_t sectors_min = arguments.text == all_but_the_second ? 3 : 2;
-            return arguments.text.empty() || context.operation->sectors() >= sectors_min;
+            return !context.operation->is_expected &&
+                   (arguments.text.empty() || context.operation->sectors() >= sectors_min);
         },
     .act =
         [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
-            if (context.operation == nullptr) return disposition::pass();
-            keep(*context.operation, parse_sectors(arguments.text).value_or(sector_list{{}}));
-            injector.note("the disk of " + context.here.name() + " keeps " +
-                              std::string(to_text(context.operation->verb)) + " " +
-                              std::string(context.operation->file) + " #" +
-                              std::to_string(context.operation->ordinal),
-                          "keep", context.here);
+            if (context.operation == nullptr || context.operation->is_expected)
+                return disposition::pass();
+            add_sectors(context.operation->kept,
+                        parse_sectors(arguments.text).value_or(sector_list{{}}));
+            note_fate("keeps", "keep", context, injector);
             return disposition::pass();
         },
     .weaker =
         [](const fault_arguments& arguments, const site_label& site, const site_label&) {
             return arguments.text.empty() ? std::vector<deviation>{}
                                           : std::vector{deviation{"keep", site, {}}};
-        }}};
+        }};
+
+/// Only the searches of programs draw these, because ext4 is the reason for them.
+std::vector<fault_arguments> offered_never(const site_offer&) { return {}; }
+
+constexpr site_form withhold_form{
+    .verb = "withhold",
+    .place = site_place::unsynced,
+    .keyword = {},
+    .argument = fault_word::none,
+    .required = false,
+    .own = nullptr,
+    .about = "a crash loses this change, although it has usually reached the disk by then",
+    .offered = offered_never,
+    .fits = fits_every_message,
+    .act =
+        [](const fault_arguments&, const passing& context, nemesis& injector) {
+            if (context.operation == nullptr) return disposition::pass();
+            context.operation->withheld = true;
+            note_fate("loses", "withhold", context, injector);
+            return disposition::pass();
+        },
+    .weaker = nothing_weaker};
+
+constexpr site_form keep_size_form{
+    .verb = "keep_size",
+    .place = site_place::unsynced,
+    .keyword = "to",
+    .argument = fault_word::bit,
+    .required = false,
+    .own = nullptr,
+    .about =
+        "the size that this write gives its file survives a crash, up to that many bytes; "
+        "lost data reads as zeros",
+    .offered = offered_never,
+    .fits = fits_every_message,
+    .act =
+        [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
+            if (context.operation == nullptr || context.operation->verb != disk_verb::write)
+                return disposition::pass();
+            context.operation->kept_size = arguments.bit.value_or(UINT64_MAX);
+            note_fate("keeps the size of", "keep_size", context, injector);
+            return disposition::pass();
+        },
+    .weaker =
+        [](const fault_arguments&, const site_label& site, const site_label&) {
+            return std::vector{deviation{"keep", site, {}}};
+        }};
+
+constexpr site_form keep_data_form{
+    .verb = "keep_data",
+    .place = site_place::unsynced,
+    .keyword = "sectors",
+    .argument = fault_word::own,
+    .required = false,
+    .own = &sectors_word,
+    .about = "the data of this change survives a crash, but not the size that it gives its file",
+    .offered = offered_never,
+    .fits = fits_every_message,
+    .act =
+        [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
+            if (context.operation == nullptr) return disposition::pass();
+            add_sectors(context.operation->kept_data,
+                        parse_sectors(arguments.text).value_or(sector_list{{}}));
+            note_fate("keeps the data of", "keep_data", context, injector);
+            return disposition::pass();
+        },
+    .weaker =
+        [](const fault_arguments&, const site_label& site, const site_label&) {
+            return std::vector{deviation{"keep", site, {}}};
+        }};
+
+constexpr std::array writeback_sites{keep_form, withhold_form, keep_size_form, keep_data_form};
 
 std::vector<search_gap> writeback_gaps(const fault_plan&) {
-    return {{gap_subject::argument, "other sets of sectors that survive a crash", "keep"}};
+    const std::string unordered = "sizes and data that survive a crash without each other";
+    return {{gap_subject::argument, "other sets of sectors that survive a crash", "keep"},
+            {gap_subject::kind_part, unordered, "withhold"},
+            {gap_subject::kind_part, unordered, "keep_size"},
+            {gap_subject::kind_part, unordered, "keep_data"}};
 }
 
 /// Sectors have 512 bytes, and pages 4,096.
@@ -121,8 +206,9 @@ bool is_file_write(const moment* change) {
     return change->site.parts().verb() == to_text(disk_verb::write);
 }
 
-/// The latest changes of the node before the moment, without the writes that it has synced.
-std::vector<const moment*> unsynced_before(const moment& place, std::span<const moment> moments) {
+/// The latest changes of the node before the moment.
+std::vector<const moment*> changes_before(const moment& place, std::span<const moment> moments,
+                                          bool includes_synced_writes = false) {
     constexpr std::size_t changes_max = 16;
     // Linux writes older changes back by itself.
     constexpr duration age_max = std::chrono::seconds(35);
@@ -132,7 +218,7 @@ std::vector<const moment*> unsynced_before(const moment& place, std::span<const 
         if (each.node != place.node || place.time - each.time > age_max) continue;
         if (each.kind == moment_kind::write) changes.push_back(&each);
         if (changes.size() > changes_max) changes.erase(changes.begin());
-        if (each.kind != moment_kind::sync) continue;
+        if (each.kind != moment_kind::sync || includes_synced_writes) continue;
         const std::string_view file = each.site.parts().object();
         std::erase_if(changes, [&](const moment* it) {
             return is_file_write(it) && it->site.parts().object() == file;
@@ -171,7 +257,7 @@ constinit const fault_row writeback_row{
 
 std::vector<deviation> draw_kept_changes(const placement_draw& draw) {
     std::vector<deviation> lines;
-    for (const moment* const each : unsynced_before(draw.place, draw.moments)) {
+    for (const moment* const each : changes_before(draw.place, draw.moments)) {
         if (draw.random.chance(1, 3)) continue;
         lines.push_back({"keep", each->site, {}});
         if (is_file_write(each) && draw.random.chance(1, 4))
@@ -180,8 +266,21 @@ std::vector<deviation> draw_kept_changes(const placement_draw& draw) {
     return lines;
 }
 
+std::vector<deviation> unordered_changes(const placement_draw& draw, std::uint64_t choice) {
+    constexpr std::array verbs{"withhold", "keep_size", "withhold", "keep_data"};
+    const std::string verb = verbs.at(choice % verbs.size());
+    // A sync of a range leaves the rest of its file to chance, and a moment has no range.
+    std::vector<const moment*> writes =
+        changes_before(draw.place, draw.moments, verb == "withhold");
+    std::erase_if(writes, std::not_fn(is_file_write));
+    std::vector<deviation> lines;
+    lines.reserve(writes.size());
+    for (const moment* const each : writes) lines.push_back({verb, each->site, {}});
+    return lines;
+}
+
 std::vector<deviation> draw_torn_changes(const placement_draw& draw) {
-    const std::vector<const moment*> changes = unsynced_before(draw.place, draw.moments);
+    const std::vector<const moment*> changes = changes_before(draw.place, draw.moments);
     const auto last_write = std::find_if(changes.rbegin(), changes.rend(), is_file_write);
     if (last_write == changes.rend()) return {};
     std::vector<deviation> lines;

@@ -14,11 +14,6 @@
 namespace partita::detail {
 namespace {
 
-bool is_action_of(fault_kind kind, const deviation& line) {
-    const auto action = parse_action(line);
-    return action && action->kind == kind;
-}
-
 bool begins_fault_of(fault_kind kind, const step& line) {
     const auto* const words = std::get_if<fault_step>(&line);
     if (words == nullptr) return false;

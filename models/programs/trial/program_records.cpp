@@ -17,6 +17,8 @@ void program_records::on_line(node_id id, std::string_view line, bool is_workloa
 
 void program_records::on_unsynced(node_id id, const disk_operation& operation) {
     constexpr std::size_t searched_max = 256;
+    const bool usually_survives = operation.is_expected || operation.verb >= disk_verb::attributes;
+    if (usually_survives && !operation.withheld) return;
     std::vector<unsynced_file>& files = records_.unsynced;
     const auto first =
         files.end() - static_cast<std::ptrdiff_t>(std::min(files.size(), searched_max));
@@ -28,7 +30,8 @@ void program_records::on_unsynced(node_id id, const disk_operation& operation) {
     std::uint64_t kept_sectors = 0;
     for (std::uint64_t sector = 1; operation.kept && sector <= operation.sectors(); ++sector)
         kept_sectors += operation.kept(sector) ? 1 : 0;
-    entry->is_partly_kept = entry->is_partly_kept || kept_sectors != 0;
+    entry->is_partly_kept =
+        entry->is_partly_kept || kept_sectors != 0 || operation.kept_data || operation.kept_size;
     if (kept_sectors == operation.sectors()) return;
     if (operation.verb != disk_verb::write) {
         ++entry->changes;

@@ -40,7 +40,10 @@ void try_other_times(power_loss_need& need, const schedule& failing, const trial
     std::ptrdiff_t unmet_lines = 0;
     for (std::size_t index = 0; index < std::min(original.met.size(), failing.deviations.size());
          ++index)
-        unmet_lines += !original.met[index] && failing.deviations[index].action != "keep" ? 1 : 0;
+        unmet_lines +=
+            !original.met[index] && !is_action_of(fault_kind::writeback, failing.deviations[index])
+                ? 1
+                : 0;
     std::size_t holding_kills = 0;
     std::size_t failing_crashes = 0;
     std::vector<schedule> all_kills;

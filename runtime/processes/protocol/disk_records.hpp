@@ -39,6 +39,13 @@ struct restore_extended {
     std::uint64_t inode = 0;
 };
 
+/// Follows its restore_inode. Reading the block with this offset fails until it is written.
+struct restore_unreadable {
+    static constexpr record_kind kind = disk_record(32);
+    std::uint64_t inode = 0;
+    std::uint64_t offset = 0;
+};
+
 /// Data: the name.
 struct restore_entry {
     static constexpr record_kind kind = disk_record(3);
@@ -132,6 +139,13 @@ struct write_out {
     std::uint32_t waits = 0;
 };
 
+/// See volume_request::preallocate.
+struct preallocate {
+    static constexpr record_kind kind = disk_record(31);
+    std::uint64_t inode = 0;
+    std::uint64_t end = 0;
+};
+
 // ---- requests that are sites. `time` is the new time of the changed file or directory. ----
 
 /// Creates an inode of any type. Data: the name, which is empty for O_TMPFILE; for a symbolic link
@@ -166,7 +180,7 @@ struct rename_entry {
     std::uint64_t exchanges = 0;  ///< RENAME_EXCHANGE
 };
 
-/// Data: the bytes. Reply: how many at the end are not written, because SIGKILL has come.
+/// Data: the bytes. Reply: how many at the end are not written, after SIGKILL or on a full disk.
 struct write_file {
     static constexpr record_kind kind = disk_record(16);
     std::uint64_t inode = 0;
@@ -199,6 +213,9 @@ struct sync_inode {
     static constexpr record_kind kind = disk_record(19);
     std::uint64_t inode = 0;
     std::uint64_t data_only = 0;
+    /// The bytes that must become durable.
+    std::uint64_t begin = 0;
+    std::uint64_t end = UINT64_MAX;
 };
 
 /// sync or syncfs.

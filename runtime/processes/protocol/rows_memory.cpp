@@ -12,7 +12,7 @@ constexpr std::string_view no_numa = "Linux without NUMA";
 constexpr std::string_view no_message_queues = "message queues are not simulated";
 
 constexpr table_row memory_rows[] = {
-    PARTITA_CALL(mmap),
+    PARTITA_CALL(mmap).partial("a file with a block that cannot be read"),
     PARTITA_CALL(munmap),
     PARTITA_CALL(mprotect),
     PARTITA_CALL(mremap),

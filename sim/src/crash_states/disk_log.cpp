@@ -10,6 +10,7 @@
 #include <partita/text/list.hpp>
 
 #include "kept_subsets.hpp"
+#include "unordered_losses.hpp"
 
 namespace partita {
 namespace {
@@ -46,19 +47,54 @@ void add_request(disk_log& log, volume_request::any request) {
     add_entry(log).request = std::move(request);
 }
 
-/// `1,3..5`, or nothing if all are kept.
-std::string sector_list_of(const disk_operation& change) {
+/// `sectors 1,3..5`, or nothing if all are kept.
+std::vector<std::string> sector_words(const durable_disk::kept_sectors& is_kept,
+                                      std::uint64_t sectors) {
     std::vector<std::string> ranges;
-    for (std::uint64_t first = 1; first <= change.sectors(); ++first) {
-        if (!change.kept(first)) continue;
+    for (std::uint64_t first = 1; first <= sectors; ++first) {
+        if (!is_kept(first)) continue;
         std::uint64_t last = first;
-        while (last < change.sectors() && change.kept(last + 1)) ++last;
-        if (first == 1 && last == change.sectors()) return "";
+        while (last < sectors && is_kept(last + 1)) ++last;
+        if (first == 1 && last == sectors) return {};
         ranges.push_back(std::to_string(first) +
                          (first == last ? "" : ".." + std::to_string(last)));
         first = last;
     }
-    return joined(ranges, ",");
+    if (ranges.empty()) return {};
+    return {"sectors", joined(ranges, ",")};
+}
+
+/// The lines that give the changes of the volume their fates.
+std::vector<crash_plan::detail> details_of(simulated_volume volume, loss_choice loss) {
+    durable_disk disk = volume.durable();
+    disk.age(volume.clock()->now());
+    if (!loss.is_ordered()) {
+        tree_digester digester;
+        loss = simplified(std::move(loss), [&](const loss_choice& it) {
+            return std::optional(digest_after_loss(disk, it, digester));
+        });
+    }
+    std::map<change_number, const content_change*> contents;
+    for (const durable_disk::open_change& each : disk.open_changes())
+        contents.emplace(each.number, each.content);
+    std::vector<crash_plan::detail> details;
+    const durable_disk::keeper fate_of = keeper_of(loss);
+    volume.lose_unsynced([&](const durable_disk::unsynced_change& change) {
+        const disk_operation operation = volume.operation_of(change);
+        const std::string site = "at " + label_of(operation);
+        const content_change* const content = contents.at(change.header.number);
+        durable_disk::fate fate = fate_of(change);
+        if (fate.sectors)
+            details.push_back({"keep", site, sector_words(fate.sectors, operation.sectors())});
+        if (fate.is_withheld) details.push_back({"withhold", site});
+        if (fate.size) details.push_back({"keep_size", site});
+        if (fate.size && *fate.size < content->size)
+            details.back().arguments = {"to", std::to_string(*fate.size)};
+        if (fate.data)
+            details.push_back({"keep_data", site, sector_words(fate.data, operation.sectors())});
+        return fate;
+    });
+    return details;
 }
 
 }  // namespace
@@ -102,6 +138,8 @@ void disk_recording::add_output(std::string_view bytes) {
 }
 
 void disk_recording::add_memory_change() { ++log_->memory_changes; }
+
+void disk_recording::add_shared_stores() { log_->has_shared_stores = true; }
 
 void disk_recording::add_moment(std::string site) {
     if (log_->clock == nullptr) return;
@@ -165,6 +203,26 @@ std::vector<recorded_operation> crash_replay::operations() {
         if (!entries[index].is_operation()) continue;
         cursor_->move_to(index + 1);  // the last entry is a moment
         all.push_back(cursor_->last_operation());
+        const auto* const write = entries[index].as<volume_request::write>();
+        all.back().can_be_short = write != nullptr && write->is_interruptible &&
+                                  pages_of(*write, 0, 1).bytes.size() < write->bytes.size();
+    }
+    return all;
+}
+
+std::set<recorded_move> crash_replay::moves() {
+    std::set<recorded_move> all;
+    const std::vector<log_entry>& entries = cursor_->log().entries;
+    for (std::size_t index = 0; index < entries.size(); ++index) {
+        const auto* const rename = entries[index].as<volume_request::rename>();
+        const auto* const link = entries[index].as<volume_request::link>();
+        if (rename == nullptr && link == nullptr) continue;
+        cursor_->move_to(index);
+        const simulated_volume& volume = cursor_->volume();
+        const inode_number from =
+            rename != nullptr ? rename->from.directory : volume.directory_of(link->inode);
+        const inode_number to = rename != nullptr ? rename->to.directory : link->entry.directory;
+        if (from != 0 && from != to) all.insert({volume.path_of(from), volume.path_of(to)});
     }
     return all;
 }
@@ -181,14 +239,8 @@ crash_plan crash_replay::plan_of(const crash_recipe& recipe) {
     };
     const simulated_volume& volume = cursor_->volume();
     if (entry.request) (void)volume.copy_for(&note_operation, nullptr).submit(*entry.request);
-    if (recipe.kind != crash_kind::power_loss) return plan;
-    cursor_->branch().lose_unsynced([&](const change_header& change, byte_range range) {
-        disk_operation operation = volume.operation_of(change, range);
-        operation.kept = sectors_kept_by(recipe.kept, change.number);
-        if (operation.kept)
-            plan.kept.push_back({"at " + label_of(operation), sector_list_of(operation)});
-        return operation.kept;
-    });
+    if (recipe.kind == crash_kind::power_loss)
+        plan.details = details_of(cursor_->branch(), recipe.loss);
     return plan;
 }
 
@@ -201,7 +253,7 @@ void crash_replay::restore(const crash_recipe& recipe, volume_port& target) {
         (void)state.submit(pages_of(*entry.as<volume_request::write>(), 0, recipe.pages));
     if (recipe.kind != crash_kind::power_loss)
         (void)state.submit(volume_request::sync_all{.is_site = false});
-    state.lose_unsynced(keeper_of(recipe.kept));
+    state.lose_unsynced(keeper_of(recipe.loss));
     as_simulated(target).take_files(std::move(state));
 }
 

@@ -41,6 +41,7 @@ struct disk_log {
     std::string output{};
     std::uint64_t output_digest = 0;
     std::uint64_t memory_changes = 0;
+    bool has_shared_stores = false;
 };
 
 /// The unit in which a kill cuts a write; see faults/src/kinds/kill.cpp.

@@ -9,26 +9,11 @@
 namespace partita {
 namespace {
 
-/// A position is the number of a change, followed by that of a sector in this many bits.
-constexpr unsigned sector_bits = 24;
 constexpr std::uint64_t position_max = UINT64_MAX;
-
-constexpr std::uint64_t position_of(change_number change, std::uint64_t sector) {
-    return change << sector_bits | sector;
-}
-
-constexpr kept_range whole_change(change_number change) {
-    return {position_of(change, 0), position_of(change + 1, 0) - 1};
-}
 
 bool touches(const kept_selection& selection, kept_range range) {
     const auto it = std::ranges::lower_bound(selection, range.first, {}, &kept_range::last);
     return it != selection.end() && it->first <= range.last;
-}
-
-kept_selection with_range(kept_selection selection, kept_range range) {
-    selection.insert(std::ranges::upper_bound(selection, range), range);
-    return selection;
 }
 
 bool has_same_sector(const sparse_content& left, const sparse_content& right,
@@ -41,6 +26,11 @@ bool has_same_sector(const sparse_content& left, const sparse_content& right,
 
 }  // namespace
 
+kept_selection with_range(kept_selection selection, kept_range range) {
+    selection.insert(std::ranges::upper_bound(selection, range), range);
+    return selection;
+}
+
 durable_disk::kept_sectors sectors_kept_by(const kept_selection& selection, change_number change) {
     if (!touches(selection, whole_change(change))) return nullptr;
     return [&selection, change](std::uint64_t sector) {
@@ -48,10 +38,26 @@ durable_disk::kept_sectors sectors_kept_by(const kept_selection& selection, chan
     };
 }
 
-durable_disk::keeper keeper_of(const kept_selection& selection) {
-    return [&selection](const change_header& change, byte_range) {
-        return sectors_kept_by(selection, change.number);
+durable_disk::keeper keeper_of(const loss_choice& choice) {
+    return [&choice](const durable_disk::unsynced_change& change) -> durable_disk::fate {
+        const change_number number = change.header.number;
+        const auto size = choice.sizes.find(number);
+        // A side effect survives with its cause, so a range of changes need not name it.
+        const bool is_implied =
+            change.is_expected || (change.header.verb >= disk_verb::attributes &&
+                                   !std::ranges::binary_search(choice.kept, whole_change(number)));
+        return {.sectors = is_implied ? nullptr : sectors_kept_by(choice.kept, number),
+                .data = sectors_kept_by(choice.data, number),
+                .size = size == choice.sizes.end() ? std::nullopt : std::optional(size->second),
+                .is_withheld = touches(choice.withheld, whole_change(number))};
     };
+}
+
+tree_digest digest_after_loss(durable_disk disk, const loss_choice& choice,
+                              tree_digester& digester) {
+    constexpr std::array roots{volume_root};
+    const std::map<inode_number, inode_state> inodes = disk.crash(roots, keeper_of(choice));
+    return digester.digest_of([&](inode_number it) -> const auto& { return inodes.at(it); });
 }
 
 // ---- parts -------------------------------------------------------------------------------------
@@ -60,7 +66,10 @@ std::vector<const divided_change*> change_divider::changes_of(const durable_disk
     std::map<change_number, divided_change> present;
     std::set<inode_number> files;
     std::vector<const divided_change*> all;
-    for (const auto& [number, content] : disk.unsynced_changes()) {
+    for (const durable_disk::open_change& each : disk.open_changes()) {
+        if (each.is_side_effect) continue;
+        const change_number number = each.number;
+        const content_change* const content = each.content;
         auto old_entry = changes_.extract(number);
         const bool is_oldest = content != nullptr && files.insert(content->file).second;
         if (old_entry.empty() && is_oldest)

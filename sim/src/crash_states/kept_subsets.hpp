@@ -17,11 +17,22 @@
 /// durable_disk.
 namespace partita {
 
-using kept_selection = std::vector<kept_range>;
+/// A position is the number of a change, followed by that of a sector in this many bits.
+inline constexpr unsigned sector_bits = 24;
 
-/// The selection must outlive the results.
+[[nodiscard]] constexpr std::uint64_t position_of(change_number change, std::uint64_t sector) {
+    return change << sector_bits | sector;
+}
+[[nodiscard]] constexpr kept_range whole_change(change_number change) {
+    return {position_of(change, 0), position_of(change + 1, 0) - 1};
+}
+[[nodiscard]] kept_selection with_range(kept_selection, kept_range);
+
+/// The arguments must outlive the results.
 [[nodiscard]] durable_disk::kept_sectors sectors_kept_by(const kept_selection&, change_number);
-[[nodiscard]] durable_disk::keeper keeper_of(const kept_selection&);
+[[nodiscard]] durable_disk::keeper keeper_of(const loss_choice&);
+
+[[nodiscard]] tree_digest digest_after_loss(durable_disk, const loss_choice&, tree_digester&);
 
 /// An unsynced change, in the parts that are kept or lost as a whole.
 struct divided_change {
@@ -36,7 +47,7 @@ struct divided_change {
 class change_divider {
    public:
     /// All present ones, oldest first. They are valid until the next call, which must pass a later
-    /// state of the disk.
+    /// state of the disk. Requires: it has no expected changes.
     [[nodiscard]] std::vector<const divided_change*> changes_of(const durable_disk&);
 
    private:

@@ -1,7 +1,6 @@
 // Walks through a recording, and collects the states of its points.
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <map>
 #include <set>
@@ -13,6 +12,7 @@
 #include "disk_log.hpp"
 #include "kept_subsets.hpp"
 #include "tree_digest.hpp"
+#include "unordered_losses.hpp"
 
 namespace partita {
 namespace {
@@ -53,8 +53,10 @@ class state_lister {
         : entries_(log.entries),
           options_(options),
           cursor_(log),
-          has_mappings_(std::ranges::any_of(entries_, may_be_mapped_store)),
-          states_left_(options.states_per_point_max * full_points_max) {}
+          has_mappings_(log.has_shared_stores ||
+                        std::ranges::any_of(entries_, may_be_mapped_store)),
+          states_left_(options.states_per_point_max * full_points_max),
+          unordered_left_(options.states_per_point_max * unordered_points_max) {}
 
     [[nodiscard]] state_listing list() && {
         for (std::size_t index = 0; index < entries_.size() && !must_stop(); ++index) {
@@ -77,6 +79,7 @@ class state_lister {
     // Time must stay linear in the number of points. So they share an allowance of states, which
     // grows with each operation.
     static constexpr std::uint64_t full_points_max = 8;
+    static constexpr std::uint64_t unordered_points_max = 4;
     static constexpr std::uint64_t states_per_operation = 16;
 
     [[nodiscard]] bool must_stop() {
@@ -119,7 +122,7 @@ class state_lister {
         disk_state& state = result_.states[entry->second];
         state.rank = std::min(state.rank, rank);
         std::optional<crash_recipe>& best = is_kill ? state.kill : state.power_loss;
-        if (best && best->kept_changes <= recipe.kept_changes) return entry->second;
+        if (best && best->weight() <= recipe.weight()) return entry->second;
         if (is_kill || !state.kill) state.output = output;  // of the recipe that is tried
         best = std::move(recipe);
         return entry->second;
@@ -218,47 +221,76 @@ class state_lister {
 
     void add_power_losses(std::size_t point) {
         states_left_ += states_per_operation;
+        unordered_left_ += states_per_operation;
         if (is_covered_by_next(point)) return;
         durable_disk disk = cursor_.volume().durable();
         disk.age(entries_[point].time);
+        if (disk.agings() != cursor_.log().start.durable().agings())
+            result_.relies_on_timers = true;
+        std::set<std::size_t> listed;
+        const change_number last_old = last_listed_change_;
+        const double ordered_max = add_ordered_losses(point, disk, listed);
+        unordered_losses losses(disk,
+                                [&](const loss_choice& it) { return digest_after(disk, it); });
+        const double states_max =
+            losses.has_any() ? add_unordered_losses(point, losses, last_old, listed) : ordered_max;
+        if (states_max <= static_cast<double>(listed.size())) return;
+        ++result_.cut_points;
+        result_.unlisted_max += states_max - static_cast<double>(listed.size());
+    }
+
+    /// These two return 0 if they have listed all states, and otherwise a bound of their number.
+    double add_ordered_losses(std::size_t point, durable_disk disk, std::set<std::size_t>& listed) {
+        disk.store_expected();
         const std::vector<const divided_change*> changes = divider_.changes_of(disk);
         const subset_search search{
             .changes = changes,
-            .evaluate = [&](const kept_selection& it) { return digest_after_loss(disk, it); },
+            .evaluate = [&](const kept_selection& it) { return digest_after(disk, {it}); },
             .is_ordered = disk.rules() == volume_rules::ext4};
         const std::uint64_t states_max = std::min(options_.states_per_point_max, states_left_);
         std::optional<std::vector<tried_subset>> subsets = all_subsets(search, states_max);
         const bool is_complete = subsets.has_value();
         states_left_ -= is_complete ? subsets->size() : states_max;
         if (!is_complete) subsets = subset_patterns(search, last_listed_change_);
-        std::set<std::size_t> listed;
         for (tried_subset& each : *subsets) {
-            crash_recipe recipe{.point = point, .kept = std::move(each.selection)};
+            crash_recipe recipe{.point = point, .loss = {std::move(each.selection)}};
             for (const divided_change* const change : changes) {
-                if (sectors_kept_by(recipe.kept, change->number)) ++recipe.kept_changes;
+                if (sectors_kept_by(recipe.loss.kept, change->number)) ++recipe.kept_changes;
             }
             listed.insert(add(each.digest.files, each.rank, std::move(recipe)));
         }
         if (!changes.empty()) last_listed_change_ = changes.back()->number;
-        if (!is_complete) count_unlisted(changes, listed.size());
-    }
-
-    void count_unlisted(const std::vector<const divided_change*>& changes, std::size_t listed) {
         double parts = 0;
         for (const divided_change* const each : changes)
             parts += static_cast<double>(each->parts.size());
-        const double unlisted = std::exp2(parts) - static_cast<double>(listed);
-        if (unlisted <= 0) return;
-        ++result_.cut_points;
-        result_.unlisted_max += unlisted;
+        return is_complete ? 0 : std::exp2(parts);
     }
 
-    [[nodiscard]] std::optional<tree_digest> digest_after_loss(durable_disk disk,
-                                                               const kept_selection& selection) {
+    double add_unordered_losses(std::size_t point, unordered_losses& losses, change_number last_old,
+                                std::set<std::size_t>& listed) {
+        const auto add_all = [&](std::vector<tried_loss> tried) {
+            for (tried_loss& each : tried) {
+                const loss_choice& loss = each.choice;
+                const std::size_t lines =
+                    loss.kept.size() + loss.withheld.size() + loss.data.size() + loss.sizes.size();
+                listed.insert(
+                    add(each.digest.files, each.rank,
+                        {.point = point, .loss = std::move(each.choice), .kept_changes = lines}));
+            }
+        };
+        add_all(losses.patterns(last_old));
+        const std::uint64_t states_max = std::min(options_.states_per_point_max, unordered_left_);
+        std::optional<std::vector<tried_loss>> all = losses.all(states_max);
+        unordered_left_ -= all ? all->size() : std::min(states_max, losses.evaluations());
+        if (!all) return losses.states_max();
+        add_all(std::move(*all));
+        return 0;
+    }
+
+    [[nodiscard]] std::optional<tree_digest> digest_after(const durable_disk& disk,
+                                                          const loss_choice& choice) {
         if (must_stop()) return std::nullopt;
-        constexpr std::array roots{volume_root};
-        const std::map<inode_number, inode_state> inodes = disk.crash(roots, keeper_of(selection));
-        return digester_.digest_of([&](inode_number it) -> const auto& { return inodes.at(it); });
+        return digest_after_loss(disk, choice, digester_);
     }
 
     const std::vector<log_entry>& entries_;
@@ -268,6 +300,7 @@ class state_lister {
     change_divider divider_;
     bool has_mappings_;
     std::uint64_t states_left_;
+    std::uint64_t unordered_left_;
     std::uint64_t adopted_ = 0;  // the part of the adopted files in a digest, before any change
     change_number last_listed_change_ = 0;
     std::optional<std::size_t> last_kill_;  // its point

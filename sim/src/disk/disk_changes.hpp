@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -24,6 +25,18 @@ using directory_entries = std::map<std::string, inode_number, std::less<>>;
 /// The unit in which ext4 allocates space and writes data back.
 inline constexpr std::uint64_t ext4_block_bytes = 4096;
 
+inline constexpr byte_range whole_file{0, UINT64_MAX};
+
+/// May be empty, and then `end` may be less than `begin`.
+[[nodiscard]] constexpr byte_range overlap(byte_range one, byte_range other) {
+    return {std::max(one.begin, other.begin), std::min(one.end, other.end)};
+}
+[[nodiscard]] constexpr bool is_empty(byte_range range) { return range.begin >= range.end; }
+[[nodiscard]] constexpr byte_range block_at(std::uint64_t offset) {
+    const std::uint64_t begin = unit_start(offset, ext4_block_bytes);
+    return {begin, begin + ext4_block_bytes};
+}
+
 struct change_header {
     change_number number = 0;
     time_point made_at{};       ///< by the clock that ages changes
@@ -43,7 +56,21 @@ struct content_change {
     std::uint64_t size = 0;  ///< of the file after the change
     /// The whole sectors or blocks that the range touches, as they were after the change.
     std::vector<content_extent> extents{};
+    std::uint64_t old_size = 0;  ///< of the file before the change
+    /// Of a write: where the disk already has its bytes or later ones.
+    std::vector<byte_range> settled{};
+
+    /// The parts of `part` that are not settled, in no order.
+    [[nodiscard]] std::vector<byte_range> open_parts(byte_range part) const;
 };
+
+/// The whole blocks that a truncation or a hole gives up. May be empty.
+[[nodiscard]] inline byte_range freed_by(const content_change& change) {
+    const std::uint64_t begin = unit_ceiling(change.range.begin, ext4_block_bytes);
+    if (change.effect == content_change::kind::shrink) return {begin, whole_file.end};
+    if (change.effect != content_change::kind::punch) return {};
+    return {begin, unit_start(change.range.end, ext4_block_bytes)};
+}
 
 /// Moves an inode between entries. A creation has no `from`, and a removal has no `to`.
 struct name_change {
@@ -54,6 +81,7 @@ struct name_change {
     inode_number exchanged = 0;  ///< moves in the opposite direction
     bool replaces = false;       ///< `to` named another inode
     bool is_of_directory = false;
+    bool creates = false;  ///< the inode is new
 };
 
 struct attribute_change {
@@ -62,11 +90,16 @@ struct attribute_change {
     std::variant<file_attributes, std::string> value;  ///< a string holds extended attributes
 };
 
-/// Under ext4, orders the writes of a file up to `last` before all later metadata.
+/// Under ext4, the writes of a file up to `last` have been passed to the device before all later
+/// metadata was changed.
 struct write_barrier {
     change_header header;
     inode_number file = 0;
     change_number last = 0;
+    /// The device has confirmed these blocks, as the writes up to `last_awaited` have left them.
+    byte_range awaited{};
+    change_number last_awaited = 0;
+    bool is_flush = false;  ///< see durable_disk::begin_flush()
 };
 
 struct inode_state {
@@ -79,6 +112,20 @@ struct inode_state {
     void touch(const change_header&);
     void apply(const attribute_change&);
 };
+
+inline std::vector<byte_range> content_change::open_parts(byte_range part) const {
+    std::vector<byte_range> parts{part};
+    for (const byte_range each : settled) {
+        for (std::size_t index = parts.size(); index-- > 0;) {
+            const byte_range old = parts[index];
+            if (is_empty(overlap(old, each))) continue;
+            parts[index].end = each.begin;
+            parts.push_back({each.end, old.end});
+        }
+    }
+    std::erase_if(parts, is_empty);
+    return parts;
+}
 
 inline void inode_state::touch(const change_header& change) {
     if (change.number < timed_by) return;

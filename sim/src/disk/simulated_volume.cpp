@@ -32,6 +32,15 @@ void simulated_volume::mount(volume_rules rules, const clock_port& clock, std::s
     labelled_.reset();
     for (const auto& [place, inode] : all_entries())
         inodes_.at(inode).label = label_index(label_text(place, is_directory(inode)));
+    keep_older_copies();
+}
+
+void simulated_volume::lose_unsynced() {
+    std::map<inode_number, std::uint32_t> labels;
+    for (const auto& [number, inode] : inodes_)
+        labels.emplace_hint(labels.end(), number, inode.label);
+    lose_unsynced(keeper());
+    damage_files(labels);
 }
 
 void simulated_volume::lose_unsynced(const durable_disk::keeper& keep) {
@@ -116,7 +125,8 @@ volume_listing simulated_volume::list() const {
     for (const auto& [place, inode] : listing.entries) {
         const inode_state& state = state_of(inode);
         if (listed.insert(inode).second)
-            listing.inodes.push_back({inode, state.content.size(), state.description});
+            listing.inodes.push_back(
+                {inode, state.content.size(), state.description, inodes_.at(inode).unreadable});
     }
     return listing;
 }
@@ -156,53 +166,6 @@ void simulated_volume::read_blocks(inode_number file, const part_reader& reader)
     pass_collected();
 }
 
-// ---- labels ------------------------------------------------------------------------------------
-
-std::string simulated_volume::absolute_path(const entry_name& entry) const {
-    std::string path = '/' + entry.name;
-    for (auto it = inodes_.find(entry.directory); it != inodes_.end() && it->first != volume_root;
-         it = inodes_.find(it->second.place.directory))
-        path.insert(0, '/' + it->second.place.name);
-    return path;
-}
-
-/// A path relative to the home, with `:` for `/`. `%` escapes `:` and itself.
-std::string simulated_volume::label_text(const entry_name& entry, bool of_directory) const {
-    if (entry.directory == flat_directory) return entry.name;
-    std::string path = absolute_path(entry);
-    if (path.starts_with(home_)) path.erase(0, home_.size());
-    if (of_directory) path += '/';
-    std::string text;
-    for (const char each : path) {
-        if (each == ':' || each == '%') text += '%';
-        text += each == '/' ? ':' : each;
-    }
-    return text;
-}
-
-std::uint32_t simulated_volume::label_index(std::string_view text) {
-    if (const auto it = label_indices_.find(text); it != label_indices_.end()) return it->second;
-    const auto index = static_cast<std::uint32_t>(labels_.size());
-    labels_.push_back({std::string(text)});
-    label_indices_.emplace(text, index);
-    return index;
-}
-
-std::uint32_t simulated_volume::label_of_file(inode_number file, std::string_view preferred) {
-    return preferred.empty() ? inodes_.at(file).label : label_index(preferred);
-}
-
-const directory_entries& simulated_volume::labelled_inodes() const {
-    if (labelled_) return *labelled_;
-    labelled_.emplace();
-    for (const auto& [place, inode] : all_entries()) {
-        const inode_description& description = state_of(inode).description;
-        if (!description.is_directory || description.target.empty())
-            labelled_->emplace(label_text(place, description.is_directory), inode);
-    }
-    return *labelled_;
-}
-
 // ---- sites -------------------------------------------------------------------------------------
 
 simulated_volume::outcome simulated_volume::passed_site::result() const {
@@ -227,21 +190,28 @@ simulated_volume::passed_site simulated_volume::pass_site(disk_verb verb, std::u
     return site;
 }
 
-disk_operation simulated_volume::operation_of(const change_header& change, byte_range range) const {
-    return {.verb = change.verb,
-            .file = labels_[change.label].text,
-            .ordinal = change.ordinal,
-            .offset = range.begin,
-            .bytes = range.end - range.begin,
-            .unsynced = true};
+disk_operation simulated_volume::operation_of(const durable_disk::unsynced_change& change) const {
+    return {.verb = change.header.verb,
+            .file = labels_[change.header.label].text,
+            .ordinal = change.header.ordinal,
+            .offset = change.written.begin,
+            .bytes = change.written.end - change.written.begin,
+            .unsynced = true,
+            .is_expected = change.is_expected};
 }
 
 durable_disk::keeper simulated_volume::keeper() const {
-    return [this](const change_header& change, byte_range range) {
-        disk_operation operation = operation_of(change, range);
-        if (recorded_ && watcher_ != nullptr) record_unsynced(change.number);
+    return [this](const durable_disk::unsynced_change& change) -> durable_disk::fate {
+        disk_operation operation = operation_of(change);
+        const bool is_recorded = recorded_ && watcher_ != nullptr;
+        if (is_recorded && !change.is_expected) record_unsynced(change.header.number);
         if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, operation);
-        return std::move(operation.kept);
+        if (is_recorded && change.is_expected && operation.withheld)
+            record_unsynced(change.header.number);
+        return {.sectors = std::move(operation.kept),
+                .data = std::move(operation.kept_data),
+                .size = operation.kept_size,
+                .is_withheld = operation.withheld};
     };
 }
 
@@ -318,7 +288,8 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::create
     if (!is_unnamed) {
         change_name({.header = next_change(site, description.attributes.change_time),
                      .to = entry,
-                     .inode = inode});
+                     .inode = inode,
+                     .creates = true});
     }
     return inode;
 }
@@ -368,7 +339,10 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::write&
     std::string_view bytes = request.bytes;
     const passed_site site = pass_site(disk_verb::write, label_of_file(request.file, request.label),
                                        {request.offset, request.offset + bytes.size()});
-    if (!site.takes_effect()) return site.result();
+    const bool is_short = site.operation.error == disk_error::full && site.operation.room != 0 &&
+                          request.is_interruptible;
+    if (!site.takes_effect() && !is_short) return site.result();
+    if (is_short) bytes = bytes.substr(0, site.operation.room);
     if (request.is_interruptible) bytes = bytes.substr(0, site.operation.bytes);
     const std::uint64_t cut_bytes = request.bytes.size() - bytes.size();
     if (cut_bytes != 0 && bytes.empty()) return cut_bytes;
@@ -384,14 +358,36 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::write&
     const byte_range range{offset, offset + bytes.size()};
     const change_header header = next_change(site, request.time);
     inode_state& file = inodes_.at(request.file).state;
+    const std::uint64_t old_size = file.content.size();
     file.content.write(offset, bytes, block_);
     file.touch(header);
     durable_.record(content_change{.header = header,
                                    .file = request.file,
                                    .range = range,
                                    .size = file.content.size(),
-                                   .extents = file.content.extents(durable_.units_of(range))});
+                                   .extents = file.content.extents(durable_.units_of(range)),
+                                   .old_size = old_size});
     return cut_bytes;
+}
+
+/// ext4 frees only whole blocks. It writes zeros into the others, like any data.
+void simulated_volume::clear_partial_blocks(inode_number file, byte_range range,
+                                            std::int64_t time) {
+    if (durable_.rules() != volume_rules::ext4) return;
+    sparse_content& content = inodes_.at(file).state.content;
+    for (const std::uint64_t edge : {range.begin, range.end}) {
+        const byte_range part = overlap(range, block_at(edge));
+        if (edge % ext4_block_bytes == 0 || !content.has_data(part)) continue;
+        content.erase(part);
+        change_header header = next_change(disk_verb::clear, file);
+        header.time = time;
+        durable_.record(content_change{.header = header,
+                                       .file = file,
+                                       .range = part,
+                                       .size = content.size(),
+                                       .extents = content.extents(block_at(edge)),
+                                       .old_size = content.size()});
+    }
 }
 
 simulated_volume::outcome simulated_volume::perform(const volume_request::resize& request) {
@@ -400,7 +396,13 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::resize
         pass_site(disk_verb::resize, label_of_file(request.file, request.label), needed);
     if (!site.takes_effect()) return site.result();
     inode_state& file = inodes_.at(request.file).state;
-    const bool shrinks = !request.allocates && request.size < file.content.size();
+    const std::uint64_t old_size = file.content.size();
+    const bool shrinks = !request.allocates && request.size < old_size;
+    if (shrinks) {
+        const std::uint64_t block_end = unit_ceiling(request.size, ext4_block_bytes);
+        clear_partial_blocks(request.file, {request.size, std::min(block_end, old_size)},
+                             request.time);
+    }
     if (shrinks || request.size > file.content.size()) file.content.resize(request.size);
     const change_header header = next_change(site, request.time);
     file.touch(header);
@@ -411,7 +413,8 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::resize
         .file = request.file,
         .range = end,
         .size = file.content.size(),
-        .extents = file.content.extents(widened(end, sector_bytes))});
+        .extents = file.content.extents(widened(end, sector_bytes)),
+        .old_size = old_size});
     return 0;
 }
 
@@ -421,6 +424,7 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::punch&
                                        {request.offset, request.offset});
     if (!site.takes_effect()) return site.result();
     const byte_range range{request.offset, request.offset + request.bytes};
+    clear_partial_blocks(request.file, range, request.time);
     const change_header header = next_change(site, request.time);
     inode_state& file = inodes_.at(request.file).state;
     file.content.erase(range);
@@ -430,7 +434,8 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::punch&
                                    .file = request.file,
                                    .range = range,
                                    .size = file.content.size(),
-                                   .extents = file.content.extents(widened(range, sector_bytes))});
+                                   .extents = file.content.extents(widened(range, sector_bytes)),
+                                   .old_size = file.content.size()});
     return 0;
 }
 
@@ -443,8 +448,11 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::sync& 
     const change_number last = last_change_;
     const passed_site site = pass_site(disk_verb::sync, label, {});
     if (site.operation.lost) return 0;
-    if (!site.operation.error)
-        return begin({request.inode, request.is_data_only, last}, request.is_deferred);
+    const begun_sync sync{.inode = request.inode,
+                          .is_data_only = request.is_data_only,
+                          .last = last,
+                          .range = {request.begin, request.end}};
+    if (!site.operation.error) return begin(sync, request.is_deferred);
     durable_.fail_sync(request.inode, last, keeper());
     return site.result();
 }
@@ -458,6 +466,7 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::sync_a
     if (!request.is_site && !request.is_deferred) {
         const bool has_changes = durable_.has_changes();
         complete({std::nullopt, false, last});
+        keep_older_copies();
         return has_changes ? 1 : 0;
     }
     if (!site.operation.error) return begin({std::nullopt, false, last}, request.is_deferred);
@@ -476,7 +485,7 @@ simulated_volume::outcome simulated_volume::begin(const begun_sync& sync, bool i
 
 void simulated_volume::complete(const begun_sync& sync) {
     if (!sync.inode) return durable_.sync_all(sync.last);
-    durable_.sync(*sync.inode, sync.is_data_only, sync.last);
+    durable_.sync(*sync.inode, sync.is_data_only, sync.range, sync.last);
 }
 
 simulated_volume::outcome simulated_volume::perform(const volume_request::finish_sync& request) {
@@ -513,6 +522,15 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::fill& 
     return 0;
 }
 
+/// A change whose site is passed only at a power loss.
+change_header simulated_volume::next_change(disk_verb verb, inode_number inode) {
+    change_header header = next_change();
+    header.verb = verb;
+    header.label = inodes_.at(inode).label;
+    header.ordinal = ++labels_[header.label].counts.at(static_cast<std::size_t>(verb));
+    return header;
+}
+
 void simulated_volume::change_attributes(attribute_change change) {
     age();
     inodes_.at(change.inode).state.apply(change);
@@ -520,12 +538,17 @@ void simulated_volume::change_attributes(attribute_change change) {
 }
 
 simulated_volume::outcome simulated_volume::perform(const volume_request::set_attributes& request) {
-    change_attributes({next_change(), request.inode, request.attributes});
+    const file_attributes& old = state_of(request.inode).description.attributes;
+    const file_attributes& next = request.attributes;
+    const bool has_site = next.mode != old.mode || next.user != old.user || next.group != old.group;
+    change_attributes({has_site ? next_change(disk_verb::attributes, request.inode) : next_change(),
+                       request.inode, next});
     return 0;
 }
 
 simulated_volume::outcome simulated_volume::perform(const volume_request::set_extended& request) {
-    change_attributes({next_change(), request.inode, std::string(request.extended)});
+    change_attributes({next_change(disk_verb::attributes, request.inode), request.inode,
+                       std::string(request.extended)});
     return 0;
 }
 
@@ -539,6 +562,11 @@ simulated_volume::outcome simulated_volume::perform(const volume_request::write_
     const byte_range range{request.offset, request.offset + request.bytes};
     if (request.starts) durable_.start_writeback(request.file, range);
     if (request.waits) durable_.await_writeback(next_change(), request.file, range);
+    return 0;
+}
+
+simulated_volume::outcome simulated_volume::perform(const volume_request::preallocate& request) {
+    durable_.record_preallocation(request.file, request.end);
     return 0;
 }
 

@@ -54,7 +54,8 @@ class simulated_volume final : public volume_port,
     [[nodiscard]] duration take_delay() override { return std::exchange(delay_, {}); }
 
     /// Simulates a power loss: discards unsynced changes, except those that the watcher keeps.
-    void lose_unsynced() { lose_unsynced(keeper()); }
+    /// The watcher may then damage the files that have survived.
+    void lose_unsynced();
     void lose_unsynced(const durable_disk::keeper&);
     /// Stops notifying the watcher.
     void abandon() {
@@ -74,8 +75,13 @@ class simulated_volume final : public volume_port,
     /// Null unless it is mounted.
     [[nodiscard]] const clock_port* clock() const { return clock_; }
     [[nodiscard]] const durable_disk& durable() const { return durable_; }
+    /// Relative to the home, if it is below that.
+    [[nodiscard]] std::string path_of(inode_number) const;
+    [[nodiscard]] inode_number directory_of(inode_number inode) const {
+        return inodes_.at(inode).place.directory;
+    }
     /// An unsynced change as the watcher sees it.
-    [[nodiscard]] disk_operation operation_of(const change_header&, byte_range) const;
+    [[nodiscard]] disk_operation operation_of(const durable_disk::unsynced_change&) const;
 
    private:
     using outcome = disk_result<inode_number>;
@@ -83,16 +89,18 @@ class simulated_volume final : public volume_port,
         inode_state state;
         entry_name place{};       ///< its entry; of a file with several, the latest
         std::uint32_t label = 0;  ///< of its sites
+        std::optional<std::uint64_t> unreadable{};  ///< see volume_listing
     };
     struct site_label {
         std::string text;
-        std::array<std::uint64_t, disk_verbs.size()> counts{};
+        std::array<std::uint64_t, disk_verb_count> counts{};
     };
     /// A sync that has passed its site.
     struct begun_sync {
         std::optional<inode_number> inode;  ///< none: the whole volume
         bool is_data_only = false;
         change_number last = 0;  ///< changes made during the sync stay unsynced
+        byte_range range = whole_file;
     };
     /// An operation that has passed its site.
     struct passed_site {
@@ -125,6 +133,7 @@ class simulated_volume final : public volume_port,
     outcome perform(const volume_request::close&);
     outcome perform(const volume_request::release&);
     outcome perform(const volume_request::check_space&);
+    outcome perform(const volume_request::preallocate&);
 
     /// Other actors may use the disk, and the node may crash, before this returns.
     [[nodiscard]] passed_site pass_site(disk_verb, std::uint32_t label, byte_range);
@@ -132,9 +141,11 @@ class simulated_volume final : public volume_port,
     void age();
     [[nodiscard]] change_header next_change();
     [[nodiscard]] change_header next_change(const passed_site&, std::int64_t time);
+    [[nodiscard]] change_header next_change(disk_verb, inode_number);
     inode_number add_inode(inode_state, std::uint32_t label);
     void change_name(name_change);
     void change_attributes(attribute_change);
+    void clear_partial_blocks(inode_number file, byte_range, std::int64_t time);
 
     [[nodiscard]] bool is_directory(inode_number inode) const {
         return state_of(inode).description.is_directory;
@@ -149,6 +160,13 @@ class simulated_volume final : public volume_port,
     [[nodiscard]] std::uint32_t label_index(std::string_view text);
     [[nodiscard]] std::uint32_t label_of_file(inode_number, std::string_view preferred);
 
+    // In damage_at_rest.cpp.
+    /// Takes the copies that a fault can bring back.
+    void keep_older_copies();
+    /// `labels` are those of the files' other sites.
+    void damage_files(const std::map<inode_number, std::uint32_t>& labels);
+    void damage_file(const volume_listing::entry&, std::uint32_t label);
+
     // In volume_recording.cpp. They require an attached recording.
     outcome record(const volume_request::any&);
     void record_site(const disk_operation&);
@@ -157,7 +175,6 @@ class simulated_volume final : public volume_port,
     [[nodiscard]] std::optional<disk_call> call_of(const volume_request::any&);
     [[nodiscard]] std::uint64_t durable_bytes_in(inode_number file, byte_range);
     [[nodiscard]] std::string path_of(const entry_name&) const;
-    [[nodiscard]] std::string path_of(inode_number) const;
 
     node_id node_;
     const disk_watcher* watcher_;
@@ -176,7 +193,9 @@ class simulated_volume final : public volume_port,
     std::deque<site_label> labels_;  // operations refer to the texts while labels are added
     std::map<std::string, std::uint32_t, std::less<>> label_indices_;
     mutable std::optional<directory_entries> labelled_;  // a cache
-    std::shared_ptr<recording_state> recorded_;          // null unless a recording is attached
+    /// By absolute path: the files at the last boot, or at the end of the set-up. May be null.
+    std::shared_ptr<const std::map<std::string, sparse_content>> older_copies_;
+    std::shared_ptr<recording_state> recorded_;  // null unless a recording is attached
 };
 
 }  // namespace partita

@@ -95,7 +95,6 @@ std::uint64_t simulated_volume::durable_bytes_in(inode_number file, byte_range r
 
 std::optional<disk_call> simulated_volume::call_of(const volume_request::any& request) {
     using enum file_action;
-    constexpr byte_range whole_file{0, UINT64_MAX};
     const auto of_name = [&](file_action action, const entry_name& entry, inode_number file) {
         return disk_call{.node = node_,
                          .action = action,
@@ -170,7 +169,7 @@ simulated_volume::outcome simulated_volume::record(const volume_request::any& re
         call->done_bytes = call->range.size() - *result;
     if (watcher_ == nullptr) {
         call->fault = call_fault::not_done;
-    } else if (site.error) {
+    } else if (site.error && !result) {
         call->fault = site.error == disk_error::full ? call_fault::full : call_fault::failed;
     } else if (site.lost) {
         call->fault = call_fault::ignored;

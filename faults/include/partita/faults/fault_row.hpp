@@ -167,6 +167,7 @@ enum class site_place : std::uint8_t {
     disk,             ///< at `NODE at VERB FILE` only, where VERB is one of disk_verbs
     writing,          ///< at `NODE at write FILE` only
     unsynced,         ///< at `NODE at VERB FILE`, when the node crashes before it is synced
+    at_rest,          ///< at `NODE at rest FILE`, for each file that survives a crash of the node
     packet,           ///< at `NODE at send|receive MESSAGE` only
     received_packet,  ///< at `NODE at receive MESSAGE` only; NODE may be outside the cluster
     thread,           ///< at `NODE [thread N] at PLACE`; NODE may be outside the cluster
@@ -369,6 +370,8 @@ struct site_action {
     fault_arguments arguments;
 };
 [[nodiscard]] result<site_action> parse_action(const deviation&);
+/// False for a line that does not parse.
+[[nodiscard]] bool is_action_of(fault_kind, const deviation&);
 /// Returns the words that follow the site in the text form.
 [[nodiscard]] std::vector<std::string> words_of(const site_action&);
 

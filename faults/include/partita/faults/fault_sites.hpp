@@ -21,6 +21,7 @@ struct asked_sites {
     bool disks = false;
     bool unsynced = false;
     bool locals = false;  ///< requires `arrivals`
+    bool at_rest = false;
     /// Returns the kinds of site at which these decisions apply.
     [[nodiscard]] static asked_sites of(std::span<const decision>, const action_table&);
     void add(site_place);

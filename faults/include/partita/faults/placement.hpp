@@ -154,6 +154,11 @@ struct fault_placement {
 
 /// A random part of the node's unsynced changes, for a power loss at the moment.
 [[nodiscard]] std::vector<deviation> draw_kept_changes(const placement_draw&);
+/// The latest writes are withheld, or only their sizes or only their data survive. Any number
+/// selects one of those.
+[[nodiscard]] std::vector<deviation> unordered_changes(const placement_draw&, std::uint64_t choice);
+/// Damage to one file that the node has written, for a power loss at the moment. May be empty.
+[[nodiscard]] std::vector<deviation> draw_damage_at_rest(const placement_draw&);
 /// All unsynced changes but the last write, and a part of that. Empty if no write is unsynced.
 [[nodiscard]] std::vector<deviation> draw_torn_changes(const placement_draw&);
 

@@ -127,11 +127,11 @@ class crash_actor final : public process_actor {
                 recorder()->unlisted.cut_in_memory = true;
                 return recording()->add_memory_change();
             case siteless_change::attributes:
-                recorder()->unlisted.lost_attributes = true;
+                recorder()->unlisted.lost_attributes = options_.program.disk == disk_model::posix;
                 return;
             case siteless_change::shared_stores:
                 recorder()->unlisted.between_stores = true;
-                return;
+                return recording()->add_shared_stores();
             case siteless_change::beyond_limit:
                 recorder()->unlisted.late_points = true;
                 return;

@@ -383,6 +383,14 @@ application crash_test() {
     return app;
 }
 
+void unlisted_states::add(const unlisted_states& other) {
+    for (const auto flag : {&unlisted_states::between_stores, &unlisted_states::lost_attributes,
+                            &unlisted_states::cut_in_memory, &unlisted_states::late_points,
+                            &unlisted_states::late_children, &unlisted_states::late_timers,
+                            &unlisted_states::other_mount})
+        this->*flag = this->*flag || other.*flag;
+}
+
 bool has_check_read_input(const trial_report& report) {
     return (report.occurred & detail::input_mark_bit) != 0;
 }
@@ -426,18 +434,17 @@ std::vector<deviation> crash_lines(crash_replay& replay, const crash_recipe& rec
             break;
     }
     std::vector<deviation> lines{line_at("crash", plan.site)};
-    for (const auto& [site, sectors] : plan.kept) {
-        lines.push_back(line_at("keep", site));
-        if (!sectors.empty()) lines.back().arguments = {"sectors", sectors};
-    }
+    for (const auto& [verb, site, arguments] : plan.details)
+        lines.push_back(line_at(verb, site, arguments));
     return lines;
 }
 
 std::vector<deviation> disk_error_lines(crash_replay& replay) {
     std::vector<deviation> lines;
-    for (const auto& [site, verb] : replay.operations()) {
+    for (const auto& [site, verb, can_be_short] : replay.operations()) {
         lines.push_back(detail::line_at("fail", site));
         if (verb == disk_verb::write) lines.push_back(detail::line_at("fill", site));
+        if (can_be_short) lines.push_back(detail::line_at("fill", site, {"pages", "1"}));
     }
     return lines;
 }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -74,14 +75,14 @@ struct rename {
     std::int64_t time = 0;
     bool exchanges = false;
 };
-/// Returns how many bytes at its end a kill has cut off.
+/// Returns how many bytes at its end a kill or a full disk has cut off.
 struct write {
     inode_number file = 0;
     std::uint64_t offset = 0;
     std::string_view bytes{};
     std::int64_t time = 0;
     std::string_view label{};
-    bool is_interruptible = false;  ///< a kill at its site can cut it short
+    bool is_interruptible = false;  ///< a fault at its site can cut it short
 };
 struct resize {
     inode_number file = 0;
@@ -103,6 +104,9 @@ struct sync {
     std::string_view label{};
     bool is_deferred =
         false;  ///< returns a number for `finish_sync`, or 0 if nothing is left to do
+    /// The part of a file that it must make durable.
+    std::uint64_t begin = 0;
+    std::uint64_t end = UINT64_MAX;
 };
 struct sync_all {
     bool is_site = true;  ///< otherwise it returns 1 if anything was not durable
@@ -156,12 +160,18 @@ struct write_out {
     bool waits = false;   ///< returns when the device has those that have begun
 };
 
+/// Follows each `fallocate`: some blocks of the file have their place before they are written.
+struct preallocate {
+    inode_number file = 0;
+    std::uint64_t end = 0;  ///< of the range; 0 if the call keeps the size
+};
+
 /// Changes nothing. Fails with disk_error::full while a lasting fault keeps the disk full.
 struct check_space {};
 
-using any =
-    std::variant<create, link, remove, rename, write, resize, punch, sync, sync_all, adopt, fill,
-                 set_attributes, set_extended, close, release, finish_sync, write_out, check_space>;
+using any = std::variant<create, link, remove, rename, write, resize, punch, sync, sync_all, adopt,
+                         fill, set_attributes, set_extended, close, release, finish_sync, write_out,
+                         check_space, preallocate>;
 
 }  // namespace volume_request
 
@@ -171,6 +181,7 @@ struct volume_listing {
         inode_number number = 0;
         std::uint64_t size = 0;
         inode_description description;
+        std::optional<std::uint64_t> unreadable{};  ///< an offset in a block that cannot be read
     };
     struct entry {
         entry_name place;

@@ -47,9 +47,10 @@ long write_from(int number, result<io_buffer> memory, long offset = own_position
     }
     const int usual_flags = sink.flags;
     if (has(flags, RWF_APPEND)) sink.flags |= O_APPEND;
+    if (has(flags, RWF_DSYNC)) sink.flags |= O_DSYNC;
+    if (has(flags, RWF_SYNC)) sink.flags |= O_SYNC;
     const long count = offset == own_position ? sink.write(buffer) : write_at(sink, buffer, offset);
     sink.flags = usual_flags;
-    if (count > 0 && has(flags, RWF_SYNC | RWF_DSYNC)) TRY(sync_file(sink, !has(flags, RWF_SYNC)));
     return traced(buffer, count);
 }
 

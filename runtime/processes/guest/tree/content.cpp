@@ -61,9 +61,26 @@ long prepare_change(inode& node) {
     return 0;
 }
 
-/// Returns the number of bytes written, which is less than all only after SIGKILL.
+/// Whether the range has all that the file has of its unreadable block.
+bool covers_unreadable_block(const inode& node, long start, long end) {
+    const long block = node.unreadable_block;
+    return block != never && start <= block && end >= std::min(block + page_bytes, node.size);
+}
+
+/// Linux must read a block of which a write replaces only a part.
+long check_overwritten_block(const inode& node, long start, long end) {
+    const bool touches = end > node.unreadable_block && start - page_bytes < node.unreadable_block;
+    return touches && !covers_unreadable_block(node, start, end) ? -EIO : 0;
+}
+
+void forget_unreadable_block(inode& node, long start, long end) {
+    if (covers_unreadable_block(node, start, end)) node.unreadable_block = never;
+}
+
+/// Returns the number of bytes written, which is less than all after SIGKILL or on a full disk.
 long write_piece(inode& node, std::string_view bytes, long offset, bool is_direct) {
     const long time = wall_time();
+    TRY(check_overwritten_block(node, offset, offset + std::ssize(bytes)));
     TRY(write_back(node, offset, offset + std::ssize(bytes)));
     const protocol::write_file record{.inode = node.number,
                                       .offset = as<std::uint64_t>(offset),
@@ -73,6 +90,7 @@ long write_piece(inode& node, std::string_view bytes, long offset, bool is_direc
     bytes.remove_suffix(as<std::size_t>(cut_bytes));
     if (bytes.empty()) return 0;
     const long end = offset + std::ssize(bytes);
+    forget_unreadable_block(node, offset, end);
     if (is_direct) write_out(node, offset, std::ssize(bytes), {.starts = true, .waits = true});
     if (node.content || !node.is_on_disk()) {
         open_content(node);
@@ -94,6 +112,7 @@ long set_size(inode& node, long size, bool allocates) {
         protocol::resize_file{node.number, as<std::uint64_t>(size), time, allocates}));
     if (node.content) node.content->resize(size);
     if (size <= node.size && !allocates) node.pages.remove(size, never);
+    forget_unreadable_block(node, size, never);
     node.size = size;
     mark_modified(node, time);
     mark_clean(node, common_size, never);
@@ -111,6 +130,7 @@ long punch_hole(inode& node, long start, long end) {
                                                    .bytes = as<std::uint64_t>(bytes),
                                                    .time = time}));
         if (node.content) node.content->punch_hole(start, bytes);
+        forget_unreadable_block(node, start, end);
         mark_modified(node, time);
         mark_clean(node, start, end);
         publish(node, {.action = protocol::shared_action::punch, .offset = start, .bytes = bytes});
@@ -167,10 +187,13 @@ long read_content(inode& node, io_buffer& buffer, long offset) {
     if (offset >= node.size || buffer.remaining() == 0) return 0;
     TRY(open_content(node));
     count_own_progress();
+    if ((offset & -page_bytes) == node.unreadable_block) return -EIO;
+    const long end =
+        offset < node.unreadable_block ? std::min(node.size, node.unreadable_block) : node.size;
     long total = 0;
-    while (buffer.remaining() > 0 && offset + total < node.size) {
+    while (buffer.remaining() > 0 && offset + total < end) {
         const std::span<char> part = buffer.next();
-        const long wanted = std::min(std::ssize(part), node.size - offset - total);
+        const long wanted = std::min(std::ssize(part), end - offset - total);
         const long count = node.content->read(part.data(), wanted, offset + total);
         if (count <= 0) return total > 0 ? total : count;
         buffer.advance(as<std::size_t>(count));
@@ -240,6 +263,9 @@ long allocate_content(inode& node, int mode, long offset, long bytes) {
     if (has(mode, FALLOC_FL_PUNCH_HOLE)) return 0;
     if (size > node.size || node.pages.next_hole(offset) < end) TRY(set_size(node, size, true));
     node.pages.add(offset, end);
+    if (node.is_on_disk())
+        send(protocol::preallocate{node.number,
+                                   has(mode, FALLOC_FL_KEEP_SIZE) ? 0 : as<std::uint64_t>(end)});
     return 0;
 }
 

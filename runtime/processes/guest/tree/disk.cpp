@@ -190,10 +190,14 @@ void store_extended(const inode& node) {
     mark_change(protocol::point_reason::attributes);
 }
 
-long sync_inode(inode& node, bool data_only) {
+long sync_inode(inode& node, bool data_only, long start, long end) {
     TRY(write_back(node));
     count_own_progress();
-    TRY(node.system.store(protocol::sync_inode{node.number, data_only}));
+    TRY(node.system.store(
+        protocol::sync_inode{.inode = node.number,
+                             .data_only = data_only,
+                             .begin = as<std::uint64_t>(start),
+                             .end = end == never ? UINT64_MAX : as<std::uint64_t>(end)}));
     return 0;
 }
 
@@ -230,6 +234,9 @@ void receive_disk_record(const protocol::record& record) {
         restore(record.as<protocol::restore_inode>(), record.data);
     } else if (record.is<protocol::restore_extended>()) {
         restore(record.as<protocol::restore_extended>(), record.data);
+    } else if (record.is<protocol::restore_unreadable>()) {
+        const auto body = record.as<protocol::restore_unreadable>();
+        restored_inode(body.inode).unreadable_block = as<long>(body.offset) & -page_bytes;
     } else if (record.is<protocol::restore_entry>()) {
         restore(record.as<protocol::restore_entry>(), record.data);
     } else {

@@ -12,8 +12,8 @@ void store_extended(const inode&);
 /// The reverse. The index of an image has the same format.
 void load_extended(inode&, std::string_view data);
 
-/// fsync and fdatasync.
-long sync_inode(inode&, bool data_only);
+/// fsync and fdatasync. `msync` and a synchronous write cover only the bytes from `start` to `end`.
+long sync_inode(inode&, bool data_only, long start = 0, long end = never);
 /// See volume_request::write_out.
 struct write_out_steps {
     bool starts = false;

@@ -92,6 +92,7 @@ class inode : public std::enable_shared_from_this<inode> {
     tree::page_set pages;
     bool has_unknown_holes = false;  ///< after a boot, until the content is loaded
     bool has_unseen_stores = false;  ///< a mapping may have changed it, and nothing tracks that
+    long unreadable_block = never;   ///< its offset, after the fault `spoil`
     tree::store_tracker* tracker = nullptr;
     unsigned seals = F_SEAL_SEAL;
     int users = 0;    ///< descriptions and mappings

@@ -1,5 +1,6 @@
 // Gives mmap the real file that holds a file's content.
 
+#include "../tasks/gaps.hpp"
 #include "content.hpp"
 #include "disk.hpp"
 #include "file_uses.hpp"
@@ -30,9 +31,8 @@ class content_mapping final : public file_mapping {
         remove_user(*node_);
     }
 
-    // As on ext4, this also commits the rest of the file's data.
-    long sync(long /*offset*/, long /*bytes*/) override {
-        return may_write ? sync_inode(*node_, true) : 0;
+    long sync(long offset, long bytes) override {
+        return may_write ? sync_inode(*node_, true, offset, offset + bytes) : 0;
     }
     void allow_stores() override {
         if (!may_write || allows_stores_) return;
@@ -58,6 +58,7 @@ result<std::shared_ptr<file_mapping>> map_content(open_file& file, bool is_share
     if (is_shared && writes && is_sealed) return -EPERM;
     // A mapping of the machine's file would not show later changes.
     if (is_shared && node.writers > 0) TRY(adopt(node));
+    if (node.unreadable_block != never) missing("a file with a block that cannot be read", 0);
     TRY(open_content(node));
     node.content->for_mapping();
     report_mapping(*file.entry);

@@ -43,7 +43,8 @@ class open_regular_file final : public open_file {
         if (count == 0) return 0;
         report_event(*entry, IN_MODIFY);
         // O_SYNC includes the bit of O_DSYNC.
-        if (has(flags, O_DSYNC)) TRY(sync_inode(node(), (flags & O_SYNC) != O_SYNC));
+        if (has(flags, O_DSYNC))
+            TRY(sync_inode(node(), (flags & O_SYNC) != O_SYNC, offset, offset + count));
         return count;
     }
 

@@ -64,6 +64,10 @@ std::optional<volume_request::any> disk_notification_of(const protocol::record& 
                                          .starts = body.starts != 0,
                                          .waits = body.waits != 0};
     }
+    if (record.is<protocol::preallocate>()) {
+        const auto body = record.as<protocol::preallocate>();
+        return volume_request::preallocate{body.inode, body.end};
+    }
     if (record.is<protocol::close_file>())
         return volume_request::close{record.as<protocol::close_file>().inode};
     if (record.is<protocol::release_inode>())
@@ -132,8 +136,11 @@ volume_request::any disk_request_of(const protocol::record& record, job_id killa
     }
     if (record.is<protocol::sync_inode>()) {
         const auto body = record.as<protocol::sync_inode>();
-        return volume_request::sync{
-            .inode = body.inode, .is_data_only = body.data_only != 0, .is_deferred = true};
+        return volume_request::sync{.inode = body.inode,
+                                    .is_data_only = body.data_only != 0,
+                                    .is_deferred = true,
+                                    .begin = body.begin,
+                                    .end = body.end};
     }
     if (record.is<protocol::sync_disk>()) return volume_request::sync_all{.is_deferred = true};
     std::optional<volume_request::any> request = name_request_of(record);
@@ -155,11 +162,12 @@ program_disk::program_disk(volume_port& volume, clock_port& real_clock, const pr
 
 void program_disk::restore(conversation& guest) {
     const volume_listing listing = volume_.list();
-    for (const auto& [number, size, description] : listing.inodes) {
+    for (const auto& [number, size, description, unreadable] : listing.inodes) {
         const auto attributes = attributes_as<protocol::inode_attributes>(description.attributes);
         guest.send(protocol::restore_inode{number, size, attributes}, description.target);
         if (!description.extended.empty())
             guest.send(protocol::restore_extended{number}, description.extended);
+        if (unreadable) guest.send(protocol::restore_unreadable{number, *unreadable});
     }
     for (const auto& [place, inode] : listing.entries)
         guest.send(protocol::restore_entry{place.directory, inode}, place.name);
@@ -198,7 +206,7 @@ std::optional<cut_write> program_disk::apply(const protocol::record& record, job
     before_answer();
     if (wait.nanoseconds != 0) guest.send(wait);
     guest.send(protocol::reply{result});
-    if (!record.is<protocol::write_file>() || result <= 0) return std::nullopt;
+    if (!record.is<protocol::write_file>() || result <= 0 || !is_killed_()) return std::nullopt;
     return cut_write{record.data.size() - static_cast<std::uint64_t>(result), record.data.size()};
 }
 

@@ -2,10 +2,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <partita/runtime/disk_operation.hpp>
@@ -30,6 +33,9 @@ class disk_recording {
     void add_output(std::string_view bytes);
     /// The machine has changed something that survives a kill, but is not on the disk.
     void add_memory_change();
+    /// The machine can store through a shared mapping. A kill leaves even stores that are undone
+    /// before the disk learns of them.
+    void add_shared_stores();
     /// Adds a point, unless nothing has happened since the last one. `site` is its label without
     /// the node, such as `after n1 at timer retry #1`. Requires: the machine is still up.
     void add_moment(std::string site);
@@ -50,6 +56,22 @@ struct kept_range {
     auto operator<=>(const kept_range&) const = default;
 };
 
+/// Sorted and disjoint.
+using kept_selection = std::vector<kept_range>;
+
+/// What a power loss does to the unsynced changes. Each member stands for the lines of one verb.
+struct loss_choice {
+    kept_selection kept{};
+    kept_selection withheld{};  ///< whole changes
+    kept_selection data{};
+    std::map<std::uint64_t, std::uint64_t> sizes{};  ///< by the number of the change
+
+    /// Whether `keep` alone describes it.
+    [[nodiscard]] bool is_ordered() const {
+        return withheld.empty() && data.empty() && sizes.empty();
+    }
+};
+
 enum class crash_kind : std::uint8_t {
     kill_after,   ///< the operation of the point
     kill_before,  ///< the same, or at a moment
@@ -61,9 +83,14 @@ enum class crash_kind : std::uint8_t {
 struct crash_recipe {
     crash_kind kind = crash_kind::power_loss;
     std::size_t point = 0;
-    std::uint64_t pages = 0;         ///< kill_within: how many are written
-    std::vector<kept_range> kept{};  ///< power_loss: sorted and disjoint
-    std::size_t kept_changes = 0;    ///< how many changes those touch
+    std::uint64_t pages = 0;       ///< kill_within: how many are written
+    loss_choice loss{};            ///< power_loss
+    std::size_t kept_changes = 0;  ///< how many changes that keeps
+
+    /// Less is easier to accept and to read.
+    [[nodiscard]] std::pair<bool, std::size_t> weight() const {
+        return {!loss.is_ordered(), kept_changes};
+    }
 };
 
 /// The order in which states are worth trying.
@@ -73,6 +100,7 @@ enum class state_rank : std::uint8_t {
     basic,            ///< a kill between operations, or all unsynced changes are lost
     other_overwrite,  ///< further ways to tear and combine overwrites
     other,
+    unordered,  ///< further ways in which sizes and data can overtake each other
 };
 
 /// A distinct state. It has at least one recipe, and each is the simplest of its sort.
@@ -104,6 +132,8 @@ struct state_listing {
     std::size_t cut_kills = 0;   ///< that need a trial, and are too many
     double unlisted_max = 0;     ///< an upper bound of the states of both; may be infinite
     bool has_stopped = false;    ///< because of must_stop; then `unlisted_max` is no bound
+    /// A change has become durable with time. Linux can be some seconds later than the model.
+    bool relies_on_timers = false;
 };
 
 [[nodiscard]] state_listing list_states(const disk_recording&, const listing_options&);
@@ -112,18 +142,28 @@ struct state_listing {
 struct recorded_operation {
     std::string site;  ///< without the node: `at write db #3`
     disk_verb verb = disk_verb::write;
+    bool can_be_short = false;  ///< a write of several pages
+};
+
+/// A rename or a link, by the paths of its directories. They are relative to the volume's home.
+struct recorded_move {
+    std::string from;
+    std::string to;
+    auto operator<=>(const recorded_move&) const = default;
 };
 
 /// What a schedule must contain for a recipe.
 struct crash_plan {
-    struct kept_change {
+    /// `keep`, `withhold`, `keep_data` or `keep_size`.
+    struct detail {
+        std::string verb;
         std::string site;
-        std::string sectors;  ///< `1,3..5`; empty: all
+        std::vector<std::string> arguments{};
     };
     std::string site;
     std::optional<disk_verb> verb{};  ///< unless the site is a moment
     bool can_be_cut = false;          ///< it is a write that a kill can cut short
-    std::vector<kept_change> kept{};
+    std::vector<detail> details{};
 };
 
 /// Repeats a recording, which must outlive this. Ascending points cost one pass in total.
@@ -135,6 +175,8 @@ class crash_replay {
     ~crash_replay();
 
     [[nodiscard]] std::vector<recorded_operation> operations();
+    /// Those between two directories.
+    [[nodiscard]] std::set<recorded_move> moves();
     [[nodiscard]] crash_plan plan_of(const crash_recipe&);
     /// Gives a simulated volume that is not mounted the files of the state. They are durable.
     void restore(const crash_recipe&, volume_port& target);

@@ -34,9 +34,16 @@ enum class crash_window : std::uint8_t {
 /// The kinds of states that a recorded window has, but that no listing of it contains.
 struct unlisted_states {
     bool between_stores = false;   ///< through a shared mapping
-    bool lost_attributes = false;  ///< a power loss undoes their change, and no earlier one
+    bool lost_attributes = false;  ///< a power loss undoes their change; only under POSIX
     bool cut_in_memory = false;    ///< a kill ends a write to a file that has no disk
     bool late_points = false;      ///< the program has had more crash points than their limit
+    bool late_children = false;    ///< a process outlives the command, and is ended with it
+    bool late_timers = false;      ///< see state_listing::relies_on_timers
+    bool other_mount = false;      ///< on this computer, a rename or a link would fail with EXDEV
+
+    void add(const unlisted_states&);
+    [[nodiscard]] bool is_empty() const { return *this == unlisted_states{}; }
+    bool operator==(const unlisted_states&) const = default;
 };
 
 struct recorded_trial {
