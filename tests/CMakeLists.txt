@@ -91,7 +91,7 @@ endfunction()
 
 file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
      ${CMAKE_CURRENT_SOURCE_DIR}/*)
-list(REMOVE_ITEM folders support mistakes tidy packaging docs fuzz page deploy)
+list(REMOVE_ITEM folders support mistakes tidy packaging docs fuzz page deploy ext4)
 foreach(folder IN LISTS folders)
     if(IS_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${folder})
         partita_add_tests(${folder})
@@ -138,6 +138,7 @@ add_subdirectory(docs)
 add_subdirectory(page)
 if(TARGET partita_program)
     add_subdirectory(deploy)
+    add_subdirectory(ext4)
     add_subdirectory(maelstrom)
     add_subdirectory(processes)
     # Fails if random searches find fewer of the known bugs of actors.
