@@ -20,10 +20,10 @@ constexpr std::array calls_of_output{SYS_write, SYS_writev, SYS_pwritev2, SYS_se
 }  // namespace
 
 bool changes_without_site(const thread& self) {
-    const long number = self.registers[REG_RAX];
+    const long number = self.call.number;
     if (std::ranges::count(calls_of_attributes, number) != 0) return true;
     if (number != SYS_splice && std::ranges::count(calls_of_output, number) == 0) return false;
-    const long descriptor = self.registers[number == SYS_splice ? REG_RDX : REG_RDI];
+    const long descriptor = self.call.arguments[number == SYS_splice ? 2 : 0];
     const auto* const entry = self.owner->descriptors->find(as<int>(descriptor));
     return entry != nullptr && is_watched_output(entry->target->identity);
 }

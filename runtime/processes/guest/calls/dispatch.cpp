@@ -29,10 +29,11 @@ void check_handlers() {
     }
 }
 
-long dispatch(long number, const long* arguments) {
+long dispatch(const call_request& call) {
+    const long number = call.number;
     TRY(enter_row(row_family::call, number, -ENOSYS));
     const call_handler& handler = handlers[as<std::size_t>(number)];
-    return handler.invoke == nullptr ? 0 : handler.invoke(handler.function, arguments);
+    return handler.invoke == nullptr ? 0 : handler.invoke(handler.function, call.arguments.data());
 }
 
 }  // namespace partita::guest

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "../base/user_memory.hpp"
+#include "../tasks/process.hpp"
 
 // Connects the rows of the table of calls to their functions.
 namespace partita::guest {
@@ -44,7 +45,7 @@ void on(std::initializer_list<long> numbers, auto function) {
 }
 
 /// Runs one attempt of a system call of the current thread.
-long dispatch(long number, const long* arguments);
+long dispatch(const call_request&);
 /// Asserts that each complete or partial row has a function. Call after all of the following.
 void check_handlers();
 

@@ -88,14 +88,11 @@ void interrupt_call(thread& self, long number, int signal) {
 }
 
 void attempt_call(thread& self) {
-    const auto& registers = self.registers;
-    const long number = registers[REG_RAX];
-    const std::array<long, 6> arguments{registers[REG_RDI], registers[REG_RSI], registers[REG_RDX],
-                                        registers[REG_R10], registers[REG_R8],  registers[REG_R9]};
+    const long number = self.call.number;
     clear_wait(self);
     if (self.call.is_ended_by_stop)
         return finish_call(self, number, self.call.progress > 0 ? self.call.progress : -EINTR);
-    const long outcome = dispatch(number, arguments.data());
+    const long outcome = dispatch(self.call);
     // The result of rt_sigreturn is any value of the interrupted code.
     if (outcome != blocked || number == SYS_rt_sigreturn) {
         self.waiters.clear();
@@ -216,12 +213,16 @@ void count_entry(const thread& self) {
 }
 
 void begin_call(thread& self) {
+    const auto& registers = self.registers;
+    self.call.number = registers[REG_RAX];
+    self.call.arguments = {registers[REG_RDI], registers[REG_RSI], registers[REG_RDX],
+                           registers[REG_R10], registers[REG_R8],  registers[REG_R9]};
     self.call.is_active = true;
-    if (self.registers[REG_RAX] != SYS_futex) self.contention = {};
+    if (self.call.number != SYS_futex) self.contention = {};
     if (machine().memory_bytes_max != 0) check_memory_use(self);
     check_body(self);
     follow_dump(self);
-    visit_call(self, self.registers[REG_RAX], false);
+    visit_call(self, self.call.number, false);
 }
 
 /// A tick has come while the guest kernel was running, as most do in a loop of slow calls.

@@ -120,8 +120,7 @@ bool is_resident(const address_space& memory, long page) {
 }
 
 void check_memory_use(const thread& self) {
-    if (!self.owner->memory || memory_use->is_reported ||
-        !needs_measurement(self.registers[REG_RAX]))
+    if (!self.owner->memory || memory_use->is_reported || !needs_measurement(self.call.number))
         return;
     process& owner = *self.owner;
     owner.memory->touched_bytes = touched_bytes_of(*owner.memory);

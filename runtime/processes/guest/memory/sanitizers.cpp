@@ -159,7 +159,7 @@ void halt_at_undefined_behaviour(std::vector<std::string>& environment) {
 bool is_thread_of_sanitizer(const thread& sleeper) {
     const process& owner = *sleeper.owner;
     return owner.memory && owner.memory->has_sanitizer_thread && sleeper.id != owner.id &&
-           sleeper.call.is_active && sleeper.registers[REG_RAX] == SYS_nanosleep &&
+           sleeper.call.is_active && sleeper.call.number == SYS_nanosleep &&
            has(sleeper.mask, signal_bit(SIGTERM));
 }
 

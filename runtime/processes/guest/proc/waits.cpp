@@ -102,21 +102,21 @@ struct mutex_words {
 /// The thread that holds the mutex for which this one waits without a timeout. Null if it waits for
 /// something else, or if its memory is in another real process.
 const thread* holder_for(const thread& sleeper) {
-    const auto& registers = sleeper.registers;
-    const long operation = registers[REG_RSI] & FUTEX_CMD_MASK;
+    const auto& arguments = sleeper.call.arguments;
+    const long operation = arguments[1] & FUTEX_CMD_MASK;
     if (sleeper.state != thread::phase::waiting || !sleeper.call.is_retry ||
-        registers[REG_RAX] != SYS_futex || sleeper.call.deadline != never ||
+        sleeper.call.number != SYS_futex || sleeper.call.deadline != never ||
         (operation != FUTEX_WAIT && operation != FUTEX_WAIT_BITSET) ||
-        as<int>(registers[REG_RDX]) != mutex_words::contended || !is_carried_here(*sleeper.owner))
+        as<int>(arguments[2]) != mutex_words::contended || !is_carried_here(*sleeper.owner))
         return nullptr;
-    auto words = user<mutex_words>{registers[REG_RDI]}.read();
+    auto words = user<mutex_words>{arguments[0]}.read();
     if (!words.ok() || words->lock != mutex_words::contended || words->users == 0) return nullptr;
     return find_thread(words->owner);
 }
 
 /// Whether only another thread of the same program can end the call.
 bool awaits_own_program(const thread& sleeper) {
-    const long number = sleeper.registers[REG_RAX];
+    const long number = sleeper.call.number;
     const std::vector<description*> awaited = awaited_descriptions(sleeper);
     // Standard input is a pipe too, but nothing writes to that of a cluster's program.
     if (!awaited.empty()) {
@@ -134,7 +134,7 @@ void report_wait(const thread& sleeper) {
     std::string data = sleeper.owner->name + '\0' + sleeper.name + '\0';
     data += (is_blocked ? subject_of(sleeper) : "") + '\0';
     send_position(sleeper);
-    send(protocol::thread_wait{.call = is_blocked ? sleeper.registers[REG_RAX] : -1,
+    send(protocol::thread_wait{.call = is_blocked ? sleeper.call.number : -1,
                                .since = call.blocked_since,
                                .thread = sleeper.number,
                                .holder = holder == nullptr ? 0 : holder->number,

@@ -16,9 +16,9 @@ namespace {
 constinit shared_state<std::string> body_text;
 
 result<io_buffer> written_by(const thread& writer) {
-    const long address = writer.registers[REG_RSI];
-    const auto count = as<std::size_t>(writer.registers[REG_RDX]);
-    const long number = writer.registers[REG_RAX];
+    const long address = writer.call.arguments[1];
+    const auto count = as<std::size_t>(writer.call.arguments[2]);
+    const long number = writer.call.number;
     if (number == SYS_writev) return io_buffer::of_vector({address}, count);
     if (number == SYS_write || number == SYS_sendto) return io_buffer::of_user({address}, count);
     return -EINVAL;

@@ -54,7 +54,7 @@ bool is_stuck(const thread& other, bool has_changed_memory) {
         return !has_changed_memory && other.spin.changes_seen == loops_so_far->memory_changes &&
                now() - other.spin.since >= suspicious_wait;
     }
-    const long number = other.registers[REG_RAX];
+    const long number = other.call.number;
     return other.state == thread::phase::waiting && other.call.is_retry &&
            other.call.deadline == never &&
            (number == SYS_futex || number == SYS_wait4 || number == SYS_waitid);

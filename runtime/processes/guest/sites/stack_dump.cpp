@@ -77,11 +77,11 @@ void follow_dump(const thread& self) {
     constexpr long standard_error = 2;
     constexpr std::size_t piece_bytes_max = 64 << 10;
     if (dump->printer != &self) return;
-    const long number = self.registers[REG_RAX];
+    const long number = self.call.number;
     if (number == SYS_exit_group || number == SYS_tgkill) end_dump(self);
-    if (number != SYS_write || self.registers[REG_RDI] != standard_error) return;
-    const auto count = as<std::size_t>(self.registers[REG_RDX]);
-    auto bytes = read_bytes({self.registers[REG_RSI]}, std::min(count, piece_bytes_max));
+    if (number != SYS_write || self.call.arguments[0] != standard_error) return;
+    const auto count = as<std::size_t>(self.call.arguments[2]);
+    auto bytes = read_bytes({self.call.arguments[1]}, std::min(count, piece_bytes_max));
     if (bytes.ok()) send(protocol::dump_text{}, *bytes);
 }
 

@@ -87,7 +87,7 @@ bool has_ready_sibling(const thread& self) {
 }  // namespace
 
 bool awaits_child(const thread& other) {
-    const long number = other.registers[REG_RAX];
+    const long number = other.call.number;
     return other.call.is_retry && (number == SYS_wait4 || number == SYS_waitid ||
                                    number == SYS_vfork || number == SYS_clone);
 }

@@ -25,7 +25,7 @@ bool is_child(const process& member) {
 }
 
 bool awaits_work(const thread* waiter) {
-    const long number = waiter->registers[REG_RAX];
+    const long number = waiter->call.number;
     const bool is_of_server = number == SYS_accept || number == SYS_accept4;
     if (waiter->call.is_retry && is_of_server) return true;
     return waiter->call.is_retry && now() - waiter->call.blocked_since >= wait_gap_min &&

@@ -96,7 +96,7 @@ long missing(row_family family, long key, std::string_view part, long result) {
 }
 
 long missing(std::string_view part, long result) {
-    return missing(row_family::call, this_thread().registers[REG_RAX], part, result);
+    return missing(row_family::call, this_thread().call.number, part, result);
 }
 
 void report_harmless(std::string_view subject, std::string_view explanation) {

@@ -56,8 +56,14 @@ struct carrier {
     int real_id = 0;         ///< only on a machine that is debugged, once a thread has run in it
 };
 
-/// The state of a system call across its attempts.
-struct call_state {
+/// A system call as a value. Only calls/trap.cpp reads one from registers.
+struct call_request {
+    long number = -1;
+    std::array<long, 6> arguments{};
+};
+
+/// A system call and its state across its attempts. The request stays until the next call begins.
+struct call_state : call_request {
     bool is_active = false;
     bool is_retry = false;          ///< it has blocked before
     bool is_ended_by_stop = false;  ///< it gets no further attempt when the process continues

@@ -67,7 +67,7 @@ polling_state& polling_of(thread& target) {
 void count_empty_poll(thread& self) {
     polling_state& polling = polling_of(self);
     polling_state::cycle_search& cycle = polling.cycle;
-    const std::pair<long, long> call{self.registers[REG_RAX], self.registers[REG_RDI]};
+    const std::pair<long, long> call{self.call.number, self.call.arguments[0]};
     polling.has_polled = true;
     polling.weight += call == cycle.marked_call ? empty_poll_weight : 1;
     if (call == cycle.marked_call) {

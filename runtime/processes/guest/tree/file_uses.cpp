@@ -28,7 +28,7 @@ void send_use(protocol::file_use record, std::string_view path = {},
     record.job = self->owner->job;
     record.process = self->owner->id;
     record.thread = self->id;
-    record.call = self->registers[REG_RAX];
+    record.call = self->call.number;
     record.serial = file_uses->ended_calls;
     position_sender(*self);
     std::string data = self->owner->name;
