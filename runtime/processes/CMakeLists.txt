@@ -44,7 +44,7 @@ function(partita_add_guest_unit unit)
 endfunction()
 
 set(guest_folders protocol guest/base guest/host guest/tasks guest/files guest/tree guest/net
-                  guest/memory guest/sites guest/proc guest/calls)
+                  guest/memory guest/sites guest/async guest/proc guest/calls)
 if(CMAKE_UNITY_BUILD AND CMAKE_UNITY_BUILD_BATCH_SIZE EQUAL 0)
     partita_add_guest_unit(guest_kernel ${guest_folders})
 else()

@@ -107,8 +107,8 @@ OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/gues
            "models/exhausting/", "models/crash_states/", "models/suites/")
 
 # The folders of the guest kernel. Each may include only earlier ones.
-GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "sites", "proc",
-                "calls")
+GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "sites", "async",
+                "proc", "calls")
 
 # The path prefixes that may include each third-party library.
 THIRD_PARTIES = {

@@ -36,8 +36,6 @@ struct table_row {
     int error = 0;
     /// A real Linux may fail in the same way, for example without a configuration option.
     bool is_optional = false;
-    /// Optional, but most computers have it. A failure therefore mentions the refusal.
-    bool is_withheld = false;
 
     // These make a row from one of the macros below: PARTITA_CALL(mount).refused(EPERM, "...").
     [[nodiscard]] constexpr table_row partial(std::string_view missing_part) const {
@@ -51,11 +49,6 @@ struct table_row {
     }
     [[nodiscard]] constexpr table_row absent(int code, std::string_view reason) const {
         return {family, key, name, support::refused, reason, code, true};
-    }
-    [[nodiscard]] constexpr table_row withheld(int code, std::string_view reason) const {
-        table_row row = absent(code, reason);
-        row.is_withheld = true;
-        return row;
     }
 };
 

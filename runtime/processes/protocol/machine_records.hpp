@@ -30,7 +30,8 @@ struct configure {
     std::uint32_t processors = 1;
     std::uint32_t hang_ms = 0;          ///< of real processor time without a system call
     std::int64_t memory_bytes_max = 0;  ///< of the node's program; 0: it is not measured
-    std::uint64_t is_debugged = 0;      ///< see debugger_records.hpp
+    std::uint32_t is_debugged = 0;      ///< see debugger_records.hpp
+    std::uint32_t has_async_io = 0;     ///< native AIO and io_uring
 };
 
 /// One for each host, in the order of their numbers. Data: its name and its aliases, each followed
@@ -208,7 +209,7 @@ struct sanitized_exit {
 struct gap {
     static constexpr record_kind kind = machine_record(15);
     std::uint8_t is_harmless = 0;
-    std::uint8_t is_withheld = 0;  ///< see table_row; sent even if limits are not reported
+    std::uint8_t is_withheld = 0;  ///< see withhold_call(); sent even if limits are not reported
 };
 
 /// The first use of a row of the table, if calls are traced. Data: the row's name.

@@ -96,6 +96,7 @@ application with_programs(application app) {
          {"disk", "ext4", "what survives a power loss; posix is stricter", {"ext4", "posix"}},
          {"limits", "off", "print harmless differences from Linux", {"off", "on"}},
          {"sync-time", "1ms", "how long a thread waits for each sync of the disk"},
+         {"async-io", "on", "off: the machines refuse native AIO and io_uring", {"on", "off"}},
          {std::string(processors_parameter), "auto",
           "of each machine; auto is 1, but a search of stalls also tries 4"},
          {std::string(start_parameter),
@@ -163,7 +164,7 @@ application with_programs(application app) {
     app.minor_messages = {"tcp_ack"};
     app.detail_parameter = "calls";
     app.limits_parameter = "limits";
-    app.former_defaults = {{"disk", "posix"}, {"sync-time", "0s"}};
+    app.former_defaults = {{"disk", "posix"}, {"sync-time", "0s"}, {"async-io", "off"}};
     return app;
 }
 
@@ -189,6 +190,7 @@ void apply_settings(const settings& parameters, program& target) {
         parse_start_date(parameters.value(date_parameter)).value() - usual_start_date;
     target.traces_calls = parameters.is("calls", "on");
     target.disk = parameters.is("disk", "posix") ? disk_model::posix : disk_model::ext4;
+    target.has_async_io = parameters.is("async-io", "on");
     target.notes_limits = parameters.is("limits", "on");
     target.sync_time = parse_duration(parameters.value("sync-time")).value();
     target.processors = processors_in(parameters.value(processors_parameter)).value();

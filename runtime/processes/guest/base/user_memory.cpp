@@ -34,10 +34,16 @@ bool is_user_range(long address, std::size_t size) {
            size <= as<std::size_t>(kernel_address - address);
 }
 
+/// Set only within one attempt of a call, so it need not be shared.
+constinit const saved_memory* copies_in_use = nullptr;
+
 }  // namespace
 
 long copy_from_user(void* target, long address, std::size_t size) {
     if (size == 0) return 0;
+    if (copies_in_use != nullptr &&
+        copies_in_use->read({static_cast<char*>(target), size}, address))
+        return 0;
     return is_user_range(address, size) ? guarded_copy(target, as<void*>(address), size) : -EFAULT;
 }
 
@@ -71,6 +77,30 @@ result<std::string> read_bytes(user<char> start, std::size_t size) {
     std::string bytes(size, '\0');
     TRY(copy_from_user(bytes.data(), start.address, size));
     return bytes;
+}
+
+// ---- saved_memory ----
+
+void saved_memory::use(const saved_memory* copies) { copies_in_use = copies; }
+
+long saved_memory::save(long address, std::size_t size) {
+    if (size != 0) put(address, TRY(read_bytes({address}, size)));
+    return 0;
+}
+
+long saved_memory::save_string(long address, std::size_t limit) {
+    put(address, TRY(read_string({address}, limit)) + '\0');
+    return 0;
+}
+
+bool saved_memory::read(std::span<char> target, long address) const {
+    auto it = copies_.upper_bound(address);
+    if (it == copies_.begin()) return false;
+    const auto& [start, bytes] = *--it;
+    const auto offset = as<std::size_t>(address - start);
+    if (offset >= bytes.size()) return false;
+    std::ranges::fill(target.subspan(bytes.copy(target.data(), target.size(), offset)), '\0');
+    return true;
 }
 
 // ---- io_buffer ----

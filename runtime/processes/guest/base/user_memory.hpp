@@ -2,6 +2,7 @@
 
 #include <sys/uio.h>
 
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -45,6 +46,24 @@ struct user {
 result<std::string> read_string(user<char>, std::size_t limit);
 /// Requires: the caller has bounded `size`.
 result<std::string> read_bytes(user<char>, std::size_t size);
+
+/// Copies of a program's arguments, for a call that runs after the program may have reused them.
+class saved_memory {
+   public:
+    /// From now on, copy_from_user() reads from these copies where it begins in one. Null ends that.
+    static void use(const saved_memory*);
+
+    /// Replaces the copy at that address, if there is one. Nothing needs to be mapped there.
+    void put(long address, std::string bytes) { copies_[address] = std::move(bytes); }
+    /// Both copy the program's memory. Requires: the caller has bounded `size`.
+    long save(long address, std::size_t size);
+    long save_string(long address, std::size_t limit);
+    /// Returns false unless the address is in a copy. The bytes after its end are zeros.
+    bool read(std::span<char> target, long address) const;
+
+   private:
+    std::map<long, std::string> copies_;
+};
 
 /// The buffers of one read or write, and the position in them.
 class io_buffer {

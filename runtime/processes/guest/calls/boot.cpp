@@ -190,6 +190,7 @@ void configure_machine(const protocol::configure& settings, std::string_view hom
     machine().real_home = home;
     machine().memory_bytes_max = settings.memory_bytes_max;
     machine().is_debugged = settings.is_debugged != 0;
+    machine().has_async_io = settings.has_async_io != 0;
     machine().user = settings.user;
     machine().group = settings.group;
     machine().real_user = settings.real_user;
@@ -275,7 +276,7 @@ extern "C" [[noreturn]] void start_kernel(const long* first_stack) {
     find_processor_features(first_stack);
     create_heap();
     begin_ledger();
-    for (const auto add : {add_descriptor_calls, add_event_calls, add_file_calls,
+    for (const auto add : {add_async_calls, add_descriptor_calls, add_event_calls, add_file_calls,
                            add_identity_calls, add_machine_calls, add_memory_calls, add_path_calls,
                            add_poll_calls, add_process_calls, add_scheduling_calls,
                            add_signal_calls, add_socket_calls, add_time_calls, add_transfer_calls})

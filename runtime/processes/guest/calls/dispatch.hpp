@@ -50,6 +50,7 @@ long dispatch(const call_request&);
 void check_handlers();
 
 // Each is defined in the file of its name.
+void add_async_calls();
 void add_descriptor_calls();
 void add_event_calls();
 void add_file_calls();

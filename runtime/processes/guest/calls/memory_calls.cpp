@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "../async/uring.hpp"
 #include "../files/descriptor_table.hpp"
 #include "../host/link.hpp"
 #include "../memory/address_space.hpp"
@@ -57,6 +58,7 @@ long map_anonymous(map_request request, bool may_write = true) {
 }
 
 long map_description(map_request request, description& target) {
+    if (auto* const ring = as_kind<async::uring>(target)) return ring->map(request);
     if (target.kind != description::category::file) return -ENODEV;
     const bool is_shared = has(request.flags, MAP_SHARED);
     const auto file = TRY(map_file(target, is_shared, has(request.protection, PROT_WRITE)));

@@ -130,7 +130,7 @@ bool advance(thread& self) {
         exit_process(SIGKILL);
     } else if (owner.is_stopped) {
         park(self, thread::phase::stopped);
-    } else if (begin_dump(self) || wait_if_held(self)) {
+    } else if (run_woken_worker() || begin_dump(self) || wait_if_held(self)) {
         return false;
     } else if (self.stop.bytes != 0) {
         return true;  // no signal interrupts an instruction
@@ -166,6 +166,8 @@ void run_threads() {
             switch_thread();
         } else if (!is_carried_here(*self->owner)) {
             pass_turn();
+        } else if (self->work != nullptr) {
+            self->work->advance();
         } else if (advance(*self)) {
             return;
         }

@@ -17,7 +17,19 @@ namespace partita::guest {
 class description : public std::enable_shared_from_this<description> {
    public:
     /// The classes that callers need to tell apart. Such a class has a constant `own_kind`.
-    enum class category { other, file, pipe, socket, epoll, timer, signals, process, inotify };
+    enum class category {
+        other,
+        file,
+        pipe,
+        socket,
+        epoll,
+        timer,
+        signals,
+        process,
+        inotify,
+        counter,
+        ring
+    };
 
     explicit description(category own_category, int open_flags = O_RDWR);
     description(const description&) = delete;

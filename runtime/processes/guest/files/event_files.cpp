@@ -57,6 +57,11 @@ long event_counter::write(io_buffer& buffer) {
     return sizeof value;
 }
 
+void event_counter::increment() {
+    if (count_ != counter_max) ++count_;
+    notify(readable);
+}
+
 unsigned event_counter::events() {
     return (count_ != 0 ? readable : 0) | (count_ != counter_max ? writable : 0);
 }

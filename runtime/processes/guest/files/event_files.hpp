@@ -15,8 +15,11 @@ struct forwarder final : waiter {
 
 class event_counter final : public description {
    public:
+    static constexpr category own_kind = category::counter;
     event_counter(std::uint64_t count, bool is_semaphore)
-        : description(category::other), count_(count), is_semaphore_(is_semaphore) {}
+        : description(own_kind), count_(count), is_semaphore_(is_semaphore) {}
+    /// Adds 1, unless the counter is full.
+    void increment();
     long read(io_buffer&) override;
     long write(io_buffer&) override;
     unsigned events() override;

@@ -65,6 +65,7 @@ struct machine_settings {
     long hang_time = 0;         ///< real processor time without a system call
     long memory_bytes_max = 0;  ///< 0: memory is not measured
     bool is_debugged = false;
+    bool has_async_io = false;
     bool traces_calls = false;
     bool reports_limits = false;
 };

@@ -6,6 +6,7 @@
 #include <bit>
 #include <charconv>
 
+#include "../async/native_aio.hpp"
 #include "../base/heap.hpp"
 #include "../host/machine.hpp"
 #include "../net/interfaces.hpp"
@@ -110,8 +111,8 @@ constexpr listed_file listed_files[] = {
     {"/proc/partitions",
      "major minor  #blocks  name\n\n   8        0  268435456 sda\n   8        1  268435456 sda1\n"},
     {"/proc/modules", ""},
-    {"/proc/sys/fs/aio-max-nr", "65536\n"},
-    {"/proc/sys/fs/aio-nr", "0\n"},
+    {"/proc/sys/fs/aio-max-nr", {}, [] { return std::to_string(async::aio_events_max) + "\n"; }},
+    {"/proc/sys/fs/aio-nr", {}, [] { return std::to_string(async::reserved_aio_events()) + "\n"; }},
     {"/proc/sys/fs/epoll/max_user_watches", "1048576\n"},
     {"/proc/sys/fs/file-max", "1048576\n"},
     {"/proc/sys/fs/file-nr", "0\t0\t1048576\n"},

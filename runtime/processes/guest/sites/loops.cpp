@@ -50,6 +50,7 @@ bool repeats_state(spin_state& spin, std::uint64_t state) {
 
 /// Whether only another thread of its program can make it do anything new.
 bool is_stuck(const thread& other, bool has_changed_memory) {
+    if (!other.owner->operations.empty()) return false;
     if (other.spin.since != never) {
         return !has_changed_memory && other.spin.changes_seen == loops_so_far->memory_changes &&
                now() - other.spin.since >= suspicious_wait;

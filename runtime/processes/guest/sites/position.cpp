@@ -8,10 +8,10 @@
 #include "../tasks/scheduler.hpp"
 
 namespace partita::guest {
-namespace {
 
-/// Reads whole pages until one is not mapped.
-std::string top_of_stack(long pointer) {
+// Reads whole pages until one is not mapped.
+std::string top_of_stack(const thread& target) {
+    const long pointer = target.registers[REG_RSP];
     constexpr long bytes_max = 16 << 10;
     std::string bytes;
     while (std::ssize(bytes) < bytes_max) {
@@ -24,8 +24,6 @@ std::string top_of_stack(long pointer) {
     return bytes;
 }
 
-}  // namespace
-
 void send_position(const thread& target) {
     if (!is_carried_here(*target.owner) || target.next_image) return;
     for (const auto& [start, range] : target.owner->memory->ranges()) {
@@ -37,7 +35,7 @@ void send_position(const thread& target) {
     }
     protocol::thread_position position;
     std::copy_n(target.registers.begin(), protocol::position_registers, position.registers);
-    send(position, top_of_stack(target.registers[REG_RSP]));
+    send(position, target.work != nullptr ? target.work->stack : top_of_stack(target));
 }
 
 }  // namespace partita::guest

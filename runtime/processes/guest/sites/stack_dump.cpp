@@ -49,7 +49,8 @@ bool takes_dump(thread& self) {
     if (dump->stalls_left == 0 || --dump->stalls_left != 0) return false;
     send(protocol::choose_dump{});
     dump->entry = exchange_records_unnoticed();
-    if (dump->entry == 0) end_dump(self);
+    // A worker cannot run the code that prints.
+    if (dump->entry == 0 || self.work != nullptr) end_dump(self);
     dump->printer = &self;
     watching().is_active = false;
     for (const auto& [id, owner] : all_processes()) {

@@ -67,7 +67,7 @@ bool count_visit(place_state& place, unsigned number) {
 
 /// A shell that only waits for its command does not race with it.
 bool has_rival(const thread& self) {
-    if (self.owner->threads.size() > 1) return true;
+    if (self.owner->threads.size() > 1 || self.work != nullptr) return true;
     if (!visits->settings.has_threads) return false;
     return std::ranges::any_of(all_processes(), [&](const auto& it) {
         const process& other = it.second;

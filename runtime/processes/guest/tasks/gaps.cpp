@@ -77,8 +77,7 @@ long enter_row(const table_row& row) {
         send(protocol::row_used{}, row.name);
     if (row.level == support::ignored) report_gap(row.name, row.note, {.is_harmless = 1});
     if (row.level != support::refused) return 0;
-    report_gap(row.name, row.note,
-               {.is_harmless = row.is_optional, .is_withheld = row.is_withheld});
+    report_gap(row.name, row.note, {.is_harmless = row.is_optional});
     return -row.error;
 }
 
@@ -97,6 +96,12 @@ long missing(row_family family, long key, std::string_view part, long result) {
 
 long missing(std::string_view part, long result) {
     return missing(row_family::call, this_thread().call.number, part, result);
+}
+
+long withhold_call(std::string_view reason) {
+    report_gap(find_row(row_family::call, this_thread().call.number)->name, reason,
+               {.is_harmless = 1, .is_withheld = 1});
+    return -ENOSYS;
 }
 
 void report_harmless(std::string_view subject, std::string_view explanation) {

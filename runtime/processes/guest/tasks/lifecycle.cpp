@@ -38,6 +38,10 @@ void end_other_threads() {
     }
 }
 
+void abandon_operations(process& owner) {
+    while (!owner.operations.empty()) owner.operations.front()->abandon();
+}
+
 void notify_parent(process& child, int status) {
     process* const parent = find_process(child.parent);
     if (parent == nullptr) return;
@@ -186,6 +190,7 @@ void exit_process(int status) {
     process& owner = *self.owner;
     // Another process or a fault may kill it while a handler runs that would have recovered.
     const int handled_fault = WIFEXITED(status) || is_crash(status) ? self.handled_fault : 0;
+    abandon_operations(owner);
     end_other_threads();
     end_thread(self);
     self.call.descriptors.clear();
@@ -209,6 +214,7 @@ void exit_process(int status) {
 
 void become_only_thread() {
     thread& self = this_thread();
+    abandon_operations(*self.owner);
     end_other_threads();
     exit_hook(self);
     if (self.id != self.owner->id) make_leader(self);

@@ -156,12 +156,27 @@ struct breakpoint_stop {
     std::size_t bytes = 0;
 };
 
+/// What the guest kernel does for a process while that continues; see async/operation.hpp. It has a
+/// thread of its own, a *worker*, which the scheduler runs but no program sees.
+class background_work {
+   public:
+    virtual ~background_work() = default;
+    /// Does the next step. Requires: its worker is current.
+    virtual void advance() = 0;
+    /// Ends it and removes it from its process, which is about to lose its memory.
+    virtual void abandon() = 0;
+
+    /// The top of the submitter's stack at the submission, if positions are reported.
+    std::string stack;
+};
+
 struct thread {
     enum class phase { runnable, waiting, stopped, exited };
 
     int id = 0;
     unsigned number = 0;  ///< from 1, in the order of creation; 0 outside the node's program
     process* owner = nullptr;
+    background_work* work = nullptr;  ///< set for a worker, which has the id of its submitter
     phase state = phase::waiting;
     std::string name;
     std::array<greg_t, NGREG> registers{};
@@ -227,6 +242,7 @@ struct process {
     std::shared_ptr<file_context> files;  ///< the working directory, the root and the umask
     /// Changes to semaphores that are undone at the exit.
     std::shared_ptr<void> semaphore_undo;
+    std::list<std::shared_ptr<background_work>> operations;  ///< that have not ended, by age
 
     std::array<signal_action, signal_max + 1> actions{};
     pending_signals pending;

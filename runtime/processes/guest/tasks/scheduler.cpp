@@ -128,6 +128,29 @@ void run_as_root_soon(void (*work)()) {
     if (std::ranges::count(scheduler->root_work, work) == 0) scheduler->root_work.push_back(work);
 }
 
+void run_worker(thread& worker) {
+    GUEST_ASSERT(worker.state == thread::phase::waiting && worker.owner == &this_process());
+    worker.state = thread::phase::runnable;
+    thread* const caller = std::exchange(scheduler->current, &worker);
+    worker.work->advance();
+    scheduler->current = caller;
+    if (worker.state == thread::phase::runnable) scheduler->runnable.push_back(&worker);
+}
+
+bool run_woken_worker() {
+    const process& owner = this_process();
+    if (owner.operations.empty()) return false;
+    const auto it = std::ranges::find_if(scheduler->runnable, [&](const thread* each) {
+        return each->work != nullptr && each->owner == &owner;
+    });
+    if (it == scheduler->runnable.end()) return false;
+    thread& worker = **it;
+    scheduler->runnable.erase(it);
+    worker.state = thread::phase::waiting;
+    run_worker(worker);
+    return true;
+}
+
 thread& this_thread() {
     GUEST_ASSERT(scheduler->current != nullptr);
     return *scheduler->current;
@@ -170,7 +193,8 @@ void wake(thread& target) {
     target.state = thread::phase::runnable;
     if (&target == scheduler->current) return;
     scheduler->runnable.push_back(&target);
-    if (scheduler->current != nullptr && target.number != 0) ++scheduler->unreported_wakeups;
+    if (scheduler->current != nullptr && target.number != 0 && target.work == nullptr)
+        ++scheduler->unreported_wakeups;
 }
 
 void forget_wakeups() { scheduler->unreported_wakeups = 0; }

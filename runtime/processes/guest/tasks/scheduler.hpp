@@ -33,6 +33,12 @@ void count_trap(bool uses_slice);
 /// Makes the next runnable thread current. While there is none, the simulator runs.
 void switch_thread();
 
+/// Lets the worker do its next step in the middle of the current thread's turn. Requires: both
+/// belong to one process, and the worker is waiting.
+void run_worker(thread&);
+/// Does the same for the first runnable worker of the current process. Returns false without one.
+bool run_woken_worker();
+
 /// Calls the function once before any thread continues. Unlike a record's receiver, it may ask()
 /// and use the functions of system calls: it runs as a thread of root that never waits.
 void run_as_root_soon(void (*work)());

@@ -216,7 +216,8 @@ std::string configuration_records(const program& target, const machine_files& fi
                             .processors = target.processors,
                             .hang_ms = static_cast<std::uint32_t>(program_hang_time.count()),
                             .memory_bytes_max = static_cast<std::int64_t>(target.memory_bytes_max),
-                            .is_debugged = mode.is_debugged},
+                            .is_debugged = mode.is_debugged,
+                            .has_async_io = target.has_async_io},
         files.project().native());
     records += host_records(target.hosts, self, 0);
     if (!target.start_directory.empty())

@@ -18,7 +18,7 @@ class machine_warnings {
    public:
     explicit machine_warnings(machine_files files) : files_(std::move(files)) {}
 
-    /// See table_row::is_withheld.
+    /// For a call that the machine has refused although most computers have it.
     void add_withheld_call(const std::string& program, const std::string& call);
     /// `date` is that of the machine.
     void add_read_file(std::string_view real_file, std::chrono::sys_seconds date);

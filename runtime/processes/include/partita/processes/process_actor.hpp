@@ -83,6 +83,7 @@ struct program {
     /// Unless 0, the trial ends at the stall with this number, with a runtime_stacks.
     std::uint32_t dumped_stall = 0;
     partita::faulty_children faulty_children = partita::faulty_children::workers;
+    bool has_async_io = true;  ///< otherwise native AIO and io_uring fail with ENOSYS
 };
 
 /// The real file or directory that a path of the program's machine shows at first. It need not
