@@ -122,6 +122,7 @@ unsigned uring::submit(unsigned count_max) {
         const std::shared_ptr<uring_request> request = make_request(
             {*this, *entry, next_sequence_++}, linked.empty() ? nullptr : linked.back().get());
         requests_.emplace(request->sequence, request);
+        keys_.emplace(entry->user_data, request->sequence);
         linked.push_back(request);
         if (has(entry->flags, IOSQE_IO_LINK | IOSQE_IO_HARDLINK)) continue;
         start_chain(std::exchange(linked, {}));
@@ -156,6 +157,7 @@ bool uring::admit(const deferred_chain& next) {
 }
 
 void uring::remove(const uring_request& request) {
+    keys_.erase({request.entry.user_data, request.sequence});
     requests_.erase(request.sequence);
     for (; !deferred_.empty(); deferred_.pop_front()) {
         const auto first = requests_.find(deferred_.front().first);
@@ -170,6 +172,22 @@ std::vector<std::shared_ptr<uring_request>> uring::requests() const {
     all.reserve(requests_.size());
     for (const auto& [sequence, each] : requests_) all.push_back(each);
     return all;
+}
+
+std::vector<std::shared_ptr<uring_request>> uring::find(std::uint64_t user_data) const {
+    chain matches;
+    for (auto it = keys_.lower_bound({user_data, 0}); it != keys_.end() && it->first == user_data;
+         ++it) {
+        const std::shared_ptr<uring_request>& request = requests_.find(it->second)->second;
+        if (request->has_started()) matches.push_back(request);
+    }
+    return matches;
+}
+
+void uring::set_user_data(uring_request& request, std::uint64_t user_data) {
+    keys_.erase({request.entry.user_data, request.sequence});
+    request.entry.user_data = user_data;
+    keys_.emplace(user_data, request.sequence);
 }
 
 // ---- completions ----

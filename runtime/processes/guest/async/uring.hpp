@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "ring_memory.hpp"
 #include "uring_resources.hpp"
@@ -41,6 +42,9 @@ class uring final : public description {
     void remove(const uring_request&);
     /// The requests that have not ended, in the order of their submission.
     [[nodiscard]] std::vector<std::shared_ptr<uring_request>> requests() const;
+    /// Those of them that have started and have this `user_data`.
+    [[nodiscard]] std::vector<std::shared_ptr<uring_request>> find(std::uint64_t user_data) const;
+    void set_user_data(uring_request&, std::uint64_t);
 
     const unsigned setup_flags;
     const unsigned submission_entries;
@@ -87,6 +91,7 @@ class uring final : public description {
 
     std::deque<io_uring_cqe> overflow_;
     std::map<std::uint64_t, std::shared_ptr<uring_request>> requests_;  // by sequence number
+    std::set<std::pair<std::uint64_t, std::uint64_t>> keys_;  // `user_data` and sequence number
     std::uint64_t next_sequence_ = 0;
     std::deque<deferred_chain> deferred_;
     std::uint64_t drain_end_ = 0;  // no chain starts while an earlier request remains

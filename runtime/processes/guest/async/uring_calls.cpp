@@ -122,6 +122,9 @@ class file_transfer final : public transfer_request {
     }
 
     long check() override {
+        // The class of a priority is in its upper bits; see ioprio_set(2).
+        constexpr unsigned priority_end = 4 << 13;
+        if (entry.ioprio >= priority_end) return -EINVAL;
         fails_if_short_ = true;
         return is_vector() ? save_vector(as<long>(entry.addr), entry.len) : 0;
     }
@@ -143,7 +146,8 @@ class file_transfer final : public transfer_request {
         const bool is_direct = has(file_->flags, O_DIRECT);
         if (has(ring().setup_flags, IORING_SETUP_IOPOLL) && !is_direct) return -EOPNOTSUPP;
         aim(as<long>(entry.addr), entry.len);
-        if (!is_disk_file(*file_)) return pace::at_once;
+        if (!is_disk_file(*file_) || (has(entry.rw_flags, RWF_NOWAIT) && !is_direct))
+            return pace::at_once;
         // Transfers at the description's position get their ranges in the order of submission.
         if (as<long>(entry.off) == -1 && (is_direct || !is_write())) return pace::at_once;
         if (is_direct && !selects_buffer()) return pace::direct;

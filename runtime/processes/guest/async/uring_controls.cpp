@@ -13,10 +13,8 @@ namespace {
 /// The first started request with that opcode and `user_data`, or null.
 std::shared_ptr<uring_request> find_request(const uring& ring, unsigned opcode,
                                             std::uint64_t user_data) {
-    for (const std::shared_ptr<uring_request>& each : ring.requests()) {
-        if (each->has_started() && each->entry.opcode == opcode &&
-            each->entry.user_data == user_data)
-            return each;
+    for (const std::shared_ptr<uring_request>& each : ring.find(user_data)) {
+        if (each->entry.opcode == opcode) return each;
     }
     return nullptr;
 }
@@ -73,8 +71,7 @@ class timeout_request final : public uring_request {
     }
 
     [[nodiscard]] bool is_failure(long result) const override {
-        if (entry.opcode == IORING_OP_LINK_TIMEOUT) return result != -ECANCELED;
-        return result < 0 &&
+        return entry.opcode == IORING_OP_TIMEOUT && result < 0 &&
                !(result == -ETIME && has(entry.timeout_flags, IORING_TIMEOUT_ETIME_SUCCESS));
     }
 
@@ -154,10 +151,12 @@ class poll_request final : public uring_request {
     long attempt() override {
         const unsigned wanted = entry.poll32_events | POLLRDHUP;
         const long ready = await_events(*file_, wanted);
-        // A regular file has no changes to wait for, and a ring would report its own completions.
-        const bool repeats = has(entry.len, IORING_POLL_ADD_MULTI) &&
-                             file_->kind != description::category::file && file_ != &ring();
+        // A regular file has no changes to wait for.
+        const bool repeats =
+            has(entry.len, IORING_POLL_ADD_MULTI) && file_->kind != description::category::file;
         if (ready == blocked || !repeats || !post_more(ready)) return ready;
+        // As on Linux, a poll that its own completions wake repeats only once.
+        if (file_ == &ring() || file_ == ring().counter.get()) entry.len = 0;
         watch(file_->waiters, wanted | POLLERR | POLLHUP);
         return wait_until(never, 0);
     }
@@ -183,7 +182,7 @@ class poll_change final : public uring_request {
         const auto target = find_request(ring(), IORING_OP_POLL_ADD, entry.addr);
         if (!target) return -ENOENT;
         if (entry.len == 0) return target->cancel() ? 0 : -EALREADY;
-        if (has(entry.len, IORING_POLL_UPDATE_USER_DATA)) target->entry.user_data = entry.off;
+        if (has(entry.len, IORING_POLL_UPDATE_USER_DATA)) ring().set_user_data(*target, entry.off);
         if (has(entry.len, IORING_POLL_UPDATE_EVENTS))
             static_cast<poll_request&>(*target).set_events(entry.poll32_events);
         return 0;
@@ -215,13 +214,13 @@ class cancel_request final : public uring_request {
                 has(flags, IORING_ASYNC_CANCEL_FD_FIXED) || has(entry.flags, IOSQE_FIXED_FILE);
             wanted_file = TRY(description_of(as<int>(TRY(hold_file(entry.fd, is_registered)))));
         }
-        std::vector<std::shared_ptr<uring_request>> targets = ring().requests();
+        auto targets = has(flags, IORING_ASYNC_CANCEL_FD | IORING_ASYNC_CANCEL_ANY)
+                           ? ring().requests()
+                           : ring().find(entry.addr);
         std::erase_if(targets, [&](const auto& it) {
-            if (it.get() == this || !it->has_started() ||
-                it->entry.opcode == IORING_OP_LINK_TIMEOUT)
-                return true;
-            if (wanted_file != nullptr) return it->file() != wanted_file;
-            return !has(flags, IORING_ASYNC_CANCEL_ANY) && it->entry.user_data != entry.addr;
+            return it.get() == this || !it->has_started() ||
+                   it->entry.opcode == IORING_OP_LINK_TIMEOUT ||
+                   (wanted_file != nullptr && it->file() != wanted_file);
         });
         if (has(flags, IORING_ASYNC_CANCEL_ALL | IORING_ASYNC_CANCEL_ANY))
             return std::ranges::count_if(targets, &operation::cancel);

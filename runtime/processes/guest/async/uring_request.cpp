@@ -132,17 +132,14 @@ void uring_request::on_end(long result) {
         if (entry.opcode == IORING_OP_TIMEOUT) ++owner->timeouts;
         owner->post({entry.user_data, as<int>(result), completion_flags_});
     }
-    // If a request that skips its success fails, its completion stands for the whole chain.
     const bool breaks_chain = has_failed && !has(entry.flags, IOSQE_IO_HARDLINK);
-    if (const std::shared_ptr<uring_request> guard = std::move(guard_)) {
-        guard->is_silent_ = has_failed && skips_success;
-        guard->cancel();
-    }
+    if (const std::shared_ptr<uring_request> guard = std::move(guard_)) guard->cancel();
     std::list<std::shared_ptr<uring_request>> rest = std::move(successors_);
     // They have ended if their process or their ring has.
     while (!rest.empty() && rest.front()->has_ended()) rest.pop_front();
     if (breaks_chain || !owner) {
         for (const std::shared_ptr<uring_request>& each : rest) {
+            // If a request that skips its success fails, its completion stands for the chain.
             each->is_silent_ = skips_success;
             each->end(-ECANCELED);
         }

@@ -5,6 +5,7 @@
 
 #include "../files/descriptor_table.hpp"
 #include "../memory/address_space.hpp"
+#include "../tree/mounts.hpp"
 
 namespace partita::guest::async {
 namespace {
@@ -22,14 +23,28 @@ result<std::shared_ptr<description>> file_to_register(int number) {
     return slot->target;
 }
 
+/// Linux pins only writable memory, and no shared mapping of a file on a disk.
+bool can_pin(long address, long bytes) {
+    const address_space& memory = *this_process().memory;
+    for (const long end = address + bytes; address < end;) {
+        const auto it = memory.find(address);
+        if (it == memory.ranges().end() || !has(it->second.protection, PROT_WRITE)) return false;
+        const mapping& range = it->second;
+        if (range.is_shared() && range.source->file &&
+            range.source->file->status.st_dev == tree::root_entry()->node->system.device)
+            return false;
+        address = range.end;
+    }
+    return true;
+}
+
 result<iovec> buffer_to_register(user<iovec> pointer) {
     constexpr std::size_t buffer_bytes_max = 1 << 30;
     const iovec part = TRY(pointer.read());
     if (part.iov_base == nullptr && part.iov_len == 0) return part;
     const auto address = as<long>(part.iov_base);
     if (part.iov_len == 0 || part.iov_len > buffer_bytes_max || address <= 0 ||
-        address >= kernel_address ||
-        !this_process().memory->is_mapped(address, as<long>(part.iov_len)))
+        address >= kernel_address || !can_pin(address, as<long>(part.iov_len)))
         return -EFAULT;
     return part;
 }
@@ -153,7 +168,8 @@ long provided_buffers::remove(std::uint16_t group, unsigned count) {
 long provided_buffers::add_ring(const io_uring_buf_reg& request) {
     const auto address = as<long>(request.ring_addr);
     if (address <= 0 || address >= kernel_address) return -EFAULT;
-    if (address % page_bytes != 0 || std::bit_floor(request.ring_entries) != std::max(request.ring_entries, 1U) ||
+    if (address % page_bytes != 0 ||
+        std::bit_floor(request.ring_entries) != std::max(request.ring_entries, 1U) ||
         request.ring_entries >= group_buffers_max)
         return -EINVAL;
     if (!this_process().memory->is_mapped(address,

@@ -23,8 +23,8 @@ class registered_files {
     long update(unsigned first, user<int> numbers, unsigned count);
     /// Fails with -EBADF.
     [[nodiscard]] result<std::shared_ptr<description>> find(unsigned index) const;
-    /// `slot` is the `file_index` of a request: an index plus 1, or IORING_FILE_INDEX_ALLOC. Returns
-    /// the index in the latter case, and otherwise 0.
+    /// `slot` is the `file_index` of a request: an index plus 1, or IORING_FILE_INDEX_ALLOC.
+    /// Returns the index in the latter case, and otherwise 0.
     long install(unsigned slot, std::shared_ptr<description>);
     long close(unsigned index);
 

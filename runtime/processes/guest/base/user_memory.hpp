@@ -50,7 +50,7 @@ result<std::string> read_bytes(user<char>, std::size_t size);
 /// Copies of a program's arguments, for a call that runs after the program may have reused them.
 class saved_memory {
    public:
-    /// From now on, copy_from_user() reads from these copies where it begins in one. Null ends that.
+    /// From now on, copy_from_user() reads from these copies where it begins in one. Null: none.
     static void use(const saved_memory*);
 
     /// Replaces the copy at that address, if there is one. Nothing needs to be mapped there.

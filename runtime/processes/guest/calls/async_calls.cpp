@@ -133,7 +133,8 @@ long await_completions(uring& ring, unsigned count_min, const ring_wait& start) 
     // A timeout ends the wait, however many completions are missing.
     if (count >= std::min(count_min, ring.completion_entries) || ring.timeouts != start.timeouts) {
         // A loop of such calls must let time pass.
-        return count == 0 && this_thread().call.progress == 0 ? wait_until(0, 0) : 0;
+        const call_state& call = this_thread().call;
+        return count == 0 && call.progress == 0 && !call.is_retry ? wait_until(0, 0) : 0;
     }
     watch(ring.waiters, POLLIN);
     const long outcome = wait_until(start.deadline, -ETIME, interruption::always_fails);
@@ -224,6 +225,7 @@ long change_buffer_ring(uring& ring, unsigned command, user<io_uring_buf_reg> po
 }
 
 long register_with_ring(int number, unsigned command, long address, unsigned count) {
+    if (command > IORING_UNREGISTER_PBUF_RING) return -EINVAL;
     uring& ring = *TRY(description_of<uring>(number, -EOPNOTSUPP));
     const bool has_arguments = address != 0 || count != 0;
     switch (command) {

@@ -159,7 +159,10 @@ thread& this_thread() {
 // ---- waiting ----
 
 void thread_waiter::on_wake(unsigned reported) {
-    if (has(reported, events)) wake(target);
+    if (!has(reported, events)) return;
+    wake(target);
+    // Thousands of workers may wait for one queue, which each of them wakes again as it ends.
+    if (target.work != nullptr) leave();
 }
 
 void thread_alarm::on_expiry() { wake(target); }
@@ -216,7 +219,8 @@ void clear_wait(thread& target) {
 }
 
 void park(thread& target, thread::phase state) {
-    if (target.state == thread::phase::runnable) std::erase(scheduler->runnable, &target);
+    if (target.state == thread::phase::runnable && &target != scheduler->current)
+        std::erase(scheduler->runnable, &target);
     target.state = state;
     clear_wait(target);
 }

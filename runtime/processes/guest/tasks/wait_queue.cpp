@@ -1,5 +1,7 @@
 #include "wait_queue.hpp"
 
+#include <utility>
+
 namespace partita::guest {
 
 void waiter::leave() {
@@ -26,7 +28,8 @@ void wait_queue::add(waiter& entry) {
 }
 
 void wait_queue::wake(unsigned events) {
-    for (waiter* entry = first_; entry != nullptr; entry = entry->next_) entry->on_wake(events);
+    for (waiter* entry = first_; entry != nullptr;)
+        std::exchange(entry, entry->next_)->on_wake(events);
 }
 
 }  // namespace partita::guest

@@ -16,7 +16,7 @@ class waiter {
     waiter& operator=(const waiter&) = delete;
     virtual ~waiter() { leave(); }
 
-    /// Must not add or remove waiters.
+    /// Must not add waiters, or remove any but itself.
     virtual void on_wake(unsigned events) = 0;
     /// Called after the queue has removed this waiter because it is destroyed. May destroy it.
     virtual void on_close() {}
