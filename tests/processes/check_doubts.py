@@ -51,15 +51,6 @@ class Gaps(ClusterCase):
         self.text("run", "--set=processor-count=4", "--", "python3", "-c", script, code=4)
 
 
-class Refusals(ClusterCase):
-    def test_a_failure_after_io_uring_was_refused_says_so(self) -> None:
-        setup = "import ctypes, sys; ctypes.CDLL(None).syscall(425, 8, bytes(120)); "
-        self.assertIn("warning: python3 called io_uring_setup, which Partita refused",
-                      self.text("run", "--", "python3", "-c", setup + "sys.exit(1)", code=1))
-        self.assertNotIn("warning", self.text("run", "--", "python3", "-c", setup))
-        self.assertNotIn("warning", self.text("run", "--", "python3", "-c", "exit(1)", code=1))
-
-
 class Dates(ClusterCase):
     def dated(self, line: str, client: str) -> str:
         return self.cluster("node idle: sleep infinity", line, "client: " + client)

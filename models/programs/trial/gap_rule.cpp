@@ -19,13 +19,6 @@ using gap_identity = std::tuple<std::string, std::string, std::string>;
 
 gap_identity identity_of_gap(const program_gap& gap) { return {gap.program, gap.call, gap.text}; }
 
-schedule without_its_faults(schedule input) {
-    input.deviations.clear();
-    std::erase_if(input.steps,
-                  [](const step& it) { return std::holds_alternative<fault_step>(it); });
-    return input;
-}
-
 /// The first trial of a search that could have drawn this schedule. It keeps the number of
 /// processors, which the user may have set, and which can decide whether a program survives a gap.
 schedule first_of_search(const application& app, const schedule& input) {
@@ -38,6 +31,13 @@ schedule first_of_search(const application& app, const schedule& input) {
 
 std::string gap_text(const program_gap& gap) {
     return gap.call + ", which is not simulated" + (gap.text.empty() ? "" : " (" + gap.text + ")");
+}
+
+schedule without_its_faults(schedule input) {
+    input.deviations.clear();
+    std::erase_if(input.steps,
+                  [](const step& it) { return std::holds_alternative<fault_step>(it); });
+    return input;
 }
 
 std::optional<violation> despite_gaps(const application& app, const failure_after_gap& trial,

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -40,12 +41,24 @@ outcome run_unreviewed(const prepared_schedule& schedule, std::span<const decisi
 }
 
 /// Uses the cache, so that it costs little and no program_watcher shows it to the user.
-outcome run_reference(const application& app, const schedule& input, workspace& space) {
+outcome run_reference(const application& app, const schedule& input, workspace& space,
+                      trial_doubts& doubts) {
     const auto prepared = prepare(app, input);
     if (!prepared) return invalid_outcome(input, prepared.error());
-    trial_doubts ignored;  // it counts only if it holds
     return run_unreviewed(*prepared, {}, {.uses_cache = true, .with_trace = true},
-                          {.detail = trace_detail::notes}, space, ignored);
+                          {.detail = trace_detail::notes}, space, doubts);
+}
+
+/// Leaves out the refusals that the same workload meets too, and survives, without the faults.
+std::set<std::string> suspect_refusals(const prepared_schedule& prepared,
+                                       std::set<std::string> refusals, workspace& space) {
+    if (refusals.empty()) return refusals;
+    trial_doubts doubts;
+    const outcome reference =
+        run_reference(*prepared.application, without_its_faults(*prepared.source), space, doubts);
+    if (reference.verdict != verdict::holds) return refusals;
+    for (const std::string& each : doubts.refusals) refusals.erase(each);
+    return refusals;
 }
 
 }  // namespace
@@ -54,18 +67,23 @@ outcome run_trial(const prepared_schedule& prepared, std::span<const decision> d
                   const trial_query& query, const run_options& config, workspace& space) {
     trial_doubts doubts;
     outcome report = run_unreviewed(prepared, decisions, query, config, space, doubts);
+    const bool has_deviations = !decisions.empty() || !prepared.decisions.empty();
     if (doubts.behind_gap && doubts.behind_gap->verdict == verdict::violated) {
         const application& app = *prepared.application;
-        auto failure =
-            despite_gaps(app,
-                         {.input = *prepared.source,
-                          .events = report.trace,
-                          .failure = doubts.behind_gap->violation,
-                          .has_deviations = !decisions.empty() || !prepared.decisions.empty()},
-                         [&](const schedule& it) { return run_reference(app, it, space); });
+        trial_doubts ignored;  // a reference counts only if it holds
+        auto failure = despite_gaps(
+            app,
+            {.input = *prepared.source,
+             .events = report.trace,
+             .failure = doubts.behind_gap->violation,
+             .has_deviations = has_deviations},
+            [&](const schedule& it) { return run_reference(app, it, space, ignored); });
         if (failure) restore_failure(std::move(*failure), report);
     }
     if (report.violation) {
+        if (has_deviations || fault_count(*prepared.source) != 0)
+            doubts.refusals = suspect_refusals(prepared, std::move(doubts.refusals), space);
+        for (const std::string& each : doubts.refusals) add_warning(*report.violation, each);
         for (const std::string& each : doubts.warnings) add_warning(*report.violation, each);
     }
     return report;

@@ -189,6 +189,13 @@ class trial_run final : private venue, private trial_control {
         }
         return doubts;
     }
+    [[nodiscard]] std::set<std::string> refusals() const {
+        std::set<std::string> all;
+        for (const auto& source : resources_.refusals) {
+            for (std::string& each : source()) all.insert(std::move(each));
+        }
+        return all;
+    }
 
    private:
     /// A command that has begun.
@@ -577,6 +584,7 @@ trial_attempt attempt_trial(const prepared_schedule& schedule, std::span<const d
         result.amendment =
             schedule.system.judge->amend(*schedule.application, trial.events(), schedule.settings);
     if (report.violation) result.doubts = trial.doubts_about(*report.violation);
+    result.doubts.refusals = trial.refusals();
     if (query.with_trace || result.doubts.behind_gap) report.trace = trial.take_trace();
     return result;
 }

@@ -37,6 +37,7 @@ struct trial_doubts {
     /// The verdict that a gap has made inconclusive. If it is set, the outcome has its trace.
     std::optional<trial_end> behind_gap{};
     std::set<std::string> warnings{};  ///< see trial_resources::warnings
+    std::set<std::string> refusals{};  ///< see trial_resources::refusals; also if the trial holds
 };
 
 /// One run of a trial. Another follows if the cache has failed, or with the amendment.

@@ -48,6 +48,9 @@ struct trial_resources {
     /// Called only if the trial does not hold. Each returns what its machine has met that may be
     /// the cause. Unlike notes, warnings are no part of the trace hash.
     std::vector<std::function<std::vector<std::string>()>> warnings{};
+    /// The same for calls that a machine has refused on request. These are called for every trial,
+    /// because one that holds shows that its programs do without the call.
+    std::vector<std::function<std::vector<std::string>()>> refusals{};
     /// False from the moment of a power loss, although the handler of the node runs on.
     std::function<bool(node_id)> is_up{};
     std::shared_ptr<detail::shared_volumes> volumes{};  ///< set by the first machine that has one

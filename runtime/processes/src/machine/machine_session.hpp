@@ -88,9 +88,11 @@ class process_actor::session final : public machine_port,
         if (!program_.search_path && !program_.container)
             program_.search_path = detail::directories_for({program_.command}, files_);
         trial_resources* const resources = node_->resources();
-        if (resources != nullptr)
+        if (resources != nullptr) {
             resources->warnings.emplace_back([it = warnings_] { return it->sentences(); });
-        if (resources != nullptr) join_volumes(self, *resources, host - program_.hosts.begin());
+            resources->refusals.emplace_back([it = warnings_] { return it->refusals(); });
+            join_volumes(self, *resources, host - program_.hosts.begin());
+        }
         if (program_watcher != nullptr && (resources == nullptr || resources->cache == nullptr))
             watched_.emplace(detail::watched_parts{self, *node_, program_, *volume, *threads_,
                                                    *clock_, process_});

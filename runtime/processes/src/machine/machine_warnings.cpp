@@ -82,14 +82,19 @@ void machine_warnings::add_read_file(std::string_view real_file, std::chrono::sy
     read_files_.emplace(real_file, date);
 }
 
-std::vector<std::string> machine_warnings::sentences() const {
+std::vector<std::string> machine_warnings::refusals() const {
     std::vector<std::string> all;
-    all.reserve(withheld_.size() + 1);
+    all.reserve(withheld_.size());
     for (const auto& [program, call] : withheld_) {
         all.push_back(program + " called " + call +
-                      ", which Partita refused as a Linux without that feature does. A program "
-                      "that cannot use other calls fails for this reason");
+                      ", which Partita refused because of async-io=off. A program that cannot "
+                      "use other calls fails for this reason");
     }
+    return all;
+}
+
+std::vector<std::string> machine_warnings::sentences() const {
+    std::vector<std::string> all;
     const std::string project = (files_.project() / "").string();
     for (const auto& [real_file, date] : read_files_) {
         const std::string path =

@@ -23,7 +23,9 @@ class machine_warnings {
     /// `date` is that of the machine.
     void add_read_file(std::string_view real_file, std::chrono::sys_seconds date);
 
-    /// One sentence per warning. Reads the files to find certificates, so it is slow.
+    /// One sentence for each program and withheld call.
+    [[nodiscard]] std::vector<std::string> refusals() const;
+    /// One sentence for each other warning. Reads the files to find certificates, so it is slow.
     [[nodiscard]] std::vector<std::string> sentences() const;
 
    private:

@@ -32,6 +32,9 @@ struct failure_after_gap {
     const application&, const failure_after_gap&,
     const std::function<outcome(const schedule&)>& run_trial);
 
+/// The same workload without any fault.
+[[nodiscard]] schedule without_its_faults(schedule);
+
 /// Appends a line to the explanation, which every command prints and every corpus stores.
 void add_warning(violation&, std::string_view text);
 
