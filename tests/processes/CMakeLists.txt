@@ -20,9 +20,13 @@ foreach(name chain promised_store takeover)
         COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -O1 -static
                 ${CMAKE_CURRENT_SOURCE_DIR}/programs/${name}.cpp -o ${name})
 endforeach()
+add_custom_command(
+    OUTPUT async_log DEPENDS programs/async_log.cpp calls/ring_support.hpp VERBATIM
+    COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -g -static
+            ${CMAKE_CURRENT_SOURCE_DIR}/programs/async_log.cpp -o async_log)
 add_custom_target(
     partita_process_programs ALL
-    DEPENDS chain edited_store promised_store random_calls small_stores takeover)
+    DEPENDS async_log chain edited_store promised_store random_calls small_stores takeover)
 
 # Adds a test for each class of check_NAME.py that has test cases. CTest reports the whole
 # class as skipped if one case is, so a case that may be skipped has a class of its own.
@@ -56,6 +60,7 @@ partita_add_process_tests(excuses)
 partita_add_process_tests(edits ${CMAKE_CURRENT_BINARY_DIR}/edited_store)
 partita_add_process_tests(bytes ${CMAKE_CURRENT_BINARY_DIR}/small_stores)
 partita_add_process_tests(system_files)
+partita_add_process_tests(async_io ${CMAKE_CURRENT_BINARY_DIR}/async_log)
 # One application of actors, with its bug (0) and with the fix (1).
 foreach(is_fixed 0 1)
     add_executable(partita_tickets_${is_fixed} ../support/tickets_program.cpp)

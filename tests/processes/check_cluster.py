@@ -349,7 +349,7 @@ class Storing(ClusterCase):
         for name in ("landmarks", "files", "processor", "search-path"):
             self.assertTrue(copy["inputs"].pop(name))
         self.assertEqual(copy["inputs"], {"cluster": file.read_text(), "disk": "ext4",
-                                          "sync-time": "1ms"})
+                                          "sync-time": "1ms", "async-io": "on"})
         self.assertNotIn("has changed", self.text("replay", entry, code=1))
         write(str(file), "app processes", "node: cat")
         for target in entry, exported:
