@@ -94,11 +94,11 @@ long set_up_ring(unsigned entries, user<io_uring_params> pointer) {
             ? as<unsigned>(TRY(queue_entries(parameters.cq_entries, 2 * submissions_max, clamps)))
             : 2 * parameters.sq_entries;
     if (parameters.cq_entries < parameters.sq_entries) return -EINVAL;
-    parameters.features = IORING_FEAT_SINGLE_MMAP | IORING_FEAT_NODROP | IORING_FEAT_SUBMIT_STABLE |
-                          IORING_FEAT_RW_CUR_POS | IORING_FEAT_FAST_POLL | IORING_FEAT_POLL_32BITS |
-                          IORING_FEAT_SQPOLL_NONFIXED | IORING_FEAT_EXT_ARG |
-                          IORING_FEAT_NATIVE_WORKERS | IORING_FEAT_CQE_SKIP |
-                          IORING_FEAT_LINKED_FILE;
+    parameters.features =
+        IORING_FEAT_SINGLE_MMAP | IORING_FEAT_NODROP | IORING_FEAT_SUBMIT_STABLE |
+        IORING_FEAT_RW_CUR_POS | IORING_FEAT_CUR_PERSONALITY | IORING_FEAT_FAST_POLL |
+        IORING_FEAT_POLL_32BITS | IORING_FEAT_SQPOLL_NONFIXED | IORING_FEAT_EXT_ARG |
+        IORING_FEAT_NATIVE_WORKERS | IORING_FEAT_CQE_SKIP | IORING_FEAT_LINKED_FILE;
     auto ring = std::make_shared<uring>(parameters);
     TRY(pointer.write(parameters));
     return add_descriptor(std::move(ring), O_CLOEXEC);
@@ -179,9 +179,9 @@ long describe_operations(long address, unsigned count) {
         TRY(read_bytes({address}, sizeof(io_uring_probe) + count * sizeof(io_uring_probe_op)));
     if (bytes.find_first_not_of('\0') != std::string::npos) return -EINVAL;
     const user<io_uring_probe_op> rows{address + long{sizeof(io_uring_probe)}};
-    for (std::uint8_t opcode = 0; opcode < count; ++opcode) {
+    for (unsigned opcode = 0; opcode < count; ++opcode) {
         io_uring_probe_op row{};
-        row.op = opcode;
+        row.op = as<std::uint8_t>(opcode);
         row.flags = is_supported_operation(opcode) ? IO_URING_OP_SUPPORTED : 0;
         TRY((rows + opcode).write(row));
     }
