@@ -86,7 +86,7 @@ TEST(io_uring, a_failure_or_a_short_read_cancels_the_rest_of_its_chain) {
     ring queue;
     std::string bytes(4, '-');
     const int file = create("file", "ab");
-    for (const int link : {IOSQE_IO_LINK, IOSQE_IO_HARDLINK}) {
+    for (const unsigned link : {IOSQE_IO_LINK, IOSQE_IO_HARDLINK}) {
         queue.add(IORING_OP_READ, {file, bytes.data(), 4, 0, static_cast<std::uint8_t>(link)});
         queue.add(IORING_OP_NOP);
     }

@@ -10,6 +10,7 @@
 #include <linux/aio_abi.h>
 
 #include <array>
+#include <string>
 #include <string_view>
 
 #include "../calls/ring_support.hpp"
@@ -100,5 +101,7 @@ int main(int count, char** words) {
     std::string_view(words[3]).copy(block.data(), block_bytes - 1);
     const int file = open("log", O_WRONLY | (interface == "uring-buffered" ? 0 : O_DIRECT));
     (interface == "aio" ? commit_with_aio : commit_with_ring)(file, offset, words[2]);
-    std::puts(words[3]);
+    const std::string line = std::string(words[3]) + '\n';
+    if (interface == "aio") return write(STDOUT_FILENO, line.data(), line.size()) < 0;
+    return conformance::ring().run(IORING_OP_WRITE, {STDOUT_FILENO, line.data(), line.size()}) < 0;
 }
