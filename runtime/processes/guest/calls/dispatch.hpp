@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "../base/user_memory.hpp"
+#include "../tasks/process.hpp"
 
 // Connects the rows of the table of calls to their functions.
 namespace partita::guest {
@@ -44,11 +45,12 @@ void on(std::initializer_list<long> numbers, auto function) {
 }
 
 /// Runs one attempt of a system call of the current thread.
-long dispatch(long number, const long* arguments);
+long dispatch(const call_request&);
 /// Asserts that each complete or partial row has a function. Call after all of the following.
 void check_handlers();
 
 // Each is defined in the file of its name.
+void add_async_calls();
 void add_descriptor_calls();
 void add_event_calls();
 void add_file_calls();

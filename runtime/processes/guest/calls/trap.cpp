@@ -88,14 +88,11 @@ void interrupt_call(thread& self, long number, int signal) {
 }
 
 void attempt_call(thread& self) {
-    const auto& registers = self.registers;
-    const long number = registers[REG_RAX];
-    const std::array<long, 6> arguments{registers[REG_RDI], registers[REG_RSI], registers[REG_RDX],
-                                        registers[REG_R10], registers[REG_R8],  registers[REG_R9]};
+    const long number = self.call.number;
     clear_wait(self);
     if (self.call.is_ended_by_stop)
         return finish_call(self, number, self.call.progress > 0 ? self.call.progress : -EINTR);
-    const long outcome = dispatch(number, arguments.data());
+    const long outcome = dispatch(self.call);
     // The result of rt_sigreturn is any value of the interrupted code.
     if (outcome != blocked || number == SYS_rt_sigreturn) {
         self.waiters.clear();
@@ -133,7 +130,7 @@ bool advance(thread& self) {
         exit_process(SIGKILL);
     } else if (owner.is_stopped) {
         park(self, thread::phase::stopped);
-    } else if (begin_dump(self) || wait_if_held(self)) {
+    } else if (run_woken_worker() || begin_dump(self) || wait_if_held(self)) {
         return false;
     } else if (self.stop.bytes != 0) {
         return true;  // no signal interrupts an instruction
@@ -169,6 +166,8 @@ void run_threads() {
             switch_thread();
         } else if (!is_carried_here(*self->owner)) {
             pass_turn();
+        } else if (self->work != nullptr) {
+            self->work->advance();
         } else if (advance(*self)) {
             return;
         }
@@ -216,12 +215,16 @@ void count_entry(const thread& self) {
 }
 
 void begin_call(thread& self) {
+    const auto& registers = self.registers;
+    self.call.number = registers[REG_RAX];
+    self.call.arguments = {registers[REG_RDI], registers[REG_RSI], registers[REG_RDX],
+                           registers[REG_R10], registers[REG_R8],  registers[REG_R9]};
     self.call.is_active = true;
-    if (self.registers[REG_RAX] != SYS_futex) self.contention = {};
+    if (self.call.number != SYS_futex) self.contention = {};
     if (machine().memory_bytes_max != 0) check_memory_use(self);
     check_body(self);
     follow_dump(self);
-    visit_call(self, self.registers[REG_RAX], false);
+    visit_call(self, self.call.number, false);
 }
 
 /// A tick has come while the guest kernel was running, as most do in a loop of slow calls.

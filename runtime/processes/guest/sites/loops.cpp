@@ -50,11 +50,12 @@ bool repeats_state(spin_state& spin, std::uint64_t state) {
 
 /// Whether only another thread of its program can make it do anything new.
 bool is_stuck(const thread& other, bool has_changed_memory) {
+    if (!other.owner->operations.empty()) return false;
     if (other.spin.since != never) {
         return !has_changed_memory && other.spin.changes_seen == loops_so_far->memory_changes &&
                now() - other.spin.since >= suspicious_wait;
     }
-    const long number = other.registers[REG_RAX];
+    const long number = other.call.number;
     return other.state == thread::phase::waiting && other.call.is_retry &&
            other.call.deadline == never &&
            (number == SYS_futex || number == SYS_wait4 || number == SYS_waitid);

@@ -67,7 +67,7 @@ bool count_visit(place_state& place, unsigned number) {
 
 /// A shell that only waits for its command does not race with it.
 bool has_rival(const thread& self) {
-    if (self.owner->threads.size() > 1) return true;
+    if (self.owner->threads.size() > 1 || self.work != nullptr) return true;
     if (!visits->settings.has_threads) return false;
     return std::ranges::any_of(all_processes(), [&](const auto& it) {
         const process& other = it.second;
@@ -87,7 +87,7 @@ bool has_ready_sibling(const thread& self) {
 }  // namespace
 
 bool awaits_child(const thread& other) {
-    const long number = other.registers[REG_RAX];
+    const long number = other.call.number;
     return other.call.is_retry && (number == SYS_wait4 || number == SYS_waitid ||
                                    number == SYS_vfork || number == SYS_clone);
 }

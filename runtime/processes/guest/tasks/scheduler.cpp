@@ -67,7 +67,7 @@ polling_state& polling_of(thread& target) {
 void count_empty_poll(thread& self) {
     polling_state& polling = polling_of(self);
     polling_state::cycle_search& cycle = polling.cycle;
-    const std::pair<long, long> call{self.registers[REG_RAX], self.registers[REG_RDI]};
+    const std::pair<long, long> call{self.call.number, self.call.arguments[0]};
     polling.has_polled = true;
     polling.weight += call == cycle.marked_call ? empty_poll_weight : 1;
     if (call == cycle.marked_call) {
@@ -128,6 +128,29 @@ void run_as_root_soon(void (*work)()) {
     if (std::ranges::count(scheduler->root_work, work) == 0) scheduler->root_work.push_back(work);
 }
 
+void run_worker(thread& worker) {
+    GUEST_ASSERT(worker.state == thread::phase::waiting && worker.owner == &this_process());
+    worker.state = thread::phase::runnable;
+    thread* const caller = std::exchange(scheduler->current, &worker);
+    worker.work->advance();
+    scheduler->current = caller;
+    if (worker.state == thread::phase::runnable) scheduler->runnable.push_back(&worker);
+}
+
+bool run_woken_worker() {
+    const process& owner = this_process();
+    if (owner.operations.empty()) return false;
+    const auto it = std::ranges::find_if(scheduler->runnable, [&](const thread* each) {
+        return each->work != nullptr && each->owner == &owner;
+    });
+    if (it == scheduler->runnable.end()) return false;
+    thread& worker = **it;
+    scheduler->runnable.erase(it);
+    worker.state = thread::phase::waiting;
+    run_worker(worker);
+    return true;
+}
+
 thread& this_thread() {
     GUEST_ASSERT(scheduler->current != nullptr);
     return *scheduler->current;
@@ -136,7 +159,10 @@ thread& this_thread() {
 // ---- waiting ----
 
 void thread_waiter::on_wake(unsigned reported) {
-    if (has(reported, events)) wake(target);
+    if (!has(reported, events)) return;
+    wake(target);
+    // Thousands of workers may wait for one queue, which each of them wakes again as it ends.
+    if (target.work != nullptr) leave();
 }
 
 void thread_alarm::on_expiry() { wake(target); }
@@ -170,7 +196,8 @@ void wake(thread& target) {
     target.state = thread::phase::runnable;
     if (&target == scheduler->current) return;
     scheduler->runnable.push_back(&target);
-    if (scheduler->current != nullptr && target.number != 0) ++scheduler->unreported_wakeups;
+    if (scheduler->current != nullptr && target.number != 0 && target.work == nullptr)
+        ++scheduler->unreported_wakeups;
 }
 
 void forget_wakeups() { scheduler->unreported_wakeups = 0; }
@@ -192,7 +219,8 @@ void clear_wait(thread& target) {
 }
 
 void park(thread& target, thread::phase state) {
-    if (target.state == thread::phase::runnable) std::erase(scheduler->runnable, &target);
+    if (target.state == thread::phase::runnable && &target != scheduler->current)
+        std::erase(scheduler->runnable, &target);
     target.state = state;
     clear_wait(target);
 }

@@ -18,12 +18,14 @@ class machine_warnings {
    public:
     explicit machine_warnings(machine_files files) : files_(std::move(files)) {}
 
-    /// See table_row::is_withheld.
+    /// For a call that the machine has refused although most computers have it.
     void add_withheld_call(const std::string& program, const std::string& call);
     /// `date` is that of the machine.
     void add_read_file(std::string_view real_file, std::chrono::sys_seconds date);
 
-    /// One sentence per warning. Reads the files to find certificates, so it is slow.
+    /// One sentence for each program and withheld call.
+    [[nodiscard]] std::vector<std::string> refusals() const;
+    /// One sentence for each other warning. Reads the files to find certificates, so it is slow.
     [[nodiscard]] std::vector<std::string> sentences() const;
 
    private:
