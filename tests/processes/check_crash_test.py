@@ -138,6 +138,84 @@ class Results(CrashCase):
         self.report(["./save"], 'grep -qx -e old -e "$WORD" a', "--env=WORD=a b", setup=setup)
 
 
+class UnorderedStates(CrashCase):
+    def only_failure(self, command, check, *options, setup="echo old > a"):
+        [failure] = self.report(command, check, *options, setup=setup, code=1)["failures"]
+        self.assertEqual(failure["verdict"], "violated")
+        return [it for it in self.lines_of(failure) if not it.startswith("crash")]
+
+    def test_a_file_that_replaces_another_can_have_zeros_for_five_seconds(self):
+        replace = "echo new > b; mv b a; sync ."
+        self.assertEqual(self.only_failure(replace, OLD_OR_NEW), ["withhold n1 at write b #1"])
+        late = "read line || exit 0; grep -qx new a"
+        self.report(replace + "; sleep 6; echo saved", late)
+        allocated = "fallocate -l 4 b; echo new 1<> b; mv b a; sleep 12; echo saved"
+        self.assertEqual(self.only_failure(allocated, late), ["withhold n1 at write b #1"])
+
+    def test_a_size_and_its_data_survive_without_each_other(self):
+        for disk in "ext4", "posix":
+            with self.subTest(disk):
+                self.assertEqual(
+                    self.only_failure("printf new-new 1<> a", "! grep -qx new a",
+                                      f"--set=disk={disk}", setup="printf old > a"),
+                    ["keep_data n1 at write a #2"])
+                self.assertEqual(
+                    self.only_failure("echo new >> a", "! od -c a | grep -qF '\\0'",
+                                      f"--set=disk={disk}"),
+                    ["keep_size n1 at write a #2"])
+
+    def test_a_synchronous_write_covers_only_its_blocks(self):
+        write = "printf n | dd of=a bs=1 conv=notrunc status=none"
+        check = "read line || exit 0; tail -c 1 a | grep -q n"
+        setup = "head -c 9000 /dev/zero | tr '\\0' o > a"
+        for disk in "ext4", "posix":
+            with self.subTest(disk):
+                command = f"{write} seek=8999; {write} oflag=dsync seek=%d; echo saved"
+                self.report(command % 0, check, f"--set=disk={disk}", setup=setup, code=1)
+                self.report(command % 8998, check, f"--set=disk={disk}", setup=setup)
+
+    def test_a_mode_needs_a_sync(self):
+        check = "read line || exit 0; test -x a"
+        self.assertEqual(self.only_failure("chmod +x a; echo saved", check),
+                         ["withhold n1 at attributes a #1"])
+        self.report("chmod +x a; sync a; echo saved", check)
+
+    def test_a_full_disk_cuts_a_write_short(self):
+        save = "f = os.open('b', os.O_CREAT | os.O_WRONLY)\n%s\nos.fsync(f), os.rename('b', 'a')"
+        check, setup = "test $(wc -c < a) = 8192", "head -c 8192 /dev/zero > a"
+        self.assertEqual(self.only_failure(python(save % "os.write(f, bytes(8192))"), check,
+                                           "--disk-errors", setup=setup),
+                         ["fill n1 at write b #1 pages 1"])
+        self.report(python(save % "assert os.write(f, bytes(8192)) == 8192"), check,
+                    "--disk-errors", setup=setup)
+
+    def test_the_result_says_all_only_if_nothing_was_left_out(self):
+        for command, omission in [
+                ("echo > b; (sleep 1; echo new > a) > /dev/null 2>&1 &", "children"),
+                ("echo > b; sleep 6", "some seconds after its time"),
+                (python("import mmap\nmmap.mmap(os.open('a', os.O_RDWR), 1)[0] = 111\n"
+                        "os.mkdir('d')"), "between the stores")]:
+            with self.subTest(command):
+                text = " ".join(self.partita(*self.words(command, "true")).split())
+                self.assertRegex(text, r"verdict: holds in \d+ states")
+                self.assertNotRegex(text, r"all \d")
+                self.assertIn(omission, text)
+
+
+class OtherMount(CrashCase):
+    def test_a_rename_between_file_systems_is_named_as_not_tried(self):
+        os.mkdir("scratch")
+        words = self.words("echo new > scratch/b; sync scratch/b; mv scratch/b a", OLD_OR_NEW)
+        self.assertIn("holds in all", self.partita(*words))
+        mount = ["unshare", "--map-root-user", "--mount", "sh", "-c",
+                 'mount -t tmpfs tmpfs scratch && exec "$@"', "sh"]
+        if subprocess.run([*mount, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("this computer does not allow a mount namespace")
+        text = subprocess.check_output([*mount, PARTITA, *words], text=True)
+        self.assertNotIn("holds in all", text)
+        self.assertIn("between two file systems", text)
+
+
 class Options(CrashCase):
     def test_a_recovery_that_cannot_be_repeated_fails_only_if_it_crashes(self) -> None:
         command = "echo new > b; sync b; mv b log; sync .; echo saved; mv log a; sync ."

@@ -109,5 +109,51 @@ except OSError as error: print(error.strerror)""")
         self.assertEqual(self.printed(file, "sleep 40", *POWER_LOSS), ["old", "nld"])
 
 
+class Damage(Case):
+    STORE = """
+if os.path.exists('f'):
+    file = os.open('f', os.O_RDWR)
+    def show():
+        try: print(os.pread(file, 3, 0).decode(), os.fstat(file).st_size)
+        except OSError as error: print(error.strerror)
+    show(), os.pwrite(file, b'new', 0), os.fsync(file), show()
+else:
+    os.write(os.open('next', os.O_CREAT | os.O_WRONLY), b'old')
+    os.rename('next', 'f'), os.sync()"""
+
+    def test_a_file_is_damaged_while_its_machine_has_no_power(self):
+        file = self.servers(self.STORE)
+        for line, first in [("flip n1 at rest f #1 bit 1", "mld 3"),
+                            ("flip n1 at rest next #1 bit 1", "mld 3"),
+                            ("truncate n1 at rest f #1 to 2", "ol 2"),
+                            ("spoil n1 at rest f #1 byte 2", "Input/output error")]:
+            with self.subTest(line):
+                self.assertEqual(self.printed(file, "sleep 1", *POWER_LOSS, line), [first, "new 3"])
+
+    def test_an_older_copy_is_that_of_the_last_boot(self):
+        lines = self.printed(self.servers(self.STORE), "sleep 1", *POWER_LOSS, *POWER_LOSS,
+                             "revert n1 at rest f #2")
+        self.assertEqual(lines, ["old 3", "new 3", "old 3", "new 3"])
+
+    def explore(self, server, *options, code):
+        pathlib.Path("server.sh").write_text(server + "\nsleep 9999")
+        pathlib.Path("a.cluster").write_text("app processes\nnode db: sh server.sh\n")
+        return self.partita("explore", "a.cluster", "--seed=1", "--trials=150", "--no-save",
+                            "--first-start", *options, code=code)
+
+    def test_a_search_damages_files_only_on_request(self):
+        server = ("test ! -e a || grep -qx value a || exit 1\nsleep 1\n"
+                  "echo value > b; sync b; mv b a; sync .")
+        self.explore(server, "--kinds=crash,writeback", code=0)
+        self.assertIn(" at rest ", self.explore(server, "--kinds=crash,disk_corruption", code=1))
+
+    def test_a_search_finds_zeros_in_a_replaced_file(self):
+        server = ("test ! -e a || grep -qx value a || exit 1\nsleep 1\n"
+                  "test -e a || { echo value > c; sync c; mv c a; }\n"
+                  "echo value > b || exit 0; mv b a; sync .")
+        self.assertIn("withhold", self.explore(server, "--kinds=crash,writeback", code=1))
+        self.explore(server.replace("mv b a", "sync b; mv b a"), "--kinds=crash,writeback", code=0)
+
+
 if __name__ == "__main__":
     unittest.main()

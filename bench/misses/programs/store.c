@@ -3,16 +3,20 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/aio_abi.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "bug.h"
 
 enum { records_per_snapshot = 4, snapshot_magic = 0x736e6170, name_size = 64 };
+enum { direct_log_size = 8192 };
 
 // The third record of a log crosses a page, so a crash can tear it.
 struct record {
@@ -71,6 +75,7 @@ static ssize_t read_file(const char* path, void* content, size_t size) {
 
 struct file_options {
     bool is_in_place;
+    bool keeps_old_bytes;
     bool is_exclusive;
     bool is_preallocated;
     bool is_unsynced;
@@ -81,8 +86,8 @@ static bool replace_file(const char* path, const void* content, size_t size,
                          struct file_options options) {
     char draft[name_size];
     snprintf(draft, sizeof draft, options.is_in_place ? "%s" : "%s.new", path);
-    const int file = open(draft, O_WRONLY | O_CREAT | (options.is_exclusive ? O_EXCL : O_TRUNC),
-                          S_IRUSR | S_IWUSR);
+    const int flags = options.is_exclusive ? O_EXCL : options.keeps_old_bytes ? 0 : O_TRUNC;
+    const int file = open(draft, O_WRONLY | O_CREAT | flags, S_IRUSR | S_IWUSR);
     if (file < 0) return false;
     const bool is_written = (!options.is_preallocated || posix_fallocate(file, 0, size) == 0) &&
                             write(file, content, size) == (ssize_t)size &&
@@ -104,8 +109,10 @@ static bool clear_log(void) {
 
 static bool checkpoint(void) {
     const bool relies_on_rename = has_bug("preallocated-snapshot") && exists("data/snapshot");
+    const bool overwrites = has_bug("snapshot-overwritten") && exists("data/snapshot");
     const struct file_options options = {
-        .is_in_place = has_bug("snapshot-in-place"),
+        .is_in_place = has_bug("snapshot-in-place") || overwrites,
+        .keeps_old_bytes = overwrites,
         .is_exclusive = has_bug("leftover-draft"),
         .is_preallocated = relies_on_rename,
         .is_unsynced = relies_on_rename || has_bug("snapshot-unsynced")};
@@ -161,6 +168,8 @@ static void replay_log(void) {
         if (size < 0) refuse_to_open("disk error");
         const bool is_whole = size == sizeof record && record.complement == ~record.value;
         if (!is_whole && has_bug("torn-record-is-fatal")) refuse_to_open("damaged log");
+        if (!is_whole && size == sizeof record && has_bug("zeros-are-fatal"))
+            refuse_to_open("damaged log");
         if (!is_whole) return;
         insert(record.value);
     }
@@ -196,8 +205,36 @@ static bool write_record(const struct record* record) {
     return size == sizeof *record || has_bug("write-error-ignored");
 }
 
+// Submits the sync without waiting for the write.
+static bool write_and_sync_at_once(const struct record* record) {
+    static aio_context_t context;
+    if (context == 0 && syscall(SYS_io_setup, 2, &context) != 0) return false;
+    struct iocb write_request = {.aio_lio_opcode = IOCB_CMD_PWRITE,
+                                 .aio_fildes = open("data/log", O_WRONLY | O_DIRECT),
+                                 .aio_nbytes = direct_log_size};
+    static _Alignas(direct_log_size) struct record records[direct_log_size / sizeof *record + 1];
+    records[log_records] = *record;
+    write_request.aio_buf = (unsigned long)records;
+    struct iocb sync_request = {.aio_lio_opcode = IOCB_CMD_FSYNC, .aio_fildes = log_file};
+    struct iocb* requests[] = {&write_request, &sync_request};
+    struct io_event events[2];
+    const bool is_done = syscall(SYS_io_submit, context, 2, requests) == 2 &&
+                         syscall(SYS_io_getevents, context, 2, 2, events, NULL) == 2;
+    close(write_request.aio_fildes);
+    return is_done && events[0].res >= 0 && events[1].res >= 0;
+}
+
+static bool rewrite_first_byte_synchronously(void) {
+    const int file = open("data/log", O_RDWR | O_DSYNC);
+    char byte = 0;
+    const bool is_synced = pread(file, &byte, 1, 0) == 1 && pwrite(file, &byte, 1, 0) == 1;
+    close(file);
+    return is_synced;
+}
+
 static bool sync_log(void) {
     if (has_bug("no-sync")) return true;
+    if (has_bug("wrong-range-synced")) return rewrite_first_byte_synchronously();
     if (has_bug("unlocked-sync")) pthread_mutex_unlock(&mutex);
     const bool is_synced = fdatasync(log_file) == 0;
     if (has_bug("unlocked-sync")) pthread_mutex_lock(&mutex);
@@ -225,7 +262,8 @@ static bool append(int value) {
     struct record* const record = calloc(1, sizeof *record);
     record->value = value;
     record->complement = ~value;
-    const bool is_durable = write_record(record) && sync_log();
+    const bool is_durable = has_bug("sync-before-completion") ? write_and_sync_at_once(record)
+                                                              : write_record(record) && sync_log();
     if (is_durable) {
         ++log_records;
         insert(value);
@@ -245,13 +283,31 @@ static bool append_under_lock_file(int value) {
     return is_durable;
 }
 
+// The word is as before after each append, so the file never changes on the disk.
+static bool append_under_mapped_lock(int value) {
+    static volatile char* is_locked;
+    if (is_locked == NULL) {
+        if (!exists("data/lock")) replace_file("data/lock", "", 1, (struct file_options){0});
+        const int file = open("data/lock", O_RDWR);
+        is_locked = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    }
+    if (*is_locked) return false;
+    *is_locked = 1;
+    const bool is_durable = append(value);
+    *is_locked = 0;
+    return is_durable;
+}
+
+static bool append_under_any_lock(int value) {
+    if (has_bug("stale-mapped-lock")) return append_under_mapped_lock(value);
+    return has_bug("stale-write-lock") ? append_under_lock_file(value) : append(value);
+}
+
 bool store_add(int value) {
     static bool is_waiting_for_repair;
     pthread_mutex_lock(&mutex);
     while (is_waiting_for_repair) pause();
-    const bool is_durable =
-        set.count < values_max &&
-        (has_bug("stale-write-lock") ? append_under_lock_file(value) : append(value));
+    const bool is_durable = set.count < values_max && append_under_any_lock(value);
     is_waiting_for_repair = !is_durable && has_bug("hang-after-error");
     pthread_mutex_unlock(&mutex);
     return is_durable;
