@@ -44,7 +44,7 @@ class Results(CrashCase):
     def test_write_sync_rename_holds_in_all_states(self) -> None:
         for disk in "ext4", "posix":
             text = self.partita(*self.words(REPLACE, SAVED, f"--set=disk={disk}"))
-            self.assertIn("verdict: holds in all 5 states\n", text)
+            self.assertIn("verdict: holds in all 6 states\n", text)
 
     def test_a_kill_is_enough_to_cut_a_copy(self) -> None:
         report = self.report(["cp", "a", "b"], "[ ! -s b ] || cmp -s a b", code=1,
@@ -86,7 +86,7 @@ class Results(CrashCase):
         pathlib.Path("none").write_text("#!/bin/sh\necho ran >> log\n")
         pathlib.Path("none").chmod(0o755)
         report = self.report(["none"], "none", "--env=PATH=.:/usr/bin:/bin", setup="none")
-        self.assertEqual(report["states"]["total"], 2)
+        self.assertEqual(report["states"]["total"], 3)
 
     def test_a_torn_overwrite_comes_first_and_a_kill_is_enough(self) -> None:
         command = python("for it in range(20): os.mkdir(str(it))\n"
@@ -123,18 +123,20 @@ class Results(CrashCase):
     def test_files_of_this_computer_can_be_the_old_state(self) -> None:
         pathlib.Path("a").write_text("old\n")
         report = self.report("echo more >> a", "grep -q old a", setup="")
-        self.assertEqual((report["states"]["total"], pathlib.Path("a").read_text()), (2, "old\n"))
+        self.assertEqual((report["states"]["total"], pathlib.Path("a").read_text()), (3, "old\n"))
 
     def test_stores_through_a_mapping_survive_a_kill(self) -> None:
         command = python("import mmap\npage = mmap.mmap(os.open('a', os.O_RDWR), 0)\n"
                          "page[:3] = b'new'\nprint('saved', flush=True)\npage.flush()")
         [failure] = self.report(command, SAVED, code=1)["failures"]
-        self.assertEqual((failure["verdict"], failure["needs_power_loss"]), ("violated", True))
+        # A kill between two stores has not been tried.
+        self.assertEqual((failure["verdict"], failure["needs_power_loss"]), ("violated", None))
         report = self.report(command, OLD_OR_NEW, "--states-per-point=4")
         self.assertEqual((report["states"]["complete"], len(report["bounds"])), (False, 1))
 
     def test_the_set_up_can_create_the_command_and_all_get_the_variables(self) -> None:
-        setup = "echo old > a; printf '#!/bin/sh\\necho $WORD > b; mv b a' > save; chmod +x save"
+        setup = ("echo old > a; printf '#!/bin/sh\\necho $WORD > b; sync b; mv b a' > save; "
+                 "chmod +x save")
         self.report(["./save"], 'grep -qx -e old -e "$WORD" a', "--env=WORD=a b", setup=setup)
 
 

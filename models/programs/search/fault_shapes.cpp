@@ -284,6 +284,9 @@ void program_generator::add_final_restart(sketch& trial) {
     for (std::span<const node_id> rest = servers; !rest.empty();) {
         const auto group = rest.first(std::min<std::size_t>(rest.size(), plan_.tolerance));
         rest = rest.subspan(group.size());
+        // See await_recovery().
+        if (offer_ != nullptr && offer_->ready_step && !plan_.allows_full_stop)
+            trial.faults.add_last(*offer_->ready_step);
         for (const node_id each : group) trial.faults.add_last(node_step(kind, each));
         trial.faults.add_last(wait_step{length});
         for (const node_id each : group)

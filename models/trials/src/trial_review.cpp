@@ -81,7 +81,7 @@ outcome run_trial(const prepared_schedule& prepared, std::span<const decision> d
         if (failure) restore_failure(std::move(*failure), report);
     }
     if (report.violation) {
-        if (has_deviations || fault_count(*prepared.source) != 0)
+        if (prepared.source && (has_deviations || fault_count(*prepared.source) != 0))
             doubts.refusals = suspect_refusals(prepared, std::move(doubts.refusals), space);
         for (const std::string& each : doubts.refusals) add_warning(*report.violation, each);
         for (const std::string& each : doubts.warnings) add_warning(*report.violation, each);

@@ -161,9 +161,11 @@ double unordered_losses::estimate(const std::vector<data_part>& parts) const {
 double unordered_losses::states_max() const {
     double choices = 0;
     for (const open_change& each : changes_) {
-        const std::uint64_t sectors = is_write(each) ? sectors_in(each.content->range) : 0;
-        // A size can end with any block of a write, or before it.
-        choices += static_cast<double>(sectors) + 1 + std::log2(sectors + 1);
+        const auto sectors =
+            static_cast<double>(is_write(each) ? sectors_in(each.content->range) : 1);
+        const bool extends = is_write(each) && each.content->size > each.content->old_size;
+        // A size can end with any block of a write, with the one before it, or not survive.
+        choices += sectors + (extends ? std::log2(sectors + 2) : 0);
     }
     return std::ceil(std::exp2(choices));
 }

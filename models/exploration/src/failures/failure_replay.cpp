@@ -133,6 +133,20 @@ class failure_search {
                               "added " + name + "=" + value +
                                   ", the former default: the failure does not occur without it"});
         }
+        schedule oldest = stored_.schedule;
+        std::string added;
+        for (const auto& [name, value] : stored_.former_defaults) {
+            if (oldest.application.parameters.emplace(name, value).second)
+                added += " " + name + "=" + value;
+        }
+        const bool has_several = oldest.application.parameters.size() >
+                                 stored_.schedule.application.parameters.size() + 1;
+        if (failing_form() == nullptr && has_several) {
+            forms_.push_back(
+                {repaired(oldest),
+                 "added" + added +
+                     ", the former defaults: the failure does not occur without them"});
+        }
     }
 
     /// Where edits only shift ordinals, other ordinals get half of the budget, and times the rest.
