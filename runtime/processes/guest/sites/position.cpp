@@ -1,5 +1,7 @@
 #include "position.hpp"
 
+#include <algorithm>
+
 #include <protocol/thread_records.hpp>
 
 #include "../host/link.hpp"

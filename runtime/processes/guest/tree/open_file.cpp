@@ -1,6 +1,7 @@
 #include "open_file.hpp"
 
 #include <linux/fs.h>
+#include <linux/magic.h>
 #include <sys/ioctl.h>
 
 #include "content.hpp"
