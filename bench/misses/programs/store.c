@@ -1,3 +1,4 @@
+#define _GNU_SOURCE  // for O_DIRECT
 #include "store.h"
 
 #include <assert.h>
