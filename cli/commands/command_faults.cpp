@@ -58,7 +58,7 @@ int print_faults(const session& invocation, const faults_arguments& args) {
         "             NODE at command #1, and others in docs/schedules.md\n"
         "VERB     " +
         joined(disk_verbs, "|") +
-        " ('keep' takes no sync, but also 'attributes' and 'clear')\nFILE     db #1\n");
+        "; for writeback, no sync,\n             but also attributes and clear\nFILE     db #1\n");
     return exit_code::holds;
 }
 

@@ -199,7 +199,10 @@ late copies of other sizes than 20ms
 late copies that arrive after a restart of their receiver
 heals at a disk operation
 other sets of sectors that survive a crash
+sizes and data that survive a crash without each other
 disk faults of other sizes than 3s
+writes that a full disk cuts short
+damage to the files of programs at rest
 more than one offset of a misdirected write
 more than one choice of the rotten bit in a write
 a timer before an earlier timer of its node

@@ -84,7 +84,8 @@ deviation drawn_deviation() {
     const std::string site_prefix = drawn_node() + (is_sent ? " at send " : " at receive ");
     const bool of_disk = form.place < site_place::packet &&
                          (form.place >= site_place::disk || (form.at_node() && drawn_coin()));
-    const std::string label = of_disk                           ? drawn_node() + " at write db #2"
+    const std::string label = form.place == site_place::at_rest ? drawn_node() + " at rest db #1"
+                              : of_disk                         ? drawn_node() + " at write db #2"
                               : form.at_node()                  ? site_prefix + message
                               : form.place == site_place::local ? drawn_node() + " at timer tick #3"
                                                                 : message;

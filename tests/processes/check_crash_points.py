@@ -35,7 +35,7 @@ class Attributes(PointCase):
     def test_a_change_of_mode_is_a_change_of_a_file(self) -> None:
         report = self.report(["chmod", "600", "a"], "test -f a")
         self.assertEqual((report["states"]["total"], self.lacks(report, "change of mode")),
-                         (2, True))
+                         (2, False))
 
     def test_a_write_can_be_torn_before_the_mode_changes(self) -> None:
         command = python("os.write(os.open('a', os.O_WRONLY), b'n' * 1024)\nos.chmod('a', 0o755)")

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <fuse.h>
 #include <linux/loop.h>
+#include <sched.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
@@ -141,8 +142,10 @@ fuse_operations file_operations() {
     std::array<char*, 1> words{name.data()};
     fuse_args arguments = FUSE_ARGS_INIT(1, words.data());
     fuse* const server = fuse_new(&arguments, &operations, sizeof operations, &state);
-    if (server == nullptr || fuse_mount(server, path.c_str()) != 0 || ::write(ready, "r", 1) != 1)
-        ::_exit(1);
+    if (server == nullptr || fuse_mount(server, path.c_str()) != 0) ::_exit(1);
+    // The last process of a namespace unmounts its file systems. If that were this one, ext4 would
+    // wait for its own server, and so would each later `sync` of the computer.
+    if (::unshare(CLONE_NEWNS) != 0 || ::write(ready, "r", 1) != 1) ::_exit(1);
     ::_exit(fuse_loop(server));
 }
 
