@@ -114,7 +114,9 @@ long prepare_ring_wait(unsigned flags, long argument, std::size_t size) {
     }
     if (size != sizeof(io_uring_getevents_arg)) return -EINVAL;
     const auto options = TRY(user<io_uring_getevents_arg>{argument}.read());
-    if (options.pad != 0) return -EINVAL;
+    // Later headers have another name for the padding.
+    [[maybe_unused]] const auto& [set_address, set_bytes, padding, time_address] = options;
+    if (padding != 0) return -EINVAL;
     TRY(mask_while_waiting({as<long>(options.sigmask)}, options.sigmask_sz));
     if (options.ts == 0) return never;
     const long time = read_ring_time(options.ts);
@@ -218,7 +220,10 @@ long update_table(auto& table, user<io_uring_rsrc_update2> pointer, unsigned siz
 
 long change_buffer_ring(uring& ring, unsigned command, user<io_uring_buf_reg> pointer) {
     const io_uring_buf_reg request = TRY(pointer.read());
-    if (request.pad != 0 || std::ranges::count(request.resv, 0U) != std::ssize(request.resv))
+    // Later headers have another name for the padding.
+    [[maybe_unused]] const auto& [ring_address, ring_entries, group_number, padding, reserved] =
+        request;
+    if (padding != 0 || std::ranges::count(request.resv, 0U) != std::ssize(request.resv))
         return -EINVAL;
     return command == IORING_REGISTER_PBUF_RING ? ring.provided.add_ring(request)
                                                 : ring.provided.remove_ring(request.bgid);
