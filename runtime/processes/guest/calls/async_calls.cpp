@@ -220,11 +220,11 @@ long update_table(auto& table, user<io_uring_rsrc_update2> pointer, unsigned siz
 
 long change_buffer_ring(uring& ring, unsigned command, user<io_uring_buf_reg> pointer) {
     const io_uring_buf_reg request = TRY(pointer.read());
-    // Later headers have another name for the padding.
-    [[maybe_unused]] const auto& [ring_address, ring_entries, group_number, padding, reserved] =
-        request;
-    if (padding != 0 || std::ranges::count(request.resv, 0U) != std::ssize(request.resv))
-        return -EINVAL;
+    // Later headers give names to some of the reserved bytes, which follow the group.
+    const std::string_view reserved =
+        std::string_view(as<const char*>(&request), sizeof request)
+            .substr(offsetof(io_uring_buf_reg, bgid) + sizeof request.bgid);
+    if (reserved.find_first_not_of('\0') != std::string_view::npos) return -EINVAL;
     return command == IORING_REGISTER_PBUF_RING ? ring.provided.add_ring(request)
                                                 : ring.provided.remove_ring(request.bgid);
 }
