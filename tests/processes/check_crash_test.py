@@ -326,9 +326,10 @@ class Stores(CrashCase):
         return self.report(["sqlite3", "db", ".read work.sql"], check, setup=setup, code=code)
 
     def test_sqlite_holds_with_a_journal_and_extra_and_with_wal_and_full(self) -> None:
-        for settings in ("DELETE", "EXTRA"), ("WAL", "FULL"):
-            states = self.sqlite(*settings, code=0)["states"]
-            self.assertEqual(states["tried"], states["listed"], settings)
+        self.assertTrue(self.sqlite("DELETE", "EXTRA", code=0)["states"]["complete"])
+        # The unsynced frames of the log can leave more states than the bound of one point.
+        states = self.sqlite("WAL", "FULL", code=0)["states"]
+        self.assertEqual(states["tried"], states["listed"])
 
     def test_sqlite_loses_a_commit_with_a_journal_and_full_or_off(self) -> None:
         for synchronous in "FULL", "OFF":
