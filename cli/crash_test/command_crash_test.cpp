@@ -84,6 +84,7 @@ std::string need_of(const crash_failure_report& report) {
     if (failure.has_disk_error)
         return failure.has_power_loss ? "needs a disk error and a power loss"
                                       : "a disk error is enough";
+    if (failure.shrunk.smallest.deviations.empty()) return "another seed is enough";
     if (!failure.has_power_loss) return "a kill is enough";
     return report.has_tried_all_kills ? "needs a power loss"
                                       : "may need a power loss; not all kills were tried";
@@ -148,8 +149,13 @@ std::vector<std::string> untried_kinds(const crash_arguments& args, const unlist
         unlisted.other_mount ? "a rename or a link between two file systems of this computer: "
                                "Linux refuses it, and `mv` then copies the file"
                              : "",
+        unlisted.other_order
+            ? "times at which asynchronous operations complete, beyond those of 33 seeds"
+            : "",
         args.states.crashes_recovery ? "" : "crashes of the check (--crash-recovery)",
-        args.states.has_disk_errors ? "" : "operations that fail (--disk-errors)",
+        args.states.has_disk_errors ? "a read or a sync_file_range that fails, and a second error, "
+                                      "as on a disk that stays full"
+                                    : "operations that fail (--disk-errors)",
         disk == "ext4" ? "other file systems (--set disk=posix)" : "",
         "other orders of threads and processes"};
     std::erase(kinds, "");
@@ -227,7 +233,7 @@ std::string format_states(const crash_report& report) {
     for (const auto& [option, text] : report.bounds) bounds.push_back(text + " (" + option + ")");
     return fields("searched",
                   {line(report.command, "crashes of the command"),
-                   line(report.disk_errors, "disk errors, and a power loss at the end"),
+                   line(report.disk_errors, "disk errors, and crashes after them"),
                    line(report.recovery, "further crashes of the check"),
                    "kills and power losses at " + counted(report.states.points, "crash point") +
                        " on " + report.disk + ", in " + rough_duration(report.seconds)}) +

@@ -255,7 +255,15 @@ std::string export_bug_folder(const exported_trial& trial, const folder_path& di
                        .has_outside_files = exists(folder.path() / "files" / "_root"),
                        .is_posix = config.has("disk") && config.is("disk", "posix")};
     const bool is_power_loss = next->incident.kind == incident_kind::power_loss;
-    if (is_power_loss && !story.power_loss.with_kills) {
+    const auto is_spoiled = [&](std::size_t it) {
+        return story.log->calls[it].fault == call_fault::spoiled;
+    };
+    if (std::ranges::any_of(next->incident.sites, is_spoiled)) {
+        facts.no_reproduction =
+            "The failure needs a block that cannot be read, which calls.txt names. The files here "
+            "can be read, so check.sh may pass. `strace -e inject=read:error=EIO -P FILE` makes "
+            "the reads of a file fail";
+    } else if (is_power_loss && !story.power_loss.with_kills) {
         facts.no_reproduction =
             "No kill that Partita has tried causes this failure, and strace cannot inject a power "
             "loss. To confirm it, compare calls.txt with the output of `strace -f -y` on the "

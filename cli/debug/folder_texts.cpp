@@ -160,8 +160,11 @@ std::string calls_text(const folder_facts& facts) {
         const std::string fate = fate_text(incident, call, *it);
         text += "event " + std::to_string(call.event) + ": " + subject_text(call, facts.hosts) +
                 " " + action_text(call) + "\n" +
-                (fate.empty() ? "" : "    ! the call " + fate + "\n") + "    " +
-                caller_text(log, call, SIZE_MAX) + "\n";
+                (fate.empty()
+                     ? ""
+                     : (call.action == file_action::rest ? "    ! a fault " : "    ! the call ") +
+                           fate + "\n") +
+                "    " + caller_text(log, call, SIZE_MAX) + "\n";
     }
     constexpr std::array names{"power loss", "SIGKILL", "error"};
     return text + "event " + std::to_string(incident.event) + ": " +

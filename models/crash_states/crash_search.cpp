@@ -1,5 +1,6 @@
 #include <models/crash_states/crash_search.hpp>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 #include <utility>
 
 #include <models/replaying/counterexamples.hpp>
+#include <models/wording/failure.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
@@ -44,29 +46,33 @@ struct crash_run {
     crash_replay replay{disk};
 };
 
-/// A state of a run, or else a disk error that is added to it.
+/// A state of a run, or else the whole run again with a disk error or with another seed.
 struct crash_case {
     std::shared_ptr<crash_run> run;
     disk_state state{};
     std::optional<deviation> error{};
+    std::optional<std::uint64_t> seed{};
 
+    [[nodiscard]] bool is_state() const { return !error && !seed; }
     [[nodiscard]] const crash_recipe& recipe() const { return state.recipe(); }
-    [[nodiscard]] bool is_short_cut() const { return !error && !state.needs_trial; }
+    [[nodiscard]] bool is_short_cut() const { return is_state() && !state.needs_trial; }
     [[nodiscard]] bool has_power_loss() const {
-        return run->origin.has_power_loss || (!error && !state.kill);
+        return run->origin.has_power_loss || (is_state() && !state.kill);
     }
     /// Less is easier to accept and to read.
     [[nodiscard]] auto weight() const {
         return std::tuple(has_power_loss(), run->origin.schedule.deviations.size(),
-                          error ? crash_recipe{}.weight() : recipe().weight());
+                          is_state() ? recipe().weight() : crash_recipe{}.weight());
     }
 
     [[nodiscard]] crash_failure describe() const {
         crash_failure result = run->origin;
-        std::ranges::move(error ? std::vector{*error} : crash_lines(run->replay, recipe()),
-                          std::back_inserter(result.schedule.deviations));
+        std::vector<deviation>& lines = result.schedule.deviations;
+        if (error) lines.push_back(*error);
+        if (seed) result.schedule.application.parameters["seed"] = std::to_string(*seed);
+        if (is_state())
+            std::ranges::move(crash_lines(run->replay, recipe()), std::back_inserter(lines));
         result.has_power_loss = has_power_loss();
-
         result.has_disk_error = result.has_disk_error || error;
         return result;
     }
@@ -83,19 +89,19 @@ double seconds_since(real_clock::time_point start) {
     return std::chrono::duration<double>(real_clock::now() - start).count();
 }
 
-/// The file system of the directory on this computer, or of the nearest one above it that exists.
-dev_t device_of(std::filesystem::path directory) {
-    struct stat status {};
-    while (::stat(directory.empty() ? "." : directory.c_str(), &status) != 0 &&
+/// The mount of the directory on this computer, or of the nearest one above it that exists. Linux
+/// before 5.8 reports only the device.
+auto mount_of(std::filesystem::path directory) {
+    struct statx status {};
+    while (::statx(AT_FDCWD, directory.empty() ? "." : directory.c_str(), 0, STATX_MNT_ID,
+                   &status) != 0 &&
            directory.has_relative_path())
         directory = directory.parent_path();
-    return status.st_dev;
+    return std::tuple(status.stx_dev_major, status.stx_dev_minor, status.stx_mnt_id);
 }
 
-/// A machine has one disk in place of all file systems of the computer.
-bool crosses_mounts(const recorded_move& move) {
-    return device_of(move.from) != device_of(move.to);
-}
+/// A machine has one disk in place of all mounts of the computer.
+bool crosses_mounts(const recorded_move& move) { return mount_of(move.from) != mount_of(move.to); }
 
 /// One run of the source.
 class crash_search {
@@ -126,6 +132,7 @@ class crash_search {
             !result_.unlisted.between_stores && !result_.command.is_listing_cut &&
             !result_.unlisted.late_points && result_.command.cut_kills == 0 &&
             kills_tried_ == result_.command.kills;
+        if (result_.unlisted.other_order) try_other_seeds(command);
         if (options_.has_disk_errors) try_disk_errors(command);
         if (options_.crashes_recovery) try_after(passed, crash_window::check, result_.recovery);
         if (!loop_.result.leak) confirm_groups();
@@ -238,7 +245,20 @@ class crash_search {
         }
     }
 
+    /// The seed decides when asynchronous operations complete. One in eight takes very long, so
+    /// this many seeds nearly always include that case for a given operation.
+    void try_other_seeds(const std::shared_ptr<crash_run>& command) {
+        constexpr std::uint64_t seeds = 32;
+        const std::uint64_t own =
+            value_or_throw(settings_of(app_, base_.application)).number("seed");
+        std::vector<crash_case> cases;
+        for (std::uint64_t step = 1; step <= seeds; ++step)
+            cases.push_back({.run = command, .seed = own + step});
+        try_after(try_cases(cases, result_.command), crash_window::command, result_.command);
+    }
+
     void try_disk_errors(const std::shared_ptr<crash_run>& command) {
+        result_.unlisted.other_errors = true;
         std::vector<crash_case> cases;
         for (deviation& each : disk_error_lines(command->replay))
             cases.push_back({command, {}, std::move(each)});
@@ -306,7 +326,8 @@ class crash_search {
     }
 
     [[nodiscard]] bool keeps_passed_cases() const {
-        return options_.crashes_recovery || options_.has_disk_errors;
+        return options_.crashes_recovery || options_.has_disk_errors ||
+               result_.unlisted.other_order;
     }
 
     void run_batch(runner& workers, const std::vector<crash_case>& cases, std::size_t first,
@@ -338,10 +359,10 @@ class crash_search {
     void count(const crash_case& current, const trial_report& report, state_counts& counts) {
         ++trials_;
         ++counts.tried;
-        if (current.state.kill && current.run->origin.schedule.deviations.empty()) ++kills_tried_;
+        if (current.state.kill && current.run->number == 1) ++kills_tried_;
         if (has_check_read_input(report)) {
             result_.reads_input = true;
-        } else if (!current.error) {
+        } else if (current.is_state()) {
             unread_files_.insert(current.state.files);
         }
         loop_.result.digest = mix_bits(loop_.result.digest ^ report.trace_hash);

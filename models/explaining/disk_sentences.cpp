@@ -31,12 +31,19 @@ void describe_disk_events(timeline& run, const trace& log, const disk_story& sto
             if (!is_kept)
                 event.clause = node + " " + action_text(*call) + function_text(*story.log, *call) +
                                " (" + label + ")";
+        } else if (call->action == file_action::rest) {
+            event.clause =
+                "a fault of " + legible(call->path) + " on " + node + " " + fault_text(*call);
         } else if (!is_kept && call->fault != call_fault::none) {
             event.clause = label + " of " + node + " " + fault_text(*call);
         } else if (const auto missing = missing_bytes.find(call->event);
                    is_kept && missing != missing_bytes.end()) {
-            event.clause = label + " of " + node + " is torn: " + grouped(missing->second) +
-                           " of its " + counted(call->done_bytes, "byte") + " are lost";
+            event.clause =
+                label + " of " + node +
+                (missing->second == call->done_bytes
+                     ? " loses its data; where the file has no older data, it reads as zeros"
+                     : " is torn: " + grouped(missing->second) + " of its " +
+                           counted(call->done_bytes, "byte") + " are lost");
         } else if (is_kept) {
             event.minor = true;  // the event of the fault `keep` says as much
         }

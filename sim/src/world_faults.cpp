@@ -30,7 +30,7 @@ std::string faults_of(const disk_operation& request, const disk_operation& outco
     if (outcome.error) all.emplace_back(*outcome.error == disk_error::full ? "full" : "failed");
     if (outcome.lost) all.emplace_back("lost");
     if (outcome.flipped) all.emplace_back("rotten");
-    if (outcome.offset != request.offset) all.emplace_back("misdirected");
+    if (outcome.offset != request.offset && !outcome.error) all.emplace_back("misdirected");
     if (outcome.delay > duration{0}) all.emplace_back("slow");
     if (outcome.kept) {
         bool whole = true;
@@ -38,6 +38,8 @@ std::string faults_of(const disk_operation& request, const disk_operation& outco
             whole = whole && outcome.kept(each);
         all.emplace_back(whole ? "kept" : "kept in part");
     }
+    if (request.verb == disk_verb::rest && outcome.bytes != request.bytes)
+        all.emplace_back("truncated");
     if (outcome.withheld) all.emplace_back("withheld");
     if (outcome.kept_size) all.emplace_back("size kept");
     if (outcome.kept_data) all.emplace_back("data kept");

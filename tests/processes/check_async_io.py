@@ -3,6 +3,7 @@
 The conformance tests in calls/ compare the calls themselves with Linux.
 """
 import os
+import pathlib
 import re
 import sqlite3
 import sys
@@ -37,8 +38,8 @@ class LogCase(ClusterCase):
 
     def crash_test(self, interface: str, order: str, code: int) -> str:
         check = f"if read -r line; then {LOG} | grep -qx $line; fi"
-        return self.text("crash-test", "--check", check, "--", LOG, interface, order, "7",
-                         code=code)
+        return self.text("crash-test", "--setup", f"{LOG} {interface} waits 6", "--check", check,
+                         "--", LOG, interface, order, "7", code=code)
 
 
 class PlantedBug(LogCase):
@@ -53,6 +54,34 @@ class PlantedBug(LogCase):
         for interface in INTERFACES:
             with self.subTest(interface):
                 self.assertIn("needs a power loss", self.crash_test(interface, "together", 1))
+
+    def test_a_crash_test_finds_its_variants(self) -> None:
+        for interface, order in (("uring", "position"), ("uring", "sleeps"),
+                                 ("uring-buffered", "range")):
+            with self.subTest(order):
+                self.assertIn("needs a power loss", self.crash_test(interface, order, 1))
+
+    def test_why_names_the_sync_that_has_overtaken_the_write(self) -> None:
+        [entry] = re.findall(r"partita why (\w+)", self.crash_test("uring", "together", 1))
+        self.assertIn("which had been submitted but had not completed",
+                      self.text("why", entry, code=1))
+
+    def test_a_crash_test_does_not_claim_all_times_of_completions(self) -> None:
+        text = self.crash_test("uring", "waits", 0)
+        self.assertNotIn("holds in all", text)
+        self.assertIn("times at which asynchronous operations complete", text)
+
+    def test_a_loop_that_waits_for_a_completion_is_no_hang(self) -> None:
+        self.partita("run", "--", LOG, "uring", "spins", "7")
+
+    def test_an_export_has_no_script_for_an_operation_in_a_ring(self) -> None:
+        description = self.partita(
+            "crash-test", "--print", "--setup", f"{LOG} uring waits 6", "--check",
+            f"{LOG} | grep -qx 7", "--", "sh", "-c", f"{LOG} uring linked 7; true")
+        write("a.schedule", description, "fail machine at write log.new #3")
+        self.partita("debug", "a.schedule", "--export=out")
+        self.assertNotIn("reproduce.sh", os.listdir("out"))
+        self.assertIn("strace does not see", pathlib.Path("out/README.md").read_text())
 
     def test_its_fixes_hold(self) -> None:
         for interface, order in FIXES:

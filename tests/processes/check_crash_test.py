@@ -41,6 +41,13 @@ class CrashCase(Case):
 
 
 class Results(CrashCase):
+    def test_a_crash_while_the_command_handles_an_error_is_tried(self) -> None:
+        command = "(echo new > b && sync b && mv b a) || { echo new > a; sync a; }"
+        self.report(command, OLD_OR_NEW)
+        [failure] = self.report(command, OLD_OR_NEW, "--disk-errors", code=1)["failures"]
+        self.assertEqual((failure["needs_disk_error"], failure["needs_power_loss"]), (True, False))
+        self.assertIn("kill", [it["action"] for it in failure["schedule"]["deviations"]])
+
     def test_write_sync_rename_holds_in_all_states(self) -> None:
         for disk in "ext4", "posix":
             text = self.partita(*self.words(REPLACE, SAVED, f"--set=disk={disk}"))

@@ -126,9 +126,25 @@ else:
         for line, first in [("flip n1 at rest f #1 bit 1", "mld 3"),
                             ("flip n1 at rest next #1 bit 1", "mld 3"),
                             ("truncate n1 at rest f #1 to 2", "ol 2"),
+                            ("truncate n1 at rest f #1 to 3", "old 3"),
                             ("spoil n1 at rest f #1 byte 2", "Input/output error")]:
             with self.subTest(line):
                 self.assertEqual(self.printed(file, "sleep 1", *POWER_LOSS, line), [first, "new 3"])
+
+    def test_why_names_the_damage_and_its_reader(self):
+        pathlib.Path("server.sh").write_text(
+            "test ! -e a || grep -qx value a || exit 1\necho value > a; sync; sleep 9999")
+        pathlib.Path("a.cluster").write_text("app processes\nnode db: sh server.sh\n")
+        for line, fault in [("flip db at rest a #1 bit 9", "flips a bit at offset 1"),
+                            ("truncate db at rest a #1 to 2", "cuts the file from 6 to 2 bytes"),
+                            ("revert db at rest a #1", "replaces the file with an older copy"),
+                            ("spoil db at rest a #1", "makes 6 bytes at offset 0 unreadable")]:
+            with self.subTest(line):
+                pathlib.Path("a.schedule").write_text("\n".join(
+                    ["app processes cluster=a.cluster", "sleep 1", *POWER_LOSS, line]))
+                self.assertRegex(" ".join(self.partita("why", "a.schedule", code=1).split()),
+                                 f"while db has no power, a fault of a {fault}. "
+                                 r"After event \d+, grep on db reads")
 
     def test_an_older_copy_is_that_of_the_last_boot(self):
         lines = self.printed(self.servers(self.STORE), "sleep 1", *POWER_LOSS, *POWER_LOSS,

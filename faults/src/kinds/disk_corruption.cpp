@@ -54,7 +54,7 @@ constexpr site_form damage_at_rest(std::string_view verb, std::string_view keywo
 
 void flip_bit(disk_operation& file, std::uint64_t bit) { file.flipped = bit; }
 void shorten_file(disk_operation& file, std::uint64_t size) {
-    if (file.bytes != 0) file.bytes = size % file.bytes;
+    if (file.bytes != 0 && size != file.bytes) file.bytes = size % file.bytes;
 }
 void revert_file(disk_operation& file, std::uint64_t) { file.lost = true; }
 void spoil_block(disk_operation& file, std::uint64_t offset) {

@@ -60,6 +60,7 @@ std::string action_text(const disk_call& call) {
         case write: return write_text(call, path);
         case punch: return "erases " + range_text(call.range) + " of " + path + which("discards");
         case resize: return resize_text(call, path) + which("discards");
+        case rest: return "has " + path + " at rest";
         case sync: return "syncs " + (path.empty() ? "the whole disk" : path);
         case read: return read_text(call, path);
         case map: return "maps " + path + ", which has " + counted(call.old_size, "byte");
@@ -76,6 +77,7 @@ std::string function_text(const file_log& log, const disk_call& call) {
 }
 
 std::string caller_text(const file_log& log, const disk_call& call, std::size_t frames_max) {
+    if (call.action == file_action::rest) return "while the machine has no power";
     if (!call.origin) return "stores through a shared mapping";
     const std::span<const std::string> stack = log.stacks[call.origin->stack];
     const std::size_t count = std::min(stack.size(), frames_max);
@@ -92,10 +94,15 @@ std::string fault_text(const disk_call& call) {
         case cut: return call.done_bytes == 0 ? "is prevented by the kill"
                              : "is cut short after " + counted(call.done_bytes, "byte");
         case failed: return "fails with EIO";
-        case full: return "fails with ENOSPC";
+        case full: return call.done_bytes == 0 ? "fails with ENOSPC"
+                              : "fills the disk after " + counted(call.done_bytes, "byte");
         case ignored: return "reports success, but does not reach the disk";
         case flipped: return "flips a bit" + at_offset(call.faulty_offset);
         case misdirected: return "lands" + at_offset(call.faulty_offset);
+        case truncated: return "cuts the file from " + grouped(call.old_size) + " to " +
+                               counted(call.range.begin, "byte");
+        case reverted: return "replaces the file with an older copy";
+        case spoiled: return "makes " + range_text(call.range) + " unreadable";
     }
     // clang-format on
     return {};

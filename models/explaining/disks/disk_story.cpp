@@ -35,6 +35,8 @@ int weight_of(const disk_story& story, const disk_damage& damage, bool has_faili
     constexpr int read = 2;
     if (story.power_loss.fails_without_loss && damage.kind == damage_kind::lost) return 0;
     if (is_repaired_by(damage, story.missing_syncs)) return proved;
+    // A shrunk schedule has no such damage that it does not need.
+    if (story.log->calls[damage.calls.front()].action == file_action::rest) return proved;
     if (damage.kind == damage_kind::torn || damage.kind == damage_kind::altered)
         return damage.reader ? unusual : 0;
     // Every update destroys old bytes, so that matters only if the recovery fails.
@@ -105,8 +107,14 @@ class story_writer {
         const disk_damage& damage = story_[index];
         const std::size_t principal = principal_call(story_, damage);
         const disk_call& change = log_.calls[principal];
-        std::string text = "At " + event_text(change.event) + ", " + sentence(change) + " " +
-                           later_name(incident, principal) + effect(incident, damage, principal);
+        std::string text = "At " + event_text(change.event) + ", ";
+        if (change.action == file_action::rest) {
+            text += "while " + subject_text(change, hosts_) + " has no power, a fault of " +
+                    legible(change.path) + " " + fault_text(change) + ".";
+        } else {
+            text += sentence(change) + " " + later_name(incident, principal) +
+                    effect(incident, damage, principal);
+        }
         if (!damage.reader) return text + " No later call reads that.";
         const disk_call& reader = log_.calls[*damage.reader];
         return text + " After " + event_text(reader.event) + ", " + sentence(reader);
@@ -159,6 +167,10 @@ class story_writer {
         if (first.survivor)
             text += " As it is, the change of " + event_text(log_.calls[*first.survivor].event) +
                     " reaches the disk before that of " + event_text(change.event) + ".";
+        if (const disk_call* const early = overtaking_sync(first.after))
+            text += " The sync of " + event_text(early->event) +
+                    " does not cover that write, which had been submitted but had not completed. "
+                    "Wait for the write before the sync, or link the two.";
         if (first.own_sync)
             text += " The program's own sync comes only at " +
                     event_text(log_.calls[*first.own_sync].event) + ".";
@@ -168,6 +180,19 @@ class story_writer {
     }
 
    private:
+    /// A sync of the same file between the submission of an asynchronous change and its effect.
+    [[nodiscard]] const disk_call* overtaking_sync(std::size_t index) const {
+        const disk_call& change = log_.calls[index];
+        if (!change.origin || !change.origin->submission) return nullptr;
+        while (index-- > 0) {
+            const disk_call& call = log_.calls[index];
+            if (call.node != change.node || !call.origin) continue;
+            if (call.origin->serial < *change.origin->submission) break;
+            if (call.action == file_action::sync && call.file == change.file) return &call;
+        }
+        return nullptr;
+    }
+
     [[nodiscard]] std::string sentence(const disk_call& call) const {
         return subject_text(call, hosts_) + " " + action_text(call) + " (" +
                caller_text(log_, call, story_frames_max) + ").";
@@ -279,7 +304,8 @@ struct damage_report {
     std::string_view kind = std::array{"torn", "altered", "lost", "destroyed", "last"}.at(
         static_cast<std::size_t>(story[index].kind));
     std::string node = host_name(hosts, incident.node);
-    std::string_view fault = incident.kind == incident_kind::kill ? "kill" : "power loss";
+    std::string_view fault =
+        std::array{"power loss", "kill", "disk error"}.at(static_cast<std::size_t>(incident.kind));
     std::uint64_t fault_event = incident.event;
     std::optional<story_call_report> change = report_on<story_call_report>(
         std::optional(principal_call(story, story[index])), *story.log);

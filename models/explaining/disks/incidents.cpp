@@ -159,7 +159,9 @@ void add_alterations(const file_log& log, disk_incident& incident) {
         const disk_call& call = log.calls[index];
         const std::uint64_t offset = call.faulty_offset;
         range_set bytes;
-        if (call.fault == call_fault::flipped) {
+        if (call.action == file_action::rest) {
+            bytes.add(call.range);
+        } else if (call.fault == call_fault::flipped) {
             bytes.add({offset, offset + 1});
         } else if (call.fault == call_fault::ignored || call.fault == call_fault::misdirected) {
             bytes.add(call.range);
@@ -199,8 +201,19 @@ void add_last_change(const file_log& log, disk_incident& incident) {
         incident.damages.push_back({damage_kind::last, {*last}, {log.calls[*last].range}});
 }
 
+/// A call that fails changes nothing, but a full disk can leave a part of a write.
+void add_short_write(const file_log& log, disk_incident& incident, std::uint64_t last_event) {
+    const std::size_t index = incident.sites.back();
+    const disk_call& call = log.calls[index];
+    if (call.fault != call_fault::full || call.done_bytes == 0) return;
+    disk_damage damage{
+        damage_kind::altered, {index}, {{call.range.begin + call.done_bytes, call.range.end}}};
+    reader_finder(log, incident, last_event).find(damage);
+    incident.damages.push_back(std::move(damage));
+}
+
 void add_damages(const file_log& log, disk_incident& incident, std::uint64_t last_event) {
-    if (incident.kind == incident_kind::error) return;
+    if (incident.kind == incident_kind::error) return add_short_write(log, incident, last_event);
     if (incident.kind == incident_kind::power_loss) {
         find_missing(log, incident);
         add_alterations(log, incident);
@@ -259,9 +272,14 @@ void add_sites(const file_log& log, disk_incident& incident, std::uint64_t boot_
         incident.kind == incident_kind::kill ? log.jobs[*incident.job].end_event : incident.event;
     for (std::size_t index = 0; index < log.calls.size(); ++index) {
         const disk_call& call = log.calls[index];
-        if (call.node == incident.node && call.is_site() && call.event > boot_event &&
-            call.event <= last)
+        if (call.node != incident.node || call.event <= boot_event) continue;
+        if (call.event <= last) {
+            if (call.is_site() && call.action != file_action::rest) incident.sites.push_back(index);
+        } else if (call.action == file_action::rest && incident.kind == incident_kind::power_loss) {
             incident.sites.push_back(index);
+        } else {
+            break;
+        }
     }
 }
 

@@ -17,7 +17,8 @@ namespace partita::engine {
 /// In the order of their interest.
 enum class damage_kind : std::uint8_t {
     torn,       ///< only a part of one write is in the file
-    altered,    ///< the disk has ignored, flipped or misdirected one change
+    altered,    ///< the disk has ignored, flipped, misdirected or shortened one change, or
+                ///< damaged a file at rest
     lost,       ///< the unsynced changes of one file's content, or one change of a name
     destroyed,  ///< one change has replaced durable bytes in an update that was not finished
     last,       ///< nothing is damaged, but the files are as this change has left them
@@ -39,7 +40,8 @@ struct disk_incident {
     node_id node;
     std::uint64_t event = 0;
     std::optional<std::size_t> job{};  ///< that is killed or gets the error
-    /// The sites of the node from its boot or set-up to the incident. Not empty.
+    /// The sites of the node from its boot or set-up to the incident, and then the files that a
+    /// power loss has damaged at rest. Not empty.
     std::vector<std::size_t> sites{};
     /// The changes that are not wholly in the files afterwards. A write has the bytes that are not.
     std::map<std::size_t, std::vector<file_range>> missing{};

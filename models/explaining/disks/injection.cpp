@@ -131,7 +131,8 @@ std::optional<injection> counted_injection(const call_list& calls, std::size_t t
     std::map<std::int32_t, std::uint64_t> counts;  // by thread
     for (std::size_t index = 0; index < first; ++index) {
         const disk_call& each = calls[index];
-        if (is_first_of_call(index) && each.origin->system_call == origin.system_call &&
+        if (is_first_of_call(index) && !each.origin->submission &&
+            each.origin->system_call == origin.system_call &&
             (!uses_path || name_of(each) == result.paths.front()))
             ++counts[each.origin->thread];
     }
@@ -162,6 +163,8 @@ tl::expected<injection, std::string> injection_of(const application& app, const 
     const auto cannot_select = tl::unexpected<std::string>(
         "strace cannot select the call: its file has a random name, or another thread or process "
         "makes as many such calls before it");
+    const auto is_asynchronous = tl::unexpected<std::string>(
+        "the fault is at an operation of io_uring or native AIO, which strace does not see");
     call_list calls = calls_of_job(log, *incident.job);
     const stable_names names(app, input, incident.node);
     const bool is_kill = incident.kind == incident_kind::kill;
@@ -176,6 +179,11 @@ tl::expected<injection, std::string> injection_of(const application& app, const 
     std::size_t next = static_cast<std::size_t>(faulty - calls.begin());
     if (faulty != calls.end() &&
         !(is_kill && faulty->action == file_action::create && is_temporary(*faulty))) {
+        if (faulty->origin->submission) return is_asynchronous;
+        if (faulty->fault == call_fault::full && faulty->done_bytes != 0)
+            return tl::unexpected<std::string>(
+                "strace cannot shorten a write. Run the program on a file system that is nearly "
+                "full, such as a small tmpfs");
         const auto target = static_cast<std::size_t>(faulty - calls.begin());
         std::optional<injection> result = injection_at(names, calls, target);
         if (!result) return cannot_select;
@@ -197,6 +205,7 @@ tl::expected<injection, std::string> injection_of(const application& app, const 
     calls = continued(app, input, incident, std::move(calls));
     for (; next < calls.size(); ++next) {
         if (!calls[next].is_site()) continue;
+        if (calls[next].origin->submission) return is_asynchronous;
         if (std::optional<injection> result = injection_at(names, calls, next)) {
             result->action = "signal=KILL";
             return *result;

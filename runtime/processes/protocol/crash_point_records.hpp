@@ -29,6 +29,7 @@ enum class missed_point_reason : std::uint32_t {
     memory,   ///< as in point_reason, by another job or beyond the limit
     mapping,  ///< the job can store through a shared mapping
     limit,    ///< it has had too many crash points
+    order,    ///< its asynchronous operations can complete in another order
 };
 
 /// A change that has no crash point.

@@ -135,8 +135,9 @@ struct write_out {
     std::uint64_t inode = 0;
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
-    std::uint32_t starts = 0;
-    std::uint32_t waits = 0;
+    std::uint16_t starts = 0;
+    std::uint16_t waits = 0;
+    std::uint32_t is_direct = 0;
 };
 
 /// See volume_request::preallocate.
@@ -205,6 +206,7 @@ struct punch_file {
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
     std::int64_t time = 0;
+    std::uint64_t keeps_blocks = 0;
 };
 
 /// fsync or fdatasync of a file or a directory. Inode 0 is a directory or file of the real machine

@@ -29,6 +29,8 @@ struct file_use {
     std::int32_t thread = 0;
     std::int64_t call = 0;     ///< its number in the table
     std::uint64_t serial = 0;  ///< equal for the uses of one system call
+    /// Of an asynchronous operation, one more than the serial at its submission; otherwise 0.
+    std::uint64_t submission = 0;
     std::uint64_t inode = 0;
     std::uint64_t size = 0;  ///< of the file
     std::uint64_t offset = 0;

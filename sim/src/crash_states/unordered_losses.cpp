@@ -134,10 +134,14 @@ std::vector<unordered_losses::data_part> unordered_losses::data_parts() const {
              offset += sector_bytes, ++sector) {
             const std::uint64_t position = position_of(each.number, sector);
             const byte_range unit = disk_.units_of({offset, offset + sector_bytes});
-            const bool is_new = !old.has_data(unit) && content.has_data(unit);
+            // Without a commit, the sector replaces the data that is on the disk.
+            const bool is_zeroed =
+                disk_.is_zeroed_in_journal(change.file, {offset, offset + sector_bytes});
+            const bool is_new = !old.has_data(unit) && content.has_data(unit) &&
+                                !disk_.is_zeroed_in_journal(change.file, unit);
             if (is_new && offset != unit.begin && sector > 1) {
                 parts.back().positions.last = position;
-            } else if (is_new || !has_same_bytes(old, content, offset)) {
+            } else if (is_new || is_zeroed || !has_same_bytes(old, content, offset)) {
                 parts.push_back({change.file, offset, {position, position}});
             }
         }

@@ -48,8 +48,9 @@ void simulated_volume::damage_file(const volume_listing::entry& entry, std::uint
                         .bytes = content.size(),
                         .unsynced = true};
     (*watcher_)(node_, site);
+    const std::uint64_t old_size = content.size();
+    if (!site.error && !site.lost && !site.flipped && site.bytes == old_size) return;
     if (site.error) file.unreadable = site.offset;
-    if (!site.lost && !site.flipped && site.bytes == content.size()) return;
     content.resize(site.bytes);
     if (site.lost) {
         const std::string path = absolute_path(entry.place);
@@ -58,6 +59,7 @@ void simulated_volume::damage_file(const volume_listing::entry& entry, std::uint
     }
     if (site.flipped && content.size() != 0) flip(content, *site.flipped);
     durable_.content_of(entry.inode) = content;
+    if (recorded_) record_damage(entry, site, old_size);
 }
 
 }  // namespace partita

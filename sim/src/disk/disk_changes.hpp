@@ -59,6 +59,10 @@ struct content_change {
     std::uint64_t old_size = 0;  ///< of the file before the change
     /// Of a write: where the disk already has its bytes or later ones.
     std::vector<byte_range> settled{};
+    /// Of a write: it has bypassed the page cache, so it records its own end as the size.
+    bool is_direct = false;
+    /// Of a punch: the blocks stay in the file, and only its metadata says that they are empty.
+    bool keeps_blocks = false;
 
     /// The parts of `part` that are not settled, in no order.
     [[nodiscard]] std::vector<byte_range> open_parts(byte_range part) const;

@@ -1,6 +1,7 @@
 // What a power loss or a failed sync leaves of the changes that are not durable.
 
 #include <algorithm>
+#include <iterator>
 
 #include "durable_disk.hpp"
 
@@ -85,7 +86,8 @@ void durable_disk::lose(const std::vector<inode_number>& files, const change_set
         if (answer.is_withheld && journal_.contains(number))
             expected = std::min(expected, number - 1);
     }
-    if (rules_ == volume_rules::ext4) commit_at_loss(expected, selection);
+    if (rules_ == volume_rules::ext4)
+        commit_at_loss(before_withheld_barriers(expected, selection), selection);
     store_expected(files, selection);
     if (rules_ == volume_rules::posix) {
         keep_posix(files, metadata, selection);
@@ -128,6 +130,24 @@ durable_disk::fates durable_disk::ask(const std::vector<inode_number>& files,
 }
 
 // ---- what is expected --------------------------------------------------------------------------
+
+/// A barrier has no site, but it cannot be in a commit that lacks one of its writes. Returns where
+/// a commit up to `last` ends without the barriers at its end that have a withheld write.
+change_number durable_disk::before_withheld_barriers(change_number last,
+                                                     const fates& selection) const {
+    change_number end = last;
+    for (auto it = std::make_reverse_iterator(journal_.upper_bound(last));
+         it != journal_.rend() && header_of(it->second).ordinal == 0; ++it) {
+        const auto* const barrier = std::get_if<write_barrier>(&it->second);
+        if (barrier == nullptr) continue;
+        const auto is_lost = [&](const content_change& write) {
+            return write.header.number <= barrier->last &&
+                   is_withheld(selection, write.header.number);
+        };
+        if (std::ranges::any_of(inodes_.at(barrier->file).queue, is_lost)) end = it->first - 1;
+    }
+    return end;
+}
 
 /// A change of attributes survives if all earlier changes in the journal do, unless it is withheld.
 void durable_disk::commit_at_loss(change_number last, const fates& selection) {
@@ -301,7 +321,7 @@ void durable_disk::keep_sizes_and_data(const std::vector<inode_number>& files,
     std::map<inode_number, std::vector<byte_range>> freed;  // by changes that are lost
     for (const auto& [number, change] : changes) {
         std::vector<byte_range>& ranges = freed[change->file];
-        if (rules_ == volume_rules::ext4 && !is_empty(freed_by(*change)))
+        if (rules_ == volume_rules::ext4 && !is_empty(freed_by(*change)) && !change->keeps_blocks)
             ranges.push_back(freed_by(*change));
         if (const auto it = selection.find(number); it != selection.end() && it->second.data &&
                                                     change->effect == content_change::kind::write)

@@ -242,8 +242,9 @@ void durable_disk::write_back(inode_number file, byte_range range, change_number
     for (const content_change& write : inodes_.at(file).queue) {
         if (write.header.number > last) break;
         const byte_range part = overlap(units_of(write.range), range);
+        const std::uint64_t end = write.is_direct ? write.range.end : write.size;
         if (!is_empty(part) && records_size(write, part))
-            size = std::max(size, std::min(part.end, write.size));
+            size = std::max(size, std::min(part.end, end));
     }
     supersede(file, overlap(range, {0, size}), last, true);
 }
@@ -335,7 +336,7 @@ std::uint64_t durable_disk::end_of(const content_change& write) const {
 void durable_disk::sync(inode_number inode, bool is_data_only, byte_range range,
                         change_number last) {
     if (inode == 0 || state_of(inode).description.is_directory) {
-        if (rules_ == volume_rules::ext4) return commit(last);
+        if (rules_ == volume_rules::ext4) return sync_directory_ext4(last);
         for (const change_number each : with_prerequisites(changes_in(inode, last)))
             retire(each, true);
         return;

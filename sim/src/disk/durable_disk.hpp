@@ -77,6 +77,9 @@ class durable_disk {
     [[nodiscard]] std::vector<open_change> open_changes() const;
     /// The sizes that a power loss can give the file with fate::size of this write, ascending.
     [[nodiscard]] std::vector<std::uint64_t> sizes_within(const content_change& write) const;
+    /// Whether a part of the range has old data on the disk, in a block that a change in the
+    /// journal has emptied but not freed.
+    [[nodiscard]] bool is_zeroed_in_journal(inode_number file, byte_range) const;
     /// Whether age() would make a change durable.
     [[nodiscard]] bool ages_by(time_point now) const;
     /// How often age() has done so.
@@ -91,6 +94,7 @@ class durable_disk {
     /// See volume_request::preallocate.
     void record_preallocation(inode_number file, std::uint64_t end);
     /// See volume_request::write_out.
+    void record_direct(inode_number file, byte_range);
     void start_writeback(inode_number file, byte_range);
     void await_writeback(const change_header&, inode_number file, byte_range);
 
@@ -129,6 +133,7 @@ class durable_disk {
         change_number started_by = 0;   ///< its latest write that is on the way to the device
         change_number expected_by = 0;  ///< the writes up to this one are expected
         change_number sized_by = 0;     ///< the same, for their sizes alone
+        change_number zeroed_by = 0;    ///< its latest punch
         bool was_emptied = false;       ///< truncated to nothing since its last close
         bool is_preallocated = false;
         std::vector<started_range> starts{};  ///< the latest few
@@ -196,6 +201,8 @@ class durable_disk {
     void expect_writes_of(const journal_entry&);
     void expect_commit(change_number last);
     void commit(change_number last);
+    void sync_directory_ext4(change_number last);
+    [[nodiscard]] change_number last_write_with_commit(const write_barrier&) const;
     void sync_ext4(inode_number file, bool is_data_only, byte_range, change_number last);
     void write_durably(inode_number file, byte_range, change_number last);
     void flush_device(change_number last);
@@ -214,6 +221,7 @@ class durable_disk {
               change_number last, const keeper&);
     [[nodiscard]] fates ask(const std::vector<inode_number>& files, const change_set& metadata,
                             change_number last, const keeper&) const;
+    [[nodiscard]] change_number before_withheld_barriers(change_number last, const fates&) const;
     void commit_at_loss(change_number last, const fates&);
     void store_expected(const std::vector<inode_number>& files, const fates&);
     [[nodiscard]] bool is_committed_before(change_number) const;

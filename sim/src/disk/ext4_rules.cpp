@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 
 #include "durable_disk.hpp"
 
@@ -43,7 +44,29 @@ void durable_disk::record_preallocation(inode_number file, std::uint64_t end) {
 
 /// Before ext4 makes a hole in data that it has not written yet, it records a size up to its end.
 void durable_disk::record_hole(const content_change& punch) {
-    add_to_latest(inodes_.at(punch.file).size_stops, punch.range.end);
+    stored_inode& stored = inodes_.at(punch.file);
+    add_to_latest(stored.size_stops, punch.range.end);
+    stored.zeroed_by = punch.header.number;
+}
+
+bool durable_disk::is_zeroed_in_journal(inode_number file, byte_range range) const {
+    const stored_inode& stored = inodes_.at(file);
+    if (!journal_.contains(stored.zeroed_by) || !stored.state.content.has_data(range)) return false;
+    return std::any_of(journal_.begin(), journal_.upper_bound(stored.zeroed_by), [&](auto& it) {
+        const auto* const change = std::get_if<content_change>(&it.second);
+        return change != nullptr && change->file == file &&
+               change->effect == content_change::kind::punch &&
+               !is_empty(overlap(change->range, range)) &&
+               (change->keeps_blocks || is_empty(overlap(freed_by(*change), range)));
+    });
+}
+
+/// A direct write records its own end, which need not be that of a block.
+void durable_disk::record_direct(inode_number file, byte_range range) {
+    stored_inode& stored = inodes_.at(file);
+    if (stored.queue.empty() || stored.queue.back().range.end != range.end) return;
+    stored.queue.back().is_direct = true;
+    if (range.end % ext4_block_bytes != 0) add_to_latest(stored.size_stops, range.end);
 }
 
 void durable_disk::start_writeback(inode_number file, byte_range range) {
@@ -52,9 +75,6 @@ void durable_disk::start_writeback(inode_number file, byte_range range) {
     if (last == 0) return;
     stored.started_by = std::max(stored.started_by, last);
     add_to_latest(stored.starts, {blocks_of(range), last});
-    // A direct write records its own end, which need not be that of a block.
-    if (range.end % ext4_block_bytes != 0 && range.end % sector_bytes == 0)
-        add_to_latest(stored.size_stops, range.end);
 }
 
 /// The data is in the device's cache, and its blocks and the new size are in the running
@@ -168,6 +188,54 @@ void durable_disk::begin_flush(inode_number file, const change_header& header) {
 }
 
 // ---- syncs -------------------------------------------------------------------------------------
+
+/// The sync of a directory only commits (`ext4_force_commit`). If an earlier commit has left
+/// nothing to commit, the device's cache is not flushed, so its last overwrites are only expected.
+void durable_disk::sync_directory_ext4(change_number last) {
+    std::vector<write_barrier> barriers;  // at the end of the journal, the latest first
+    for (auto it = std::make_reverse_iterator(journal_.upper_bound(last)); it != journal_.rend();
+         ++it) {
+        const auto* const barrier = std::get_if<write_barrier>(&it->second);
+        if (barrier == nullptr || barrier->is_flush) {
+            commit(it->first);
+            break;
+        }
+        barriers.push_back(*barrier);
+    }
+    for (const write_barrier& each : barriers) {
+        const change_number certain = last_write_with_commit(each);
+        if (certain == last_write_in(each.file, each.awaited, each.last_awaited) && certain != 0)
+            return commit(each.header.number);
+        if (certain != 0) write_back(each.file, each.awaited, certain);
+        expect_writes_of(each);
+        // An append to a block that has its place puts the size into the journal before the data.
+        for (const content_change& write : inodes_.at(each.file).queue) {
+            const byte_range part = overlap(units_of(write.range), each.awaited);
+            if (write.header.number <= each.last_awaited && !is_empty(part) &&
+                records_size(write, part))
+                extend(each.file, std::min(part.end, write.size));
+        }
+    }
+}
+
+/// The latest of the awaited writes that changes the journal when it completes, or 0. Such a write
+/// is the first to a new block, or is direct and extends the file.
+change_number durable_disk::last_write_with_commit(const write_barrier& barrier) const {
+    const stored_inode& stored = inodes_.at(barrier.file);
+    std::set<std::uint64_t> written_blocks;
+    change_number latest = 0;
+    for (const content_change& write : stored.queue) {
+        if (write.header.number > barrier.last_awaited) break;
+        const byte_range blocks = overlap(units_of(write.range), barrier.awaited);
+        for (std::uint64_t offset = blocks.begin; offset < blocks.end; offset += ext4_block_bytes) {
+            const bool is_new = written_blocks.insert(offset).second &&
+                                !stored.state.content.has_data(block_at(offset));
+            if (is_new || (write.is_direct && write.size > write.old_size))
+                latest = write.header.number;
+        }
+    }
+    return latest;
+}
 
 /// The sync waits for the transaction that has the file's last change. That is usually the running
 /// one, which has all other changes too. But a commit and a writeback can have come at any time

@@ -145,6 +145,8 @@ class simulated_volume final : public volume_port,
     inode_number add_inode(inode_state, std::uint32_t label);
     void change_name(name_change);
     void change_attributes(attribute_change);
+    void clear(inode_number file, byte_range part, std::int64_t time);
+    void clear_zeroed_blocks(inode_number file, byte_range written, std::int64_t time);
     void clear_partial_blocks(inode_number file, byte_range, std::int64_t time);
 
     [[nodiscard]] bool is_directory(inode_number inode) const {
@@ -171,6 +173,7 @@ class simulated_volume final : public volume_port,
     outcome record(const volume_request::any&);
     void record_site(const disk_operation&);
     void record_unsynced(change_number) const;
+    void record_damage(const volume_listing::entry&, const disk_operation&, std::uint64_t old_size);
     /// Describes a request before it is performed. Returns nullopt unless it is a site.
     [[nodiscard]] std::optional<disk_call> call_of(const volume_request::any&);
     [[nodiscard]] std::uint64_t durable_bytes_in(inode_number file, byte_range);

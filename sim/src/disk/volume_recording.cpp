@@ -72,6 +72,34 @@ void simulated_volume::record_unsynced(change_number change) const {
         call->unsynced_at = recorded_->recording.events;
 }
 
+/// The world has just recorded the site and its fault.
+void simulated_volume::record_damage(const volume_listing::entry& entry, const disk_operation& site,
+                                     std::uint64_t old_size) {
+    file_recording& recording = recorded_->recording;
+    if (!recording.logged_nodes.contains(node_)) return;
+    disk_call call{.node = node_,
+                   .event = recording.events - 1,
+                   .action = file_action::rest,
+                   .label = label_of(site),
+                   .path = path_of(entry.place),
+                   .file = entry.inode,
+                   .range = {site.bytes, old_size},
+                   .old_size = old_size,
+                   .fault = call_fault::truncated};
+    if (site.lost) {
+        call.fault = call_fault::reverted;
+        call.range = {0, std::max(old_size, state_of(entry.inode).content.size())};
+    } else if (site.error) {
+        call.fault = call_fault::spoiled;
+        call.range = {block_at(site.offset).begin, std::min(block_at(site.offset).end, old_size)};
+    } else if (site.flipped && site.bytes != 0) {
+        call.fault = call_fault::flipped;
+        call.faulty_offset = *site.flipped / CHAR_BIT % site.bytes;
+        call.range = {call.faulty_offset, call.faulty_offset + 1};
+    }
+    recording.log.calls.push_back(std::move(call));
+}
+
 std::string simulated_volume::path_of(const entry_name& entry) const {
     std::string path = absolute_path(entry);
     if (path + '/' == home_) return ".";
@@ -169,7 +197,7 @@ simulated_volume::outcome simulated_volume::record(const volume_request::any& re
         call->done_bytes = call->range.size() - *result;
     if (watcher_ == nullptr) {
         call->fault = call_fault::not_done;
-    } else if (site.error && !result) {
+    } else if (site.error && (!result || call->done_bytes < call->range.size())) {
         call->fault = site.error == disk_error::full ? call_fault::full : call_fault::failed;
     } else if (site.lost) {
         call->fault = call_fault::ignored;

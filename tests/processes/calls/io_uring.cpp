@@ -1,5 +1,7 @@
 // These tests need Linux 5.19 or later, with io_uring allowed.
 
+#include <sys/signalfd.h>
+
 #include <array>
 #include <map>
 #include <random>
@@ -94,6 +96,54 @@ TEST(io_uring, a_failure_or_a_short_read_cancels_the_rest_of_its_chain) {
     queue.add(IORING_OP_NOP, {.flags = IOSQE_IO_LINK});
     queue.add(IORING_OP_READV, {file, bad_address(), 1});
     EQ(ring_results(queue, 2), "ECANCELED EFAULT");
+}
+
+TEST(io_uring, a_chain_continues_after_most_failed_calls_on_files_and_names) {
+    ring queue;
+    const auto [reader, writer] = make_pipe();
+    const auto directory = static_cast<unsigned>(AT_FDCWD);
+    struct statx status {};
+    const auto next_after = [&](std::uint8_t opcode, ring_entry fields) {
+        fields.flags = IOSQE_IO_LINK;
+        queue.add(opcode, fields);
+        queue.add(IORING_OP_NOP);
+        return ring_results(queue, 2);
+    };
+    EQ(next_after(IORING_OP_FSYNC, {reader}), "EINVAL 0");
+    EQ(next_after(IORING_OP_SYNC_FILE_RANGE, {reader}), "ESPIPE 0");
+    EQ(next_after(IORING_OP_FALLOCATE, {writer}), "EINVAL 0");
+    EQ(next_after(IORING_OP_SHUTDOWN, {writer}), "ENOTSOCK ECANCELED");
+    EQ(next_after(IORING_OP_UNLINKAT, {AT_FDCWD, "a"}), "ENOENT 0");
+    EQ(next_after(IORING_OP_MKDIRAT, {AT_FDCWD, "a/b"}), "ENOENT 0");
+    EQ(next_after(IORING_OP_SYMLINKAT, {AT_FDCWD, "a", 0, address_of("a/b")}), "ENOENT 0");
+    EQ(next_after(IORING_OP_RENAMEAT, {AT_FDCWD, "a", directory, address_of("b")}), "ENOENT 0");
+    EQ(next_after(IORING_OP_LINKAT, {AT_FDCWD, "a", directory, address_of("b")}), "ENOENT 0");
+    EQ(next_after(IORING_OP_STATX, {AT_FDCWD, "a", 0, address_of(&status)}), "ENOENT 0");
+    EQ(next_after(IORING_OP_OPENAT, {AT_FDCWD, "a"}), "ENOENT ECANCELED");
+    EQ(next_after(IORING_OP_FSYNC, {-1}), "EBADF ECANCELED");
+}
+
+TEST(io_uring, a_signalfd_has_the_signals_of_the_submitting_thread) {
+    ring queue;
+    sigset_t signals{};
+    sigaddset(&signals, SIGUSR1);
+    OK(sigprocmask(SIG_BLOCK, &signals, nullptr));
+    const int file = OK(signalfd(-1, &signals, 0));
+    OK(raise(SIGUSR1));
+    queue.add(IORING_OP_POLL_ADD, {file}).poll32_events = POLLIN;
+    EQ(ring_results(queue, 1), "1");
+}
+
+TEST(io_uring, recvmsg_without_a_list_takes_a_whole_selected_buffer) {
+    ring queue;
+    std::array<int, 2> ends{};
+    OK(socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()));
+    std::string bytes(4, '-');
+    EQ(queue.run(IORING_OP_PROVIDE_BUFFERS, {1, bytes.data(), 4}), 0);
+    put(ends.back(), "ab");
+    msghdr header{};
+    EQ(queue.run(IORING_OP_RECVMSG, {ends.front(), &header, 1, 0, IOSQE_BUFFER_SELECT}), 2);
+    EQ(bytes, "ab--");
 }
 
 TEST(io_uring, arguments_may_be_reused_after_the_submission) {

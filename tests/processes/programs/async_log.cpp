@@ -1,10 +1,15 @@
 // A log of numbers, one in each block of a preallocated file:
 //
-//     async_log aio|uring|uring-buffered together|waits|linked NUMBER     appends and prints it
-//     async_log                                                           prints all numbers
+//     async_log aio|uring|uring-buffered ORDER NUMBER     appends and prints it
+//     async_log                                           prints all numbers
 //
-// `together` has a planted bug: it submits the write and the sync at once, and waits for both. The
-// other two orders are its fixes.
+// The order `together` has a planted bug: it submits the write and the sync at once, and waits for
+// both. `waits` and `linked` are its fixes. Rings have further orders:
+//
+//     position    like `together`, but writes at the descriptor's position
+//     sleeps      sleeps between the write and the sync, which is usually long enough
+//     range       like `linked`, but syncs only the first byte of the file
+//     spins       like `waits`, but looks for the completion in a loop without calls
 
 #include <fcntl.h>
 #include <linux/aio_abi.h>
@@ -76,16 +81,22 @@ void commit_with_ring(int file, long offset, std::string_view order) {
         const auto [id, result, flags] = queue.next();
         require(result == (id == 1 ? block_bytes : 0));
     };
+    constexpr useconds_t longer_than_most_writes = 100;
+    const bool waits = order == "waits" || order == "spins";
+    require(lseek(file, offset, SEEK_SET) == offset);
     queue
-        .add(IORING_OP_WRITE, {file, block.data(), block_bytes, static_cast<std::uint64_t>(offset)})
-        .flags = order == "linked" ? IOSQE_IO_LINK : 0;
-    if (order == "waits") {
-        queue.submit();
-        await();
+        .add(IORING_OP_WRITE, {file, block.data(), block_bytes,
+                               static_cast<std::uint64_t>(order == "position" ? -1 : offset)})
+        .flags = order == "linked" || order == "range" ? IOSQE_IO_LINK : 0;
+    if (waits || order == "sleeps") queue.submit();
+    if (order == "sleeps") usleep(longer_than_most_writes);
+    while (order == "spins" && queue.completions() == 0) {
     }
-    queue.add(IORING_OP_FSYNC, {file}).fsync_flags = IORING_FSYNC_DATASYNC;
+    if (waits) await();
+    queue.add(IORING_OP_FSYNC, {file, nullptr, order == "range" ? 1U : 0U}).fsync_flags =
+        IORING_FSYNC_DATASYNC;
     queue.submit();
-    if (order != "waits") await();
+    if (!waits) await();
     await();
 }
 

@@ -132,10 +132,17 @@ class crash_actor final : public process_actor {
             case siteless_change::shared_stores:
                 recorder()->unlisted.between_stores = true;
                 return recording()->add_shared_stores();
+            case siteless_change::other_order:
+                recorder()->unlisted.other_order = true;
+                return;
             case siteless_change::beyond_limit:
                 recorder()->unlisted.late_points = true;
                 return;
         }
+    }
+
+    void on_disk_error(context& self) override {
+        if (!is_checking_) open_window(self, crash_window::end, output_);
     }
 
     void on_line(context& self, output_stream, std::string_view line) override {

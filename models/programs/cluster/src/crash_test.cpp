@@ -387,7 +387,8 @@ void unlisted_states::add(const unlisted_states& other) {
     for (const auto flag : {&unlisted_states::between_stores, &unlisted_states::lost_attributes,
                             &unlisted_states::cut_in_memory, &unlisted_states::late_points,
                             &unlisted_states::late_children, &unlisted_states::late_timers,
-                            &unlisted_states::other_mount})
+                            &unlisted_states::other_mount, &unlisted_states::other_order,
+                            &unlisted_states::other_errors})
         this->*flag = this->*flag || other.*flag;
 }
 

@@ -35,6 +35,7 @@ enum class file_action : std::uint8_t {
     write,
     punch,
     resize,
+    rest,  ///< no call: a fault damages the file while its node has no power
     sync,
     read,
     map,
@@ -48,10 +49,14 @@ enum class call_fault : std::uint8_t {
     not_done,  ///< the node has lost power first
     cut,       ///< SIGKILL has ended the write after disk_call::done_bytes
     failed,
-    full,
+    full,     ///< a write may have written disk_call::done_bytes
     ignored,  ///< it has reported success, and done nothing
     flipped,
-    misdirected
+    misdirected,
+    // Of a file at rest. disk_call::range has the bytes that they concern.
+    truncated,
+    reverted,
+    spoiled
 };
 
 /// The system call that has caused a disk_call. A store through a mapping has none.
@@ -64,8 +69,11 @@ struct call_origin {
     std::int32_t thread = 0;
     std::uint64_t job = 0;    ///< index in file_log::jobs
     std::uint64_t stack = 0;  ///< index in file_log::stacks
+    /// Of an asynchronous operation: the serial that the next call had when it was submitted.
+    std::optional<std::uint64_t> submission{};
 };
-PARTITA_MESSAGE(call_origin, serial, system_call, argument, program, process, thread, job, stack)
+PARTITA_MESSAGE(call_origin, serial, system_call, argument, program, process, thread, job, stack,
+                submission)
 
 struct disk_call {
     node_id node;

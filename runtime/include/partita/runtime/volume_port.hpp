@@ -97,6 +97,7 @@ struct punch {
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
     std::int64_t time = 0;
+    bool keeps_blocks = false;  ///< FALLOC_FL_ZERO_RANGE: they only read as zeros
 };
 struct sync {
     inode_number inode = 0;  ///< 0: a directory without changes
@@ -156,8 +157,9 @@ struct write_out {
     inode_number file = 0;
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
-    bool starts = false;  ///< begins to pass them
-    bool waits = false;   ///< returns when the device has those that have begun
+    bool starts = false;     ///< begins to pass them
+    bool waits = false;      ///< returns when the device has those that have begun
+    bool is_direct = false;  ///< the range is that of the last write, which has O_DIRECT
 };
 
 /// Follows each `fallocate`: some blocks of the file have their place before they are written.

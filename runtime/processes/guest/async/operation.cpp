@@ -59,14 +59,13 @@ operation::operation() {
     worker_.registers = submitter.registers;
     worker_.mask = submitter.mask;
     worker_.call.is_active = true;
+    earlier_calls = tree::serial_of_call();
     if (watching().is_active || tree::reports_uses()) stack = top_of_stack(submitter);
 }
 
 // ---- the call ----
 
 void operation::set_transfer(int number, const description& target, const transfer& request) {
-    /// No program can map this address.
-    constexpr long own_vector_address = sizeof(iovec);
     const bool has_offset = target.kind == description::category::file && request.offset != -1;
     const long offset = has_offset ? request.offset : -1;
     call_request plain{
@@ -91,6 +90,12 @@ void operation::set_transfer(int number, const description& target, const transf
 
 void operation::bind(int number, std::shared_ptr<description> target) {
     call().descriptors.emplace_back(number, std::move(target));
+}
+
+void operation::join(std::weak_ptr<operation_line>& line) {
+    line_ = line.expired() ? std::make_shared<operation_line>() : line.lock();
+    line = line_;
+    place_in_line_ = line_->insert(line_->end(), this);
 }
 
 long operation::attempt() { return plain_calls.dispatch(call()); }
@@ -130,15 +135,18 @@ bool operation::pass_start() {
         return false;
     }
     pace_ = *plan;
-    if (pace_ != pace::at_once) hold(worker_, draw_delay());
+    if (pace_ != pace::at_once) {
+        hold(worker_, draw_delay());
+        mark_delay();
+    }
     stage_ = stage::delayed;
     return true;
 }
 
 bool operation::pass_delay() {
     if (wait_if_held(worker_)) return false;
-    if (const auto earlier = predecessor_.lock(); earlier && !earlier->has_ended()) {
-        watch(earlier->end_waiters_);
+    if (line_ && place_in_line_ != line_->begin()) {
+        watch((*std::prev(place_in_line_))->end_waiters_);
         worker_.state = thread::phase::waiting;
         return false;
     }
@@ -222,6 +230,7 @@ void operation::end(long result) {
     stage_ = stage::ended;
     park(worker_, thread::phase::exited);
     worker_.owner->operations.erase(place_);
+    if (line_) std::exchange(line_, nullptr)->erase(place_in_line_);
     end_waiters_.wake();
     // The last reference to a description may be among these, and closing it may end others.
     const call_state finished = std::exchange(call(), {});

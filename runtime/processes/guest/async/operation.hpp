@@ -39,6 +39,13 @@ struct transfer {
     int flags = 0;    ///< of preadv2
 };
 
+/// The address of a list of iovec that an operation adds to its call. No program can map it.
+inline constexpr long own_vector_address = sizeof(iovec);
+
+class operation;
+/// Operations that make their calls in this order. Each leaves it when it ends.
+using operation_line = std::list<operation*>;
+
 /// Whether the description is a regular file of the disk.
 bool is_disk_file(description&);
 
@@ -83,8 +90,8 @@ class operation : public background_work, public std::enable_shared_from_this<op
     void set_transfer(int number, const description&, const transfer&);
     /// Lets the call find this description under the number, even if that is not open.
     void bind(int number, std::shared_ptr<description>);
-    /// It makes its call only when the other one has ended. Call in prepare().
-    void follow(std::weak_ptr<operation> earlier) { predecessor_ = std::move(earlier); }
+    /// Goes to the end of the line, or begins a new one if that has expired. Call in prepare().
+    void join(std::weak_ptr<operation_line>&);
     /// Forgets what earlier attempts have left, so that the next one is a new call.
     void reset_attempts();
     /// Makes a blocked operation try again.
@@ -106,7 +113,8 @@ class operation : public background_work, public std::enable_shared_from_this<op
     stage stage_ = stage::unstarted;
     pace pace_ = pace::at_once;
     long result_ = 0;
-    std::weak_ptr<operation> predecessor_;
+    std::shared_ptr<operation_line> line_;  // may be null
+    operation_line::iterator place_in_line_;
     wait_queue end_waiters_;
     std::list<std::shared_ptr<background_work>>::iterator place_;  // in its process
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "../files/event_files.hpp"
+#include "../host/link.hpp"
 #include "uring_request.hpp"
 
 namespace partita::guest::async {
@@ -208,6 +209,9 @@ bool uring::append(const io_uring_cqe& completion) {
 void uring::post(const io_uring_cqe& completion) {
     ++completions;
     if (has_overflow() || !append(completion)) {
+        constexpr std::size_t overflow_max = 1'000'000;
+        if (overflow_.size() == overflow_max)
+            reach_limit("ring limit: a program has left 1,000,000 completions unread");
         overflow_.push_back(completion);
         store_flags();
     }

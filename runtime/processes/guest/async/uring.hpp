@@ -7,13 +7,13 @@
 #include <memory>
 #include <set>
 
+#include "operation.hpp"
 #include "ring_memory.hpp"
 #include "uring_resources.hpp"
 
 // The description of an io_uring: its two queues, and the order in which its requests start.
 namespace partita::guest::async {
 
-class operation;
 class uring_request;
 
 /// Any process that has its descriptor may submit and wait. A request runs in its submitter's.
@@ -59,8 +59,8 @@ class uring final : public description {
     // All completions so far, and those of timeouts among them.
     std::uint64_t completions = 0;
     std::uint64_t timeouts = 0;
-    /// By inode, the last buffered write. Linux runs those of one file in order.
-    std::map<ino_t, std::weak_ptr<operation>> last_writes;
+    /// The buffered writes by inode. Linux runs those of one file in order.
+    std::map<ino_t, std::weak_ptr<operation_line>> write_lines;
 
    private:
     /// The first request of a chain that waits because of IOSQE_IO_DRAIN.

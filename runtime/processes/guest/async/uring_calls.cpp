@@ -7,6 +7,7 @@
 #include <array>
 
 #include "../files/descriptor_table.hpp"
+#include "../files/file_tree.hpp"
 #include "../net/socket.hpp"
 #include "uring_request.hpp"
 
@@ -57,6 +58,13 @@ class transfer_request : public uring_request {
         wanted_bytes_ = TRY(io_buffer::of_vector({address}, count)).remaining();
         vector_address_ = address;
         return saved_.save(address, count * sizeof(iovec));
+    }
+
+    /// For a request without a list, which takes a whole selected buffer. Returns its address.
+    long use_own_vector() {
+        wanted_bytes_ = 0;
+        vector_address_ = own_vector_address;
+        return vector_address_;
     }
 
     long attempt() override {
@@ -145,16 +153,24 @@ class file_transfer final : public transfer_request {
             TRY(ring().buffers.check(entry.buf_index, {as<void*>(entry.addr), entry.len}));
         const bool is_direct = has(file_->flags, O_DIRECT);
         if (has(ring().setup_flags, IORING_SETUP_IOPOLL) && !is_direct) return -EOPNOTSUPP;
-        aim(as<long>(entry.addr), entry.len);
-        if (!is_disk_file(*file_) || (has(entry.rw_flags, RWF_NOWAIT) && !is_direct))
-            return pace::at_once;
+        const bool is_on_disk = is_disk_file(*file_);
         // Transfers at the description's position get their ranges in the order of submission.
-        if (as<long>(entry.off) == -1 && (is_direct || !is_write())) return pace::at_once;
+        if (is_on_disk && is_direct && is_write() && as<long>(entry.off) == -1) {
+            long& position = *position_of(*file_);
+            entry.off = as<std::uint64_t>(position);
+            position += as<long>(wanted_bytes_);
+        }
+        aim(as<long>(entry.addr), entry.len);
+        if (!is_on_disk || (as<long>(entry.off) == -1 && !is_write())) return pace::at_once;
+        if (has(entry.rw_flags, RWF_NOWAIT) && !is_direct) {
+            if (is_write()) return -EAGAIN;  // ext4 may have to wait for any buffered write
+            return pace::at_once;
+        }
         if (is_direct && !selects_buffer()) return pace::direct;
         if (is_write()) {
-            auto& last_writes = ring().last_writes;
-            std::erase_if(last_writes, [](const auto& it) { return it.second.expired(); });
-            follow(std::exchange(last_writes[file_->status().st_ino], weak_from_this()));
+            auto& lines = ring().write_lines;
+            std::erase_if(lines, [](const auto& it) { return it.second.expired(); });
+            join(lines[file_->status().st_ino]);
         }
         return pace::queued;
     }
@@ -187,8 +203,14 @@ class socket_transfer final : public transfer_request {
 
     long save_header() {
         const auto address = as<long>(entry.addr);
-        const msghdr header = TRY(user<msghdr>{address}.read());
+        msghdr header = TRY(user<msghdr>{address}.read());
         if (header.msg_iovlen > UIO_MAXIOV) return -EMSGSIZE;
+        if (selects_buffer() && header.msg_iovlen == 0 && !is_send()) {
+            header.msg_iov = as<iovec*>(use_own_vector());
+            header.msg_iovlen = 1;
+            saved_.put(address, {as<const char*>(&header), sizeof header});
+            return 0;
+        }
         TRY(save_vector(as<long>(header.msg_iov), header.msg_iovlen));
         if (is_send() && header.msg_name != nullptr) {
             TRY(saved_.save(as<long>(header.msg_name),
@@ -353,7 +375,10 @@ class plain_request final : public uring_request {
     }
 
     long attempt() override {
+        has_called_ = true;
         if (entry.opcode == IORING_OP_CLOSE) return close_file();
+        if (entry.opcode == IORING_OP_FSYNC && (entry.off != 0 || entry.len != 0))
+            return sync_range();
         // Each round posts a completion, so the queue bounds the loop.
         for (;; reset_attempts()) {
             const long outcome = attempt_once();
@@ -372,6 +397,13 @@ class plain_request final : public uring_request {
         return ring().files.install(entry.file_index, std::move(opened));
     }
 
+    /// No plain call syncs a range of a descriptor. Linux includes the byte after its end.
+    long sync_range() {
+        if (entry.off >= as<std::uint64_t>(never) - entry.len) return -EINVAL;
+        const auto start = as<long>(entry.off);
+        return sync_file(*file_, call().number == SYS_fdatasync, start, start + entry.len + 1);
+    }
+
     long close_file() {
         if (entry.file_index != 0) return ring().files.close(entry.file_index - 1);
         const descriptor_table::entry* const slot = this_process().descriptors->find(entry.fd);
@@ -379,7 +411,18 @@ class plain_request final : public uring_request {
         return operation::attempt();
     }
 
+    /// Linux continues a chain after most calls on files and names, even if they fail.
+    [[nodiscard]] bool is_failure(long result) const override {
+        constexpr std::array harmless{
+            IORING_OP_FSYNC,     IORING_OP_SYNC_FILE_RANGE, IORING_OP_FALLOCATE, IORING_OP_MADVISE,
+            IORING_OP_STATX,     IORING_OP_RENAMEAT,        IORING_OP_UNLINKAT,  IORING_OP_MKDIRAT,
+            IORING_OP_SYMLINKAT, IORING_OP_LINKAT,          IORING_OP_SHUTDOWN};
+        const bool has_file = has_called_ && result != -ENOTSOCK;
+        return result < 0 && !(has_file && std::ranges::count(harmless, entry.opcode) != 0);
+    }
+
     const call_row& row_;
+    bool has_called_ = false;
 };
 
 /// IORING_OP_SPLICE and IORING_OP_TEE, which have two files.

@@ -96,11 +96,22 @@ void timer_file::on_wake(unsigned) {
     notify(readable);
 }
 
+namespace {
+
+/// An asynchronous operation sees the signals of the thread that has submitted it.
+thread& signalled_thread() {
+    thread& self = this_thread();
+    thread* const submitter = self.work != nullptr ? find_thread(self.id) : nullptr;
+    return submitter != nullptr ? *submitter : self;
+}
+
+}  // namespace
+
 long signal_file::read(io_buffer& buffer) {
     if (buffer.remaining() < sizeof(signalfd_siginfo)) return -EINVAL;
     if (events() == 0) return -EAGAIN;
     while (buffer.remaining() >= sizeof(signalfd_siginfo)) {
-        const std::optional<siginfo_t> details = take_signal(this_thread(), mask);
+        const std::optional<siginfo_t> details = take_signal(signalled_thread(), mask);
         if (!details) break;
         TRY(fill_with(buffer, as_file_entry(*details)));
     }
@@ -108,7 +119,7 @@ long signal_file::read(io_buffer& buffer) {
 }
 
 unsigned signal_file::events() {
-    const thread& self = this_thread();
+    const thread& self = signalled_thread();
     const auto [it, is_new] = arrivals_.try_emplace(self.owner->id, *this);
     if (is_new) self.owner->signal_arrivals.add(it->second);
     return has(self.pending.set | self.owner->pending.set, mask) ? readable : 0;

@@ -43,7 +43,7 @@ long write_at(description&, io_buffer&, long offset);
 /// The position of read() and write(), or null for another category.
 long* position_of(description&);
 /// fsync and fdatasync.
-long sync_file(description&, bool data_only);
+long sync_file(description&, bool data_only, long start = 0, long end = never);
 
 /// The commands of fcntl for locks, leases and seals.
 long control_file(description&, int command, long argument);

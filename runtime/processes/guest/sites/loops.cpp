@@ -50,7 +50,6 @@ bool repeats_state(spin_state& spin, std::uint64_t state) {
 
 /// Whether only another thread of its program can make it do anything new.
 bool is_stuck(const thread& other, bool has_changed_memory) {
-    if (!other.owner->operations.empty()) return false;
     if (other.spin.since != never) {
         return !has_changed_memory && other.spin.changes_seen == loops_so_far->memory_changes &&
                now() - other.spin.since >= suspicious_wait;
@@ -134,7 +133,7 @@ std::uint64_t state_of(const ucontext_t& context) {
 bool may_be_released(const thread& self, bool has_changed_memory) {
     for (const auto& [id, owner] : all_processes()) {
         if (owner.job != self.owner->job) continue;
-        if (has_timer(owner)) return true;
+        if (has_timer(owner) || !owner.operations.empty()) return true;
         for (const thread* const other : owner.threads) {
             if (other == &self) continue;
             if (other->held_until > now() || !is_stuck(*other, has_changed_memory)) return true;

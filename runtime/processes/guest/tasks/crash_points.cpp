@@ -74,6 +74,10 @@ void mark_shared_stores() {
     if (is_in_watched_job()) report_missed_point(missed_point_reason::mapping);
 }
 
+void mark_delay() {
+    if (is_in_watched_job()) report_missed_point(missed_point_reason::order);
+}
+
 bool has_unvisited_states() { return crash_points->has_disk_operation && is_in_watched_job(); }
 
 bool is_watched_output(ino_t identity) {

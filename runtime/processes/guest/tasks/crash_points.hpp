@@ -18,6 +18,8 @@ void mark_change(protocol::point_reason);
 void mark_disk_operation();
 /// Call when a shared mapping that outlives its process begins to allow stores.
 void mark_shared_stores();
+/// Call when an asynchronous operation gets a delay that depends on the seed.
+void mark_delay();
 
 /// Whether a power loss could now leave states that no crash point has had: the current thread is
 /// in the watched job, and an operation of the disk has followed the last crash point.

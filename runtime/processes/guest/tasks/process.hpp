@@ -168,6 +168,7 @@ class background_work {
 
     /// The top of the submitter's stack at the submission, if positions are reported.
     std::string stack;
+    std::uint64_t earlier_calls = 0;  ///< that had ended at the submission
 };
 
 struct thread {

@@ -91,7 +91,9 @@ long write_piece(inode& node, std::string_view bytes, long offset, bool is_direc
     if (bytes.empty()) return 0;
     const long end = offset + std::ssize(bytes);
     forget_unreadable_block(node, offset, end);
-    if (is_direct) write_out(node, offset, std::ssize(bytes), {.starts = true, .waits = true});
+    if (is_direct)
+        write_out(node, offset, std::ssize(bytes),
+                  {.starts = true, .waits = true, .is_direct = true});
     if (node.content || !node.is_on_disk()) {
         open_content(node);
         node.content->write(bytes, offset);
@@ -120,7 +122,7 @@ long set_size(inode& node, long size, bool allocates) {
     return 0;
 }
 
-long punch_hole(inode& node, long start, long end) {
+long punch_hole(inode& node, long start, long end, bool keeps_blocks) {
     const long bytes = std::min(end, node.size) - start;
     if (bytes > 0) {
         const long time = wall_time();
@@ -128,7 +130,8 @@ long punch_hole(inode& node, long start, long end) {
         TRY(node.system.store(protocol::punch_file{.inode = node.number,
                                                    .offset = as<std::uint64_t>(start),
                                                    .bytes = as<std::uint64_t>(bytes),
-                                                   .time = time}));
+                                                   .time = time,
+                                                   .keeps_blocks = keeps_blocks}));
         if (node.content) node.content->punch_hole(start, bytes);
         forget_unreadable_block(node, start, end);
         mark_modified(node, time);
@@ -259,7 +262,7 @@ long allocate_content(inode& node, int mode, long offset, long bytes) {
     if (size > node.size && has(node.seals, F_SEAL_GROW)) return -EPERM;
     if (erases && has(node.seals, write_seals)) return -EPERM;
     TRY(prepare_change(node));
-    if (erases) TRY(punch_hole(node, offset, end));
+    if (erases) TRY(punch_hole(node, offset, end, has(mode, FALLOC_FL_ZERO_RANGE)));
     if (has(mode, FALLOC_FL_PUNCH_HOLE)) return 0;
     if (size > node.size || node.pages.next_hole(offset) < end) TRY(set_size(node, size, true));
     node.pages.add(offset, end);

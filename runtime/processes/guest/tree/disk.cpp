@@ -207,7 +207,8 @@ void write_out(const inode& node, long offset, long bytes, write_out_steps steps
                              .offset = as<std::uint64_t>(offset),
                              .bytes = as<std::uint64_t>(bytes),
                              .starts = steps.starts,
-                             .waits = steps.waits});
+                             .waits = steps.waits,
+                             .is_direct = steps.is_direct});
 }
 
 long sync_disk() {

@@ -18,6 +18,7 @@ long sync_inode(inode&, bool data_only, long start = 0, long end = never);
 struct write_out_steps {
     bool starts = false;
     bool waits = false;
+    bool is_direct = false;
 };
 void write_out(const inode&, long offset, long bytes, write_out_steps);
 /// sync and syncfs.

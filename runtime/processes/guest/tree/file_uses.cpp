@@ -30,6 +30,7 @@ void send_use(protocol::file_use record, std::string_view path = {},
     record.thread = self->id;
     record.call = self->call.number;
     record.serial = file_uses->ended_calls;
+    if (self->work != nullptr) record.submission = self->work->earlier_calls + 1;
     position_sender(*self);
     std::string data = self->owner->name;
     send(record, data.append(1, '\0').append(path).append(1, '\0').append(argument));
@@ -55,6 +56,7 @@ bool may_be_changed(std::string_view path) {
 void set_position_sender(void (*sender)(const thread&)) { position_sender = sender; }
 void start_reporting_uses() { file_uses->is_on = true; }
 bool reports_uses() { return file_uses->is_on; }
+std::uint64_t serial_of_call() { return file_uses->ended_calls; }
 void end_uses_of_call() { ++file_uses->ended_calls; }
 
 void report_request() {

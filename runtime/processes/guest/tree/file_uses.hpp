@@ -10,6 +10,8 @@ namespace partita::guest::tree {
 void set_position_sender(void (*)(const thread&));
 void start_reporting_uses();
 [[nodiscard]] bool reports_uses();
+/// The number of system calls that have ended.
+[[nodiscard]] std::uint64_t serial_of_call();
 /// Call at the end of each system call.
 void end_uses_of_call();
 

@@ -30,8 +30,8 @@ class open_regular_file final : public open_file {
     long read_at(io_buffer& buffer, long offset) override {
         if (offset < node().size) TRY(check_alignment(buffer, offset));
         const auto wanted = as<long>(buffer.remaining());
-        const long count = TRY(read_content(node(), buffer, offset));
-        report_read(*entry, offset, wanted, count);
+        const long count = read_content(node(), buffer, offset);
+        if (count >= 0 || count == -EIO) report_read(*entry, offset, wanted, std::max(count, 0L));
         if (count > 0) mark_read();
         return count;
     }
@@ -157,14 +157,14 @@ long* position_of(description& target) {
     return file == nullptr ? nullptr : &file->position;
 }
 
-long sync_file(description& target, bool data_only) {
+long sync_file(description& target, bool data_only, long start, long end) {
     auto* const file = as_kind<tree::open_file>(target);
     if (file == nullptr) return -EINVAL;
     inode& node = file->node();
     if (!node.system.accepts_changes() || !(node.is_regular() || node.is_directory()))
         return -EINVAL;
     tree::trace_path(*file->entry);
-    return tree::sync_inode(node, data_only);
+    return tree::sync_inode(node, data_only, start, end);
 }
 
 }  // namespace partita::guest

@@ -18,8 +18,9 @@ void append_to_job_text(std::string& text, std::string_view bytes) {
 
 /// Every file operation of C++, Rust or Go passes through these, so they say nothing.
 bool is_library_frame(const stack_frame& frame) {
-    constexpr std::array prefixes{"std::",    "core::",   "__gthread", "syscall.", "internal/",
-                                  "runtime/", "runtime.", "os.",       "bufio.",   "io."};
+    constexpr std::array prefixes{"std::",     "core::",     "__gthread",   "syscall.", "internal/",
+                                  "runtime/",  "runtime.",   "os.",         "bufio.",   "io.",
+                                  "io_uring_", "_io_uring_", "__io_uring_", "io_submit"};
     return frame.is_runtime || frame.function == "_start" ||
            std::ranges::any_of(prefixes, [&](auto it) { return frame.function.starts_with(it); });
 }
@@ -90,6 +91,7 @@ void machine_log::add_use(const protocol::record& next, const std::vector<stack_
                        .stack = index_of(stack)};
     const std::string path = take_text(data);
     origin.argument = data;
+    if (use.submission != 0) origin.submission = use.submission - 1;
     if (use.use == protocol::file_use_kind::request) {
         recording_.origin = std::move(origin);
         return;

@@ -62,7 +62,8 @@ std::optional<volume_request::any> disk_notification_of(const protocol::record& 
                                          .offset = body.offset,
                                          .bytes = body.bytes,
                                          .starts = body.starts != 0,
-                                         .waits = body.waits != 0};
+                                         .waits = body.waits != 0,
+                                         .is_direct = body.is_direct != 0};
     }
     if (record.is<protocol::preallocate>()) {
         const auto body = record.as<protocol::preallocate>();
@@ -131,8 +132,11 @@ volume_request::any disk_request_of(const protocol::record& record, job_id killa
     }
     if (record.is<protocol::punch_file>()) {
         const auto body = record.as<protocol::punch_file>();
-        return volume_request::punch{
-            .file = body.inode, .offset = body.offset, .bytes = body.bytes, .time = body.time};
+        return volume_request::punch{.file = body.inode,
+                                     .offset = body.offset,
+                                     .bytes = body.bytes,
+                                     .time = body.time,
+                                     .keeps_blocks = body.keeps_blocks != 0};
     }
     if (record.is<protocol::sync_inode>()) {
         const auto body = record.as<protocol::sync_inode>();
@@ -197,6 +201,8 @@ std::optional<cut_write> program_disk::apply(const protocol::record& record, job
     }
     std::int64_t result =
         is_killed_() ? -EINTR : submit(disk_request_of(record, killable_job), block);
+    const bool is_short = record.is<protocol::write_file>() && result > 0;
+    if ((result < 0 || is_short) && !is_killed_()) has_error_ = true;
     protocol::disk_time wait{volume_.take_delay().count()};
     if ((record.is<protocol::sync_inode>() || record.is<protocol::sync_disk>()) && result > 0) {
         wait.nanoseconds += sync_time_.count();
@@ -206,7 +212,7 @@ std::optional<cut_write> program_disk::apply(const protocol::record& record, job
     before_answer();
     if (wait.nanoseconds != 0) guest.send(wait);
     guest.send(protocol::reply{result});
-    if (!record.is<protocol::write_file>() || result <= 0 || !is_killed_()) return std::nullopt;
+    if (!is_short || !is_killed_()) return std::nullopt;
     return cut_write{record.data.size() - static_cast<std::uint64_t>(result), record.data.size()};
 }
 

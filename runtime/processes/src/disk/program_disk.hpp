@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <partita/processes/cut_write.hpp>
 #include <partita/processes/process_actor.hpp>
@@ -40,6 +41,9 @@ class program_disk {
     /// Returns whether any change was not durable yet.
     bool sync_all();
 
+    /// Whether a request has failed or been shortened by the disk since the last call.
+    [[nodiscard]] bool take_error() { return std::exchange(has_error_, false); }
+
    private:
     /// Returns the result for a reply.
     std::int64_t submit(const volume_request::any&, const shared_block& = nullptr);
@@ -49,6 +53,7 @@ class program_disk {
     block_volume& blocks_;  // the same object
     duration sync_time_;
     std::function<bool()> is_killed_;
+    bool has_error_ = false;
 };
 
 }  // namespace partita::detail

@@ -47,6 +47,7 @@ std::optional<siteless_change> kernel_timers::apply(context& self, const protoco
     if (next.is<protocol::missed_point>()) {
         const auto reason = next.as<protocol::missed_point>().reason;
         if (reason == protocol::missed_point_reason::memory) return siteless_change::memory;
+        if (reason == protocol::missed_point_reason::order) return siteless_change::other_order;
         return reason == protocol::missed_point_reason::mapping ? siteless_change::shared_stores
                                                                 : siteless_change::beyond_limit;
     }

@@ -42,6 +42,7 @@ void process_actor::session::apply_to_disk(context& self, const protocol::record
     const auto cut = disk_->apply(request, program_job_, *process_, [this] { send_requests(); });
     if (log_) log_->end_request();
     if (cut) self.note(*cut);
+    if (disk_->take_error()) owner_.on_disk_error(self);
 }
 
 void process_actor::session::apply_to_machine(context& self, const protocol::record& next) {

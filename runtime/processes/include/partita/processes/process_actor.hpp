@@ -191,6 +191,7 @@ enum class siteless_change : std::uint8_t {
     memory,         ///< by any job: /dev/shm, /run or a System V object
     shared_stores,  ///< may follow, without crash points
     beyond_limit,   ///< the program gets no further crash points
+    other_order,    ///< is possible for its asynchronous operations
 };
 
 /// How a program or a job has ended.
@@ -313,6 +314,8 @@ class process_actor : public behaviour {
     virtual void on_port(context&, std::uint16_t /*port*/, bool /*is_open*/) {}
     /// Requires program::has_crash_points.
     virtual void on_siteless_change(siteless_change) {}
+    /// An operation of the disk has failed, or a full disk has shortened it.
+    virtual void on_disk_error(context&) {}
 
    private:
     class session;

@@ -27,7 +27,7 @@ inline constexpr std::string_view crash_check_property = "check";
 /// The part of a trial that is recorded.
 enum class crash_window : std::uint8_t {
     command,  ///< from its start to its end
-    end,      ///< only the end of the command
+    end,      ///< from its first disk error to its end; without one, only that end
     check,    ///< its first run
 };
 
@@ -40,6 +40,8 @@ struct unlisted_states {
     bool late_children = false;    ///< a process outlives the command, and is ended with it
     bool late_timers = false;      ///< see state_listing::relies_on_timers
     bool other_mount = false;      ///< on this computer, a rename or a link would fail with EXDEV
+    bool other_order = false;      ///< of the completions of asynchronous operations
+    bool other_errors = false;     ///< disk errors are tried, but only some kinds and one at a time
 
     void add(const unlisted_states&);
     [[nodiscard]] bool is_empty() const { return *this == unlisted_states{}; }
