@@ -1,7 +1,9 @@
 # An upgrade must survive. If it is interrupted, it must succeed the next time.
 set -e
 install() {
-    dpkg --root="$PWD/root" --force-not-root --force-bad-path --log=/dev/null -i "$1.deb" >&2
+    # Docker images of Debian set force-unsafe-io, which omits the sync of unpacked files.
+    dpkg --root="$PWD/root" --force-not-root --force-bad-path --refuse-unsafe-io \
+        --log=/dev/null -i "$1.deb" >&2
 }
 case $1 in
 setup)
