@@ -241,10 +241,7 @@ void durable_disk::write_back(inode_number file, byte_range range, change_number
     std::uint64_t size = content_of(file).size();
     for (const content_change& write : inodes_.at(file).queue) {
         if (write.header.number > last) break;
-        const byte_range part = overlap(units_of(write.range), range);
-        const std::uint64_t end = write.is_direct ? write.range.end : write.size;
-        if (!is_empty(part) && records_size(write, part))
-            size = std::max(size, std::min(part.end, end));
+        size = std::max(size, recorded_size(write, range));
     }
     supersede(file, overlap(range, {0, size}), last, true);
 }

@@ -212,7 +212,9 @@ class durable_disk {
     [[nodiscard]] change_number last_write_in(inode_number file, byte_range,
                                               change_number last) const;
     [[nodiscard]] bool is_in_place(const content_change& write, byte_range = whole_file) const;
-    [[nodiscard]] bool records_size(const content_change& write, byte_range) const;
+    [[nodiscard]] std::uint64_t recorded_size(const content_change& write, byte_range) const;
+    [[nodiscard]] bool adds_block(const content_change& write, byte_range,
+                                  std::set<std::uint64_t>& written) const;
     [[nodiscard]] bool has_new_block(const content_change& write, byte_range) const;
 
     // ---- disk_losses.cpp ----

@@ -210,10 +210,8 @@ void durable_disk::sync_directory_ext4(change_number last) {
         expect_writes_of(each);
         // An append to a block that has its place puts the size into the journal before the data.
         for (const content_change& write : inodes_.at(each.file).queue) {
-            const byte_range part = overlap(units_of(write.range), each.awaited);
-            if (write.header.number <= each.last_awaited && !is_empty(part) &&
-                records_size(write, part))
-                extend(each.file, std::min(part.end, write.size));
+            if (write.header.number <= each.last_awaited)
+                extend(each.file, recorded_size(write, each.awaited));
         }
     }
 }
@@ -226,13 +224,10 @@ change_number durable_disk::last_write_with_commit(const write_barrier& barrier)
     change_number latest = 0;
     for (const content_change& write : stored.queue) {
         if (write.header.number > barrier.last_awaited) break;
-        const byte_range blocks = overlap(units_of(write.range), barrier.awaited);
-        for (std::uint64_t offset = blocks.begin; offset < blocks.end; offset += ext4_block_bytes) {
-            const bool is_new = written_blocks.insert(offset).second &&
-                                !stored.state.content.has_data(block_at(offset));
-            if (is_new || (write.is_direct && write.size > write.old_size))
-                latest = write.header.number;
-        }
+        if (is_empty(overlap(units_of(write.range), barrier.awaited))) continue;
+        if (adds_block(write, barrier.awaited, written_blocks) ||
+            (write.is_direct && write.size > write.old_size))
+            latest = write.header.number;
     }
     return latest;
 }
@@ -260,12 +255,18 @@ void durable_disk::sync_ext4(inode_number file, bool is_data_only, byte_range ra
     flush_device(last);
 }
 
-/// A new block or size needs a commit, which cannot leave out the earlier changes.
+/// A new block or size needs a commit, which cannot leave out the earlier changes. Only the first
+/// write to a block does, because a writeback can have given the block its place since.
 void durable_disk::write_durably(inode_number file, byte_range range, change_number last) {
+    const stored_inode& stored = inodes_.at(file);
+    std::set<std::uint64_t> written_blocks;
     change_number needed = 0;
-    for (const content_change& write : inodes_.at(file).queue) {
+    for (const content_change& write : stored.queue) {
         if (write.header.number > last) break;
-        if (!is_in_place(write, range) && records_size(write, range)) needed = write.header.number;
+        if (is_in_place(write, range) || recorded_size(write, range) == 0) continue;
+        const bool is_first = adds_block(write, range, written_blocks);
+        if (is_first || write.size > write.old_size || journal_.contains(stored.resized_by))
+            needed = write.header.number;
     }
     if (needed != 0) commit(needed);
     if (range.begin == whole_file.begin && range.end == whole_file.end)
@@ -355,12 +356,33 @@ bool durable_disk::is_in_place(const content_change& write, byte_range range) co
            !has_new_block(write, blocks);
 }
 
-/// Whether writing this part back also records a size that covers it. ext4 does that when it gives
-/// a block its place, and for an append to a block that has one, but not for other writes.
-bool durable_disk::records_size(const content_change& write, byte_range range) const {
+/// The size that writing this part back records, or 0. ext4 records the end of a block when it
+/// gives that block its place, and the end of an append to a block that has one, but nothing for
+/// other writes.
+std::uint64_t durable_disk::recorded_size(const content_change& write, byte_range range) const {
+    const byte_range part = overlap(units_of(write.range), range);
+    if (is_empty(part)) return 0;
+    const std::uint64_t end = std::min(part.end, write.is_direct ? write.range.end : write.size);
     const bool appends =
-        write.size > write.old_size && range.begin < write.size && write.size <= range.end;
-    return rules_ != volume_rules::ext4 || appends || has_new_block(write, range);
+        write.size > write.old_size && part.begin < write.size && write.size <= part.end;
+    if (rules_ != volume_rules::ext4 || appends || write.is_direct) return end;
+    for (std::uint64_t offset = end; offset > part.begin; offset = block_at(offset - 1).begin) {
+        if (!content_of(write.file).has_data(block_at(offset - 1))) return offset;
+    }
+    return 0;
+}
+
+/// Whether this part of the write has a block that is neither on the disk nor among `written`, to
+/// which it adds its own.
+bool durable_disk::adds_block(const content_change& write, byte_range range,
+                              std::set<std::uint64_t>& written) const {
+    const byte_range blocks = overlap(units_of(write.range), range);
+    bool has_added = false;
+    for (std::uint64_t offset = blocks.begin; offset < blocks.end; offset += ext4_block_bytes) {
+        if (!content_of(write.file).has_data(block_at(offset)) && written.insert(offset).second)
+            has_added = true;
+    }
+    return has_added;
 }
 
 bool durable_disk::has_new_block(const content_change& write, byte_range range) const {
