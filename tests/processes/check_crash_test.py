@@ -41,6 +41,15 @@ class CrashCase(Case):
 
 
 class Results(CrashCase):
+    def test_a_double_free_is_not_excused_if_a_handler_exits(self) -> None:
+        pathlib.Path("save.c").write_text(
+            "#include <signal.h>\n#include <stdio.h>\n#include <stdlib.h>\n"
+            "int main(void) { signal(SIGABRT, _Exit); char* text = malloc(1);"
+            ' if (fopen("b", "w") == NULL) free(text); free(text); }')
+        subprocess.run(["gcc", "save.c", "-o", "save"], check=True)
+        [failure] = self.report(["./save"], "true", "--disk-errors", code=1)["failures"]
+        self.assertIn("double free", failure["violation"]["explanation"])
+
     def test_a_crash_while_the_command_handles_an_error_is_tried(self) -> None:
         command = "(echo new > b && sync b && mv b a) || { echo new > a; sync a; }"
         self.report(command, OLD_OR_NEW)

@@ -8,6 +8,8 @@
 namespace partita::detail {
 
 program_defect defect_before_abort(std::string_view line) {
+    // perror() begins its line as the allocator does.
+    if (report_text::contains(line, "Cannot allocate memory")) return program_defect::none;
     // glibc, jemalloc, Scudo and tcmalloc.
     if (report_text::starts_with_any(
             line,

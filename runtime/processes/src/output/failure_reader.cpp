@@ -197,9 +197,11 @@ program_defect failure_reader::defect_of(const program_failure& failure, time_po
     for (const reported_error& each : failure.errors) {
         if (const auto defect = defect_in(each); defect != program_defect::none) return defect;
     }
-    if (crash == nullptr || crash->signal != "SIGABRT") return program_defect::none;
     const bool is_announced =
         announced_ != program_defect::none && now - announcement_.time <= logged_age_max;
+    // A handler of SIGABRT may exit instead.
+    if (crash == nullptr) return is_announced ? announced_ : program_defect::none;
+    if (crash->signal != "SIGABRT") return program_defect::none;
     return is_announced ? announced_ : defect_in(*crash);
 }
 
