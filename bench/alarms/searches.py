@@ -55,6 +55,7 @@ class Failure:
     delay_min_us: int | None  # None if no threshold excuses it, or the build does not measure it
     is_finding: bool  # otherwise the search has listed it as sensitive to time
     schedule: Any
+    sleep_us: int | None = None  # that the test relies on
 
     def is_alarm(self, threshold_us: int | None) -> bool:
         """Without a threshold, that of the search applies."""
@@ -74,7 +75,8 @@ class Result:
 
 def failure_in(part: dict[str, Any], is_finding: bool) -> Failure:
     violation = "{property}: {kind}: {explanation}".format(**part["violation"])
-    return Failure(violation, part.get("delay_min_us"), is_finding, part.get("schedule"))
+    return Failure(violation, part.get("delay_min_us"), is_finding, part.get("schedule"),
+                   part.get("sleep_us"))
 
 
 def result_in(report: dict[str, Any]) -> Result:

@@ -93,7 +93,9 @@ def format_cell(row: Row) -> str:
     text = f"{outcome.upper()} ALARM" if outcome in LABELS else outcome
     text += f" in {row.result.trials:,} trials"
     delays = [it.delay_min_us for it in row.result.failures if it.delay_min_us is not None]
-    return text + (f", fails at {min(delays) / 1_000:g} ms" if delays else "")
+    sleeps = [it.sleep_us for it in row.result.failures if it.sleep_us is not None]
+    text += f", fails at {min(delays) / 1_000:g} ms" if delays else ""
+    return text + (f", sleeps for {min(sleeps) / 1_000:g} ms" if sleeps else "")
 
 
 def format_counts(counts: Counts) -> str:

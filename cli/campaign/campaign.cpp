@@ -244,7 +244,7 @@ std::string external_input(const session& invocation, const campaign_line& line,
     // A trial of each test would take too long. A shard has the files that its own have read.
     if (const auto* const search = std::get_if<suite_search>(&line.search)) {
         for (const listed_test& each : search->tests)
-            all += each.name + '\0' + one_line_of(each.command) + "\n";
+            all += each.name + '\0' + one_line_of(each.command) + each.selection + "\n";
         return all;
     }
     for (stored_schedule each : std::get<regression_search>(line.search).schedules) {

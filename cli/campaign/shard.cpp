@@ -20,7 +20,8 @@
 #include <models/searching/continuing.hpp>
 #include <models/searching/exploration.hpp>
 #include <models/searching/findings.hpp>
-#include <models/suites/test_search.hpp>
+#include <models/suites/failure_words.hpp>
+#include <models/suites/group_search.hpp>
 
 namespace partita::cli {
 namespace {
@@ -340,21 +341,24 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
                     "replay: " + run_document(invocation, each.schedule, std::nullopt);
         }
     };
-    const test_findings first = search.run_once(true);
+    const test_findings first = first_run_of(test, suite.tests, context, isolation, {});
     add(first);
-    if (!first.is_skipped && first.failures.empty()) {
-        const bool is_sequential =
-            first.wakeups == 0 && !suite.options.plan.kinds && !test.is_body_guessed;
-        test_search_limits limits{.seed = seed,
-                                  .trials_max = is_sequential
-                                                    ? std::min(suite.trials, trials_without_threads)
-                                                    : suite.trials,
-                                  .keeps_going = suite.keeps_going,
-                                  .virtual_time = first.virtual_time};
-        add(search.search(limits));
+    test_search_limits limits{.seed = seed,
+                              .trials_max = suite.trials,
+                              .keeps_going = suite.keeps_going,
+                              .traits = first.traits};
+    const bool has_passed = !first.is_skipped && (first.failures.empty() || first.traits.needed);
+    if (has_passed && test.is_whole_group) {
+        const auto group = group_search::around(test, suite.tests, context, isolation).value();
+        add(group.search_orders(limits, 0, first.reported.failed));
+        add(group.search_overlaps(limits, group.overlapping(first.reported)));
+    } else if (has_passed) {
+        const listed_test form = searched_form_of(test, first.traits, suite.tests, context);
+        const test_search own(context, form, isolation);
+        add(own.search(limits));
         limits.ignores_body = true;
         limits.is_first = false;
-        if (test.is_body_guessed && result.found.empty()) add(search.search(limits));
+        if (test.is_body_guessed && result.found.empty()) add(own.search(limits));
     }
     // The note has the reason already.
     const std::string note = result.unit.note;

@@ -52,8 +52,10 @@ std::string format_varied_parameters(const application_reference& reference) {
            (latency && seed ? " and " : "") + (seed ? "world seed" : "");
 }
 
-std::string format_delay(const std::optional<duration>& delay_min) {
-    return delay_min > duration{0} ? format_least_delay(*delay_min) + "\n" : "";
+std::string format_delay(const reduced_failure& failure) {
+    if (failure.delay_min <= duration{0}) return "";
+    return format_least_delay(failure.delay_min.value()) +
+           (failure.sleep ? ": it " + format_sleep(*failure.sleep) : "") + "\n";
 }
 
 /// The commands, faults and notes of the trial, if they fit on the screen below `result`. `why` is
@@ -93,7 +95,7 @@ std::string format_result(const explore_report& report) {
                     counted(finding->shrink_trials, "trial");
         }
         text += ":\n" + indented(report.target.app, finding->schedule) +
-                format_delay(finding->delay_min) + format_power_loss(report.power_loss);
+                format_delay(finding->bug) + format_power_loss(report.power_loss);
         if (report.args.no_shrink || report.interrupted)
             return text;  // the rest takes further trials
         const application& app = report.target.app;
@@ -118,7 +120,7 @@ std::string format_bugs(const explore_report& report) {
                 counted(bug.failures, "trial") + (index == 0 ? ": see above\n" : ":\n");
         if (index == 0) continue;
         text += format_verdict(shrunk.report.verdict, shrunk.report.violation) +
-                indented(report.target.app, shrunk.smallest) + format_delay(bug.group.delay_min) +
+                indented(report.target.app, shrunk.smallest) + format_delay(bug.group) +
                 format_power_loss(bug.power_loss);
         if (const auto& id = bug.id.value_or_null)
             text += replay_line(report.invocation, *id, report.args.corpus);

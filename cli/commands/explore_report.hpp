@@ -61,11 +61,14 @@ struct sensitive_report {
     nullable<partita::violation> violation{failure.least.report.violation};
     const partita::schedule& schedule = failure.least.smallest;
     std::uint64_t delay_min_us = microseconds_in(delay_of(schedule));
+    std::optional<std::uint64_t> sleep_us =
+        only_if(failure.sleep.has_value(), microseconds_in(failure.sleep.value_or(duration{0})));
     std::uint64_t failures = failure.failures;
     std::string replay =
         run_document(invocation, with_host_names(target.app.host_names, schedule), target.property);
 };
-PARTITA_PARTIAL_MESSAGE(sensitive_report, violation, delay_min_us, failures, schedule, replay)
+PARTITA_PARTIAL_MESSAGE(sensitive_report, violation, delay_min_us, sleep_us, failures, schedule,
+                        replay)
 
 [[nodiscard]] std::vector<sensitive_report> sensitive_reports(const exploration& result,
                                                               const session& invocation,
@@ -94,13 +97,15 @@ struct finding_report {
     std::optional<duration> delay_min = bug.delay_min;
     std::optional<std::uint64_t> delay_min_us =
         only_if(delay_min.has_value(), microseconds_in(delay_min.value_or(duration{0})));
+    std::optional<std::uint64_t> sleep_us =
+        only_if(bug.sleep.has_value(), microseconds_in(bug.sleep.value_or(duration{0})));
     nullable<partita::violation> violation{shrunk.report.violation};
     std::string trace_hash = to_hex(shrunk.report.trace_hash);
     const partita::schedule& schedule = shrunk.smallest;
     std::uint64_t shrink_trials = shrunk.trials;
 };
 PARTITA_PARTIAL_MESSAGE(finding_report, violation, trace_hash, schedule, generated, shrink_trials,
-                        delay_min_us)
+                        delay_min_us, sleep_us)
 
 struct group_report {
     const bug_group& group;

@@ -33,6 +33,7 @@ suite_results run_tests(const suite_context& context, const suite_arguments& arg
         context, std::move(suite),
         {.seed = args.seed ? *args.seed : std::random_device{}(),
          .budget = args.budget,
+         .trials_max = args.trials_max,
          .runs_once = args.runs_once,
          .keeps_going = args.keeps_going,
          .saves = !args.no_save,
@@ -48,6 +49,7 @@ suite_results run_tests(const suite_context& context, const suite_arguments& arg
 void print_descriptions(const suite_context& context, const test_suite& suite, bool is_json) {
     std::vector<schedule> schedules;
     for (const listed_test& each : suite.tests) {
+        if (each.is_whole_group) continue;
         const subject target = context.subject_of(each, {});
         schedules.push_back(target.base);
         if (!is_json)
@@ -59,10 +61,11 @@ void print_descriptions(const suite_context& context, const test_suite& suite, b
 
 int test_suite_with(const session& invocation, const suite_arguments& args) {
     const suite_options& options = args.suite;
-    if (args.runs_once &&
-        (args.seed || args.keeps_going || options.plan.kinds || options.delay_max))
+    if (args.runs_once && (args.seed || args.trials_max || args.keeps_going || options.plan.kinds ||
+                           options.delay_max))
         throw failure(
-            "--once: has no faults, so expected no --seed, --keep-going, --kinds or --delay-max");
+            "--once: has no faults, so expected no --seed, --trials, --keep-going, --kinds or "
+            "--delay-max");
     check_files(args);
     check_suite_options(invocation, options);
     suite_context context = context_of(invocation, options);
@@ -86,13 +89,15 @@ int test_suite_with(const session& invocation, const suite_arguments& args) {
 
 void add_test(declaration& parser, session& invocation) {
     declaration command = parser.sub(
-        "test", "Find the flaky tests of a suite: go test, pytest, cargo, GoogleTest, CTest",
+        "test", "Find the flaky tests of a suite: go test, pytest, cargo, Maven, Jest and others",
         "--budget 10m -- go test ./...");
     auto& args = command.runs<suite_arguments>(invocation, test_suite_with);
     declare(command, args.suite);
     command.duration(
         {"--budget", "DURATION", "Real time for all tests (default: 3m after each has run once)"},
         {1ms, 24h * 365}, args.budget);
+    command.number({"--trials", "N", "End the search of a test after this many trials"},
+                   {1, UINT64_MAX}, args.trials_max);
     command.toggle("--once", "Only run each test once, without faults and without its sleeps",
                    args.runs_once);
     command.number({"--seed", "S", "Seed of the searches (default: random, and printed)"}, {},

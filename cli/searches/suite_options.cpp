@@ -26,10 +26,13 @@ subject subject_of_test(const session& invocation, const listed_test& test,
     set(processors_parameter, "4");
     set("children", "off");
     set(body_parameter, test.body);
+    set(work_time_parameter, "on");
     trial.set.insert(trial.set.end(), defaults.begin(), defaults.end());
     trial.set.insert(trial.set.end(), options.set.begin(), options.set.end());
     set(runner_parameter, test.runner);
     set(test_parameter, test.name);
+    set(selection_parameter, test.selection);
+    set(together_parameter, test.together);
     set(directory_parameter, test.directory);
     set("command", one_line_of(command));
     return subject_of(invocation, trial);

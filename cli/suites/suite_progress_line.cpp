@@ -28,13 +28,15 @@ struct suite_counts {
 };
 PARTITA_PARTIAL_MESSAGE(suite_counts, seconds, tests, tests_run, tests_searched, trials, failing)
 
-suite_counts counts_of(const suite_progress& progress, duration time) {
-    suite_counts counts{.seconds = std::chrono::duration<double>(time).count(),
-                        .tests = progress.records.size()};
-    for (const test_record& each : progress.records) {
+suite_counts counts_of(const suite_results& results, duration time) {
+    suite_counts counts{.seconds = std::chrono::duration<double>(time).count()};
+    for (std::size_t index = 0; index < results.suite.tests.size(); ++index) {
+        const test_record& each = results.progress.records[index];
+        counts.trials += each.trials;
+        if (results.suite.tests[index].is_whole_group) continue;
+        ++counts.tests;
         counts.tests_run += each.has_run ? 1 : 0;
         counts.tests_searched += each.time() != each.first_time ? 1 : 0;
-        counts.trials += each.trials;
         counts.failing += each.status() <= test_status::flaky ? 1 : 0;
     }
     return counts;
@@ -57,7 +59,7 @@ void suite_progress_line::begin(const suite_results& results) {
     time_ = results.progress.time;
     due_ = time_ + (as_json_ || is_on_terminal_ ? duration{0} : quiet_time);
     if (results.has_resumed && !as_json_)
-        complain("continuing after " + counts_text(counts_of(results.progress, time_)));
+        complain("continuing after " + counts_text(counts_of(results, time_)));
 }
 
 void suite_progress_line::erase() {
@@ -71,7 +73,7 @@ void suite_progress_line::show(const suite_results& results, duration time) {
     due_ = time + (as_json_ || is_on_terminal_ ? duration(500ms)
                    : time < 1min               ? quiet_time
                                                : duration(1min));
-    const suite_counts counts = counts_of(results.progress, time);
+    const suite_counts counts = counts_of(results, time);
     if (as_json_) return complain(as_json(counts));
     if (!is_on_terminal_) return complain(counts_text(counts));
     std::cerr << "\r\x1b[K"

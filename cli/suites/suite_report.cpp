@@ -9,6 +9,7 @@
 #include <cli/report/junit.hpp>
 #include <cli/searches/search_report.hpp>
 #include <models/searching/sensitivity.hpp>
+#include <models/suites/failure_words.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
@@ -25,6 +26,9 @@ struct failure_row {
     std::string because;
     std::optional<std::string> condition;
     std::optional<std::uint64_t> delay_min_us;
+    std::optional<std::uint64_t> sleep_us;
+    std::optional<std::vector<std::string>> other_tests;
+    std::optional<std::string> on_linux;
     partita::violation violation;
     std::optional<partita::schedule> schedule;
     std::optional<std::string> id;
@@ -32,8 +36,8 @@ struct failure_row {
     std::optional<std::string> replay;
     std::optional<std::string> page;
 };
-PARTITA_PARTIAL_MESSAGE(failure_row, status, because, condition, delay_min_us, violation, schedule,
-                        id, was_stored, replay, page)
+PARTITA_PARTIAL_MESSAGE(failure_row, status, because, condition, delay_min_us, sleep_us,
+                        other_tests, on_linux, violation, schedule, id, was_stored, replay, page)
 
 struct test_row {
     std::string name;
@@ -61,13 +65,20 @@ std::optional<std::string> replay_command(const suite_report& report, const kept
     return document;
 }
 
-failure_row row_of_failure(const suite_report& report, const kept_failure& entry) {
+failure_row row_of_failure(const suite_report& report, const listed_test& test,
+                           const kept_failure& entry) {
     const test_failure& found = entry.found;
     const std::string condition = condition_of(found);
+    const std::vector<std::string> others =
+        company_in(found.schedule).value_or(test_company{}).others;
     return {.status = found.status,
             .because = reason_of(found),
             .condition = only_if(!condition.empty(), condition),
             .delay_min_us = only_if(!condition.empty(), microseconds_in(found.delay_min)),
+            .sleep_us = only_if(found.sleep.has_value(),
+                                microseconds_in(found.sleep.value_or(duration{0}))),
+            .other_tests = only_if(!others.empty(), others),
+            .on_linux = own_command_of(test, found),
             .violation = found.report.violation.value(),
             .schedule = only_if(!found.schedule.application.name.empty(), found.schedule),
             .id = only_if(!entry.id.empty(), entry.id),
@@ -89,8 +100,8 @@ std::vector<std::string> failed_names(const listed_test& test, const violation& 
 }
 
 bool is_exhausted(const listed_test& test, const test_record& record) {
-    return record.efforts[0].is_exhausted &&
-           (!test.is_body_guessed || record.efforts[1].is_exhausted);
+    return record.effort(search_kind::usual).is_exhausted &&
+           (!test.is_body_guessed || record.effort(search_kind::without_body).is_exhausted);
 }
 
 /// In the order of the list.
@@ -99,6 +110,7 @@ std::vector<test_row> rows_of(const suite_report& report) {
     for (std::size_t index = 0; index < report.results.suite.tests.size(); ++index) {
         const listed_test& test = report.results.suite.tests[index];
         const test_record& record = report.results.progress.records[index];
+        if (test.is_whole_group && record.status() >= test_status::stable) continue;
         test_row row{.name = test.name,
                      .runner = test.runner,
                      .status = record.status(),
@@ -118,7 +130,7 @@ std::vector<test_row> rows_of(const suite_report& report) {
                     own->name = name;
                     own->status = each.found.status;
                 }
-                own->failures.push_back(row_of_failure(report, each));
+                own->failures.push_back(row_of_failure(report, test, each));
             }
         }
     }
@@ -133,8 +145,12 @@ struct suite_totals {
     std::vector<std::string> fixed{};
     std::vector<std::string> stale{};
     std::vector<std::string> not_tried{};
+    std::uint64_t groups = 0;  ///< that have run as a whole
+    std::uint64_t orders = 0;
+    std::uint64_t overlap_trials = 0;
 };
-PARTITA_PARTIAL_MESSAGE(suite_totals, trials, inconclusive, fixed, stale, not_tried)
+PARTITA_PARTIAL_MESSAGE(suite_totals, trials, inconclusive, fixed, stale, not_tried, groups, orders,
+                        overlap_trials)
 
 excuse_counts excuses_of(const suite_results& results) {
     excuse_counts sum;
@@ -165,8 +181,19 @@ std::vector<std::string> untried_in(const suite_report& report) {
     if (std::ranges::any_of(
             tests, [](const listed_test& it) { return !it.body.empty() && !it.is_body_guessed; }))
         lines.emplace_back("stalls before a test's body");
-    if (tests.size() > 1) lines.emplace_back("several tests in one process");
-    lines.emplace_back("other dates");
+    std::set<std::string> together;
+    for (std::size_t index = 0; index < tests.size(); ++index) {
+        const listed_test& test = tests[index];
+        const test_record& record = report.results.progress.records[index];
+        if (!test.group && tests.size() > 1) together.emplace("several tests in one process");
+        if (!test.is_whole_group) continue;
+        if (record.effort(search_kind::orders).trials == 0)
+            together.emplace("other orders of tests");
+        const search_effort& overlaps = record.effort(search_kind::overlaps);
+        if (test.group->overlap != test_overlap::none && overlaps.searches == 0)
+            together.emplace("stalls in tests that run at the same time");
+    }
+    lines.insert(lines.end(), together.begin(), together.end());
     if (!report.args.suite.plan.kinds) {
         lines.emplace_back("kills, freezes, resets and faults of the disk (--kinds)");
     } else if (!has_had_faults(report.results)) {
@@ -182,6 +209,9 @@ suite_totals totals_of(const suite_report& report) {
         const std::string& name = report.results.suite.tests[index].name;
         totals.trials += record.trials;
         totals.inconclusive += record.inconclusive;
+        totals.groups += report.results.suite.tests[index].is_whole_group && record.has_run ? 1 : 0;
+        totals.orders += record.effort(search_kind::orders).trials;
+        totals.overlap_trials += record.effort(search_kind::overlaps).trials;
         if (record.is_fixed()) totals.fixed.push_back(name);
         if (!record.stale_ids.empty()) totals.stale.push_back(name);
     }
@@ -197,7 +227,9 @@ std::string stable_text(const suite_report& report) {
     std::set<fault_kind> kinds;
     for (std::size_t index = 0; index < report.results.suite.tests.size(); ++index) {
         const test_record& record = report.results.progress.records[index];
-        if (record.status() != test_status::stable) continue;
+        if (record.status() != test_status::stable ||
+            report.results.suite.tests[index].is_whole_group)
+            continue;
         ++count;
         trials += record.trials;
         exhausted += is_exhausted(report.results.suite.tests[index], record) ? 1 : 0;
@@ -213,8 +245,20 @@ std::string stable_text(const suite_report& report) {
     std::string text = "stable: " + counted(count, "test") + " in " + counted(trials, "trial");
     if (!kinds.empty()) text += ", with " + joined_names(kinds, kind_text);
     if (exhausted != 0) text += "; " + grouped(exhausted) + " exhausted";
-    if (exhausted != count) text += "; a longer --budget would try more";
+    if (exhausted != count)
+        text += report.args.trials_max ? "; more --trials would try more"
+                                       : "; a longer --budget would try more";
     return text;
+}
+
+/// Empty if no tests have run together.
+std::string together_text(const suite_totals& totals) {
+    if (totals.groups == 0) return "";
+    std::vector<std::string> parts{"as your command runs them"};
+    if (totals.orders != 0) parts.push_back("in " + counted(totals.orders, "drawn order"));
+    if (totals.overlap_trials != 0)
+        parts.push_back("at the same time in " + counted(totals.overlap_trials, "trial"));
+    return wrapped("together: the tests also ran " + joined(parts));
 }
 
 // ---- text ----
@@ -227,8 +271,10 @@ std::string status_text(const suite_report& report, test_status status) {
 std::string failure_text(const failure_row& row) {
     constexpr std::size_t indent = 8;
     std::string text;
-    if (row.condition) text += "    " + *row.condition + (row.was_stored ? ", as stored\n" : "\n");
+    if (row.condition)
+        text += "    " + legible(*row.condition) + (row.was_stored ? ", as stored\n" : "\n");
     text += wrapped("    because: " + legible(row.because), indent);
+    if (row.on_linux) text += "    on Linux: " + legible(*row.on_linux) + "\n";
     if (row.page) text += "    page: " + legible(*row.page) + "\n";
     if (row.replay) text += "    replay: " + *row.replay + "\n";
     return text;
@@ -250,7 +296,10 @@ std::string suite_report::as_text() const {
     constexpr std::size_t failures_max = 3;
     std::vector<test_row> rows = rows_of(*this);
     // The worst come last, next to the summary.
-    std::ranges::stable_sort(rows, std::greater{}, &test_row::status);
+    std::ranges::stable_sort(rows, std::greater{}, [](const test_row& it) {
+        const bool has_delay = it.status == test_status::sensitive;
+        return std::pair(it.status, has_delay ? it.failures.front().delay_min_us : std::nullopt);
+    });
     std::string text;
     std::map<test_status, std::uint64_t> counts;
     for (const test_row& row : rows) {
@@ -279,6 +328,7 @@ std::string suite_report::as_text() const {
         text += names_text(std::string(to_text(each)) + reason, std::move(names));
     }
     if (const std::string stable = stable_text(*this); !stable.empty()) text += wrapped(stable);
+    text += together_text(totals);
     text += excuses_text(invocation, excuses_of(results), end.verdict, args);
     std::vector<std::string> untried = totals.not_tried;
     if (totals.inconclusive != 0)
@@ -343,7 +393,8 @@ std::string suite_report::as_junit() const {
             entry.details += status_text(*this, each.status) + ":\n" + failure_text(each);
         if (row.status <= test_status::flaky) {
             entry.outcome = junit_case::result::failed;
-        } else if (row.status != test_status::stable && row.status != test_status::sensitive) {
+        } else if (row.status != test_status::stable && row.status != test_status::sensitive &&
+                   row.status != test_status::order_dependent) {
             entry.outcome = junit_case::result::skipped;
         }
     }

@@ -12,6 +12,7 @@ namespace partita::cli {
 struct suite_arguments : search_options {
     suite_options suite;
     std::optional<std::uint64_t> seed;
+    std::optional<std::uint64_t> trials_max;
     bool runs_once = false;
 };
 

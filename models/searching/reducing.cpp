@@ -71,10 +71,10 @@ bool has_part_of_errors(const trial_report& part, const trial_report& whole) {
            std::ranges::includes(all, some);
 }
 
-duration least_delay_of(const shrink_outcome& failure, runner& trials) {
-    const shrink_outcome least = with_least_delay(failure.smallest, failure.report, trials);
+shrink_outcome measured(const shrink_outcome& failure, runner& trials) {
+    shrink_outcome least = with_least_delay(failure.smallest, failure.report, trials);
     if (!least.minimal) throw interrupted{};
-    return delay_of(least.smallest);
+    return least;
 }
 
 /// Most failures do not need the first files that their trial has left unsynced.
@@ -122,7 +122,7 @@ void keep_race(reduction& state) {
     const shrink_outcome& before = state.before;
     if (!state.options.shrinks || !state.delays.is_doubtful(failure.smallest, failure.report) ||
         !state.delays.allows(delay_of(without_unmet_stalls(before.smallest, before.report))) ||
-        state.delays.allows(least_delay_of(failure, state.trials)))
+        state.delays.allows(delay_of(measured(failure, state.trials).smallest)))
         return;
     shrink_outcome least = with_least_delay(before.smallest, before.report, state.trials);
     least.trials += failure.trials;
@@ -162,8 +162,10 @@ void separate_bugs(reduction& state) {
 
 /// The schedule keeps its longer stalls, whose margin survives small edits of the program.
 void measure_delay(reduction& state) {
-    if (state.delays.applies() && state.result.shrunk.report.verdict == verdict::violated)
-        state.result.delay_min = least_delay_of(state.result.shrunk, state.trials);
+    if (!state.delays.applies() || state.result.shrunk.report.verdict != verdict::violated) return;
+    const shrink_outcome least = measured(state.result.shrunk, state.trials);
+    state.result.delay_min = delay_of(least.smallest);
+    state.result.sleep = state.delays.sleep_in(least, state.trials);
 }
 
 constexpr std::array reduction_passes{sync_first_files, shrink_or_confirm, keep_race,

@@ -21,6 +21,7 @@ struct reduced_failure {
     shrink_outcome shrunk;
     flattened<power_loss_report> power_loss{};
     std::optional<duration> delay_min{};  ///< that it needs; only with a threshold
+    std::optional<duration> sleep{};      ///< see sleep_relied_on(); the same
 };
 
 /// All that a search does to a failure, and all that `partita shrink` does: shrink_failure(), and

@@ -29,6 +29,8 @@ std::string format_least_delay(duration delay) {
     return "fails with a delay of " + delay_text(delay) + " or more";
 }
 
+std::string format_sleep(duration sleep) { return "relies on a sleep of " + delay_text(sleep); }
+
 delay_screen::delay_screen(const application& app, const schedule& base, traced_trial traced)
     : app_(app),
       traced_(std::move(traced)),
@@ -104,6 +106,8 @@ std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
     if (!least.report.violation) return shrink_outcome{failing, report, least.trials, false};
     const duration delay = delay_of(least.smallest);
     if (allows(delay) || fails_at_any_delay(*least.report.violation)) return least;
+    const std::optional<duration> sleep = sleep_in(least, trials);
+    if (sleep && *sleep <= sleep_max_usual && threshold_.value().is_automatic) return least;
     const duration slice = may_grow_ ? time_slice_in(app_, least.smallest, traced_) : duration{0};
     const duration allowed = delay_max_ + slices_per_race * slice;
     if (delay <= allowed) {
@@ -117,13 +121,21 @@ std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
         return least;
     sensitive_failure* const entry = entry_for(least.report);
     if (entry == nullptr) {
-        listed_.push_back({std::move(least), allowed});
+        listed_.push_back({.least = std::move(least), .delay_max = allowed, .sleep = sleep});
         return std::nullopt;
     }
     ++entry->failures;
     if (delay < delay_of(entry->least.smallest))
-        *entry = {std::move(least), allowed, entry->failures};
+        *entry = {.least = std::move(least),
+                  .delay_max = allowed,
+                  .failures = entry->failures,
+                  .sleep = sleep};
     return std::nullopt;
+}
+
+std::optional<duration> delay_screen::sleep_in(const shrink_outcome& least, runner& trials) const {
+    if (!least.report.violation || fails_at_any_delay(*least.report.violation)) return std::nullopt;
+    return sleep_relied_on(least.smallest, traced_, trials);
 }
 
 std::vector<sensitive_failure> delay_screen::listed() const {

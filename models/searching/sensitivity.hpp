@@ -19,6 +19,8 @@ namespace partita::engine {
 [[nodiscard]] std::string delay_text(duration);
 /// `fails with a delay of 1.1 ms or more`.
 [[nodiscard]] std::string format_least_delay(duration);
+/// `relies on a sleep of 10 ms`.
+[[nodiscard]] std::string format_sleep(duration);
 /// Rounds up.
 [[nodiscard]] std::uint64_t microseconds_in(duration);
 
@@ -27,6 +29,7 @@ struct sensitive_failure {
     shrink_outcome least;  ///< its schedule with the least delay
     duration delay_max;    ///< that it exceeds, with any time slices of its trial
     std::uint64_t failures = 1;
+    std::optional<duration> sleep{};  ///< see sleep_relied_on()
 };
 
 /// Collects the failures of one search that are sensitive to time.
@@ -47,6 +50,9 @@ class delay_screen {
     /// lists it. Throws interrupted if the runner stops before that is known.
     [[nodiscard]] std::optional<shrink_outcome> screen(const schedule& failing, const trial_report&,
                                                        runner&);
+
+    /// sleep_relied_on() for a result of with_least_delay().
+    [[nodiscard]] std::optional<duration> sleep_in(const shrink_outcome&, runner&) const;
 
     [[nodiscard]] bool allows(duration delay) const { return delay <= delay_max_; }
     /// The default grows once, when a failure is a finding only because of time slices.

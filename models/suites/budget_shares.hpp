@@ -15,20 +15,21 @@ namespace partita::engine {
 /// One search of a test.
 struct test_turn {
     std::size_t test = 0;
-    bool ignores_body = false;
+    search_kind kind = search_kind::usual;
     duration time{0};
     std::uint64_t trials_max = 0;
     std::size_t jobs = 1;
 };
 
 /// Divides the time of a command among its tests. Each gets a share by the number of times that its
-/// threads have woken each other, until it has failed or is exhausted.
+/// threads have woken each other, until it has failed or is exhausted. The orders and the overlaps
+/// of a group get shares by its tests.
 class budget_shares {
    public:
     struct settings {
         std::size_t jobs = 1;
         bool keeps_going = false;
-        bool needs_threads = true;  ///< no fault of the plan can act on a single thread
+        std::uint64_t trials_max = UINT64_MAX;  ///< of each search_effort
     };
 
     /// Both lists must outlive this. Requires: all tests have run once.
@@ -40,23 +41,25 @@ class budget_shares {
     void give_back(const test_turn&);
 
    private:
-    using entry = std::pair<std::size_t, bool>;  ///< a test, and whether it ignores its body
+    using entry = std::pair<std::size_t, search_kind>;
 
     [[nodiscard]] const search_effort& effort_of(entry) const;
     [[nodiscard]] bool needs_time(entry) const;
     [[nodiscard]] double weight_of(entry) const;
     [[nodiscard]] double seconds_min_of(entry) const;
     void enqueue(entry);
+    void leave(entry, double seconds);
     /// Requires: one is waiting.
     [[nodiscard]] entry take_next();
 
     const std::vector<listed_test>& tests_;
     const std::vector<test_record>& records_;
     settings settings_;
+    std::map<const test_group*, double> group_weights_;  // the sums over their tests
     std::set<std::pair<double, entry>>
         waiting_;  // those with the least time for their weight first
     // Of all that wait or are being searched.
-    std::size_t count_ = 0;
+    std::map<entry, double> weights_by_entry_;
     double weights_ = 0;
     double seconds_ = 0;
     std::map<entry, double> taken_;  // with the seconds that each had before

@@ -10,8 +10,8 @@
 #include <models/searching/acting_faults.hpp>
 #include <models/suites/budget_shares.hpp>
 #include <models/suites/failure_keeper.hpp>
+#include <models/suites/group_search.hpp>
 #include <models/wording/failure.hpp>
-#include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/shell_words.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -42,7 +42,7 @@ PARTITA_MESSAGE(task_result, findings, failures, stamps, first_time)
 std::string identity_of(const suite_limits& limits, const test_suite& suite) {
     std::string text = stamp_of(find_own_program().file) + limits.identity;
     for (const listed_test& each : suite.tests)
-        text += each.name + '\0' + one_line_of(each.command);
+        text += each.name + '\0' + one_line_of(each.command) + each.selection;
     return text;
 }
 
@@ -60,17 +60,21 @@ class suite_run {
         records_.resize(tests_.size());
         results_.has_resumed = file_.load(progress_);
         start_ -= progress_.time;
+        for (std::size_t index = 0; index < tests_.size(); ++index) {
+            indices_.emplace(tests_[index].name, index);
+            if (tests_[index].is_whole_group) wholes_.emplace(tests_[index].group.get(), index);
+        }
         listener_.on_start(results_);
     }
 
     suite_results run() {
-        if (limits_.runs_once) run_groups();
+        // The turns of a test share its start, as do tests with one command. All share one budget
+        // of memory.
+        const auto machines = warm_scope::include(example_subject().app, limits_.isolation.jobs);
+        run_groups();
         run_each_once();
-        if (limits_.runs_once) {
-            add_failed_groups();
-        } else {
-            search();
-        }
+        if (!limits_.runs_once) search();
+        drop_explained_gaps();
         results_.is_interrupted = interruptions::came() != 0;
         if (!results_.is_interrupted) file_.remove();
         return std::move(results_);
@@ -123,29 +127,40 @@ class suite_run {
         return {context_, test, isolation, keeper_.stored_for(test)};
     }
 
-    /// In a task.
-    [[nodiscard]] task_result keep(test_findings findings, const test_search& search,
-                                   test_record record) const {
+    /// The test that a failure belongs to. A search of a group finds those of its tests.
+    [[nodiscard]] std::size_t owner_of(const test_failure& found, std::size_t searched) const {
+        const auto test = test_of(found.schedule);
+        const auto index = test ? indices_.find(test->second) : indices_.end();
+        return tests_[searched].is_whole_group && index != indices_.end() ? index->second
+                                                                          : searched;
+    }
+
+    /// In a task, which has its own copy of the records.
+    [[nodiscard]] task_result keep(test_findings findings, std::size_t index) {
         task_result result;
         keeper_.update_statuses(findings);
         for (test_failure& each : std::exchange(findings.failures, {})) {
-            if (!record.is_news(each)) continue;
-            record.add(result.failures.emplace_back(
-                keeper_.keep(std::move(each), search, progress_.seed)));
+            const std::size_t owner = owner_of(each, index);
+            if (!records_[owner].is_news(each)) continue;
+            records_[owner].add(result.failures.emplace_back(keeper_.keep(
+                std::move(each), search_of(tests_[owner], isolation_), progress_.seed)));
         }
         result.findings = std::move(findings);
         return result;
     }
 
     /// Returns nothing if the task has no result.
-    std::optional<task_result> take(const ended_task& end, const listed_test& test,
-                                    test_record& record) {
+    std::optional<task_result> take(const ended_task& end, std::size_t index) {
         if (!end.result) {
-            if (!end.error.empty()) give_up(test, record, end.error);
+            if (!end.error.empty()) give_up(tests_[index], records_[index], end.error);
             return std::nullopt;
         }
-        record.count(end.result->findings);
-        for (const kept_failure& each : end.result->failures) record.add(each);
+        records_[index].count(end.result->findings);
+        for (const kept_failure& each : end.result->failures) {
+            const std::size_t owner = owner_of(each.found, index);
+            records_[owner].add(each);
+            if (owner != index) save(owner);
+        }
         return end.result;
     }
 
@@ -176,156 +191,200 @@ class suite_run {
                                   limits_.budget.value_or(0s) / parts);
     }
 
-    [[nodiscard]] task_result first_run(const listed_test& test) const {
-        const test_search search = search_of(test, isolation_);
+    /// Null until the group has run.
+    [[nodiscard]] const runner_report* report_of_group(const listed_test& test) const {
+        const auto whole = wholes_.find(test.group.get());
+        const bool has_run = whole != wholes_.end() && records_[whole->second].has_run;
+        return has_run ? &records_[whole->second].reported : nullptr;
+    }
+
+    [[nodiscard]] task_result first_run(std::size_t index) {
+        const listed_test& test = tests_[index];
         input_recorder inputs(".");
         const suite_clock::time_point begin = suite_clock::now();
-        test_findings findings = search.run_once(!limits_.runs_once);
-        const duration time = suite_clock::now() - begin;
+        test_findings findings = first_run_of(test, tests_, context_, isolation_,
+                                              {.runs_once = limits_.runs_once,
+                                               .stored = keeper_.stored_for(test),
+                                               .whole = report_of_group(test)});
+        // Replays and explanations have further trials.
+        const duration time =
+            (suite_clock::now() - begin) /
+            static_cast<std::int64_t>(std::max<std::uint64_t>(findings.trials, 1));
         input_files stamps = inputs.take_new_stamps();
         std::erase_if(stamps, [](const auto& it) { return it.first.starts_with('/'); });
-        findings.reported.clear();
-        if (findings.failures.empty() && !findings.is_skipped && !limits_.runs_once)
-            search.replay(findings);
-        task_result result = keep(std::move(findings), search, {});
+        task_result result = keep(std::move(findings), index);
         result.stamps = std::move(stamps);
         result.first_time = time;
         return result;
     }
 
-    void take_first_run(std::size_t index, const ended_task& end, duration time_max) {
+    /// `is_final`: a run that is late has had all the time that it can get.
+    void take_first_run(std::size_t index, const ended_task& end, bool is_final) {
         test_record& record = records_[index];
-        if (auto result = take(end, tests_[index], record)) {
+        if (auto result = take(end, index)) {
             record.has_run = true;
             record.is_skipped = result->findings.is_skipped;
-            record.needs_search = !limits_.runs_once;
-            record.wakeups = result->findings.wakeups;
-            record.virtual_time = result->findings.virtual_time;
+            record.needs_search = !limits_.runs_once && !tests_[index].is_whole_group;
+            record.traits = std::move(result->findings.traits);
+            record.reported = std::move(result->findings.reported);
             record.first_time = result->first_time;
             record.stamps = std::move(result->stamps);
-        } else if (end.is_late && time_left() > duration{0}) {
+        } else if (end.is_late && is_final) {
             give_up(tests_[index], record,
-                    "it did not end within " + to_text(time_max) + " of real time");
+                    "it did not end within " +
+                        to_text(std::chrono::floor<std::chrono::seconds>(end.time)) +
+                        " of real time");
         }
         if (record.has_run) save(index);
     }
 
-    /// The tests with stored failures come first.
+    /// `time_max` is what it may take at all, and `share` what the budget leaves for it now.
+    void start_first_run(std::size_t index, duration time_max, duration share) {
+        start([&] { return first_run(index); }, suite_clock::now() + std::min(time_max, share),
+              [this, index, is_final = time_max <= share](const ended_task& it) {
+                  take_first_run(index, it, is_final);
+              });
+    }
+
+    /// With --once, a test that has passed in its group need not run alone.
+    void adopt_group_reports() {
+        for (std::size_t index = 0; index < tests_.size(); ++index) {
+            const runner_report* const report = report_of_group(tests_[index]);
+            test_record& record = records_[index];
+            if (report == nullptr || record.has_run) continue;
+            const std::string& name = tests_[index].member_name;
+            record.is_skipped = report->skipped.contains(name);
+            record.has_run =
+                record.is_skipped || report->passed.contains(name) || !record.failures.empty();
+            if (!record.has_run) continue;
+            record.trials = 1;
+            save(index);
+        }
+    }
+
+    /// The user's command comes first, because nothing holds if that fails.
+    void run_groups() {
+        // An explanation takes tens of trials.
+        constexpr int runs_max = 4;
+        std::map<const test_group*, std::int64_t> sizes;
+        for (const listed_test& each : tests_) ++sizes[each.group.get()];
+        for (std::size_t index = 0; index < tests_.size(); ++index) {
+            if (!tests_[index].is_whole_group || records_[index].has_run) continue;
+            wait_for_free_job();
+            if (!may_start()) break;
+            start_first_run(index,
+                            runs_max * (first_time_max() + sizes[tests_[index].group.get()] * 1s),
+                            time_left() + overtime_min);
+        }
+        if (!limits_.runs_once) return;
+        wait_until_at_most(0);
+        adopt_group_reports();
+    }
+
+    /// The tests with stored failures come first. With a budget, a test that takes long is put off,
+    /// so that it cannot take the time of the others.
     void run_each_once() {
         constexpr int replays_per_run = 5;
-        for (const bool has_stored : {true, false}) {
+        constexpr int parts_at_first = 10;
+        const duration first_share = std::max<duration>(time_left() / parts_at_first, 10s);
+        enum class pass { stored, quick, slow };
+        for (const pass each : {pass::stored, pass::quick, pass::slow}) {
+            if (each == pass::slow) wait_until_at_most(0);
+            const duration slow_end = time_left() / 2;
             for (std::size_t index = 0; index < tests_.size(); ++index) {
-                if (records_[index].has_run ||
-                    keeper_.stored_for(tests_[index]).empty() == has_stored)
+                const bool has_stored = !keeper_.stored_for(tests_[index]).empty();
+                if (records_[index].has_run || tests_[index].is_whole_group ||
+                    has_stored != (each == pass::stored))
                     continue;
                 wait_for_free_job();
-                if (!may_start()) break;
-                const duration time_max = first_time_max() * (has_stored ? replays_per_run : 1);
-                const duration left = time_left() + (has_stored ? overtime_min : 0s);
-                start([&] { return first_run(tests_[index]); },
-                      suite_clock::now() + std::min(time_max, left),
-                      [this, index, time_max](const ended_task& it) {
-                          take_first_run(index, it, time_max);
-                      });
+                const duration share = has_stored            ? time_left() + overtime_min
+                                       : each == pass::quick ? std::min(first_share, time_left())
+                                                             : time_left() - slow_end;
+                if (!may_start() || (each == pass::slow && share <= first_share)) break;
+                start_first_run(index, first_time_max() * (has_stored ? replays_per_run : 1),
+                                share);
             }
         }
         wait_until_at_most(0);
     }
 
-    // ---- groups, which only --once runs ----
-
-    [[nodiscard]] task_result group_run(const listed_test& group) const {
-        input_recorder inputs(".");
-        task_result result{.findings =
-                               search_of(group, isolation_).run_once(false, {"recovers=24h"})};
-        result.stamps = inputs.take_new_stamps();
-        std::erase_if(result.stamps, [](const auto& it) { return it.first.starts_with('/'); });
-        return result;
-    }
-
-    /// The tests that it has not reported then run alone.
-    void take_group_run(std::size_t group, const std::vector<std::size_t>& members,
-                        const ended_task& end) {
-        if (!end.result) return;
-        task_result result = *end.result;
-        const std::vector<test_failure>& failures = result.findings.failures;
-        if (!failures.empty() && failures.front().status == test_status::failing)
-            failed_groups_.emplace(group, failures.front());
-        for (const std::size_t index : members) {
-            const auto report = result.findings.reported.find(tests_[index].reported_name);
-            if (report == result.findings.reported.end()) continue;
-            records_[index].has_run = true;
-            records_[index].is_skipped = report->second;
-            records_[index].trials = 1;
-            records_[index].first_time = end.time / std::ssize(members);
-            records_[index].stamps = std::exchange(result.stamps, {});
-            records_[index].excuses = std::exchange(result.findings.excuses, {});
-            // The failure of the group is not saved, so it must run again.
-            if (!failed_groups_.contains(group)) save(index);
-        }
-    }
-
-    /// One trial for many tests saves their starts.
-    void run_groups() {
-        std::map<std::size_t, std::vector<std::size_t>> members;
+    /// A group needs no row of its own for what the row of one of its tests explains.
+    void drop_explained_gaps() {
         for (std::size_t index = 0; index < tests_.size(); ++index) {
-            if (tests_[index].group && !records_[index].has_run)
-                members[*tests_[index].group].push_back(index);
-        }
-        for (const auto& each : members) {
-            wait_for_free_job();
-            if (!may_start() || each.second.size() == 1) continue;
-            const duration time_max = first_time_max() + std::ssize(each.second) * 1s;
-            start([&] { return group_run(results_.suite.groups[each.first]); },
-                  suite_clock::now() + std::min(time_max, time_left()),
-                  [this, &each](const ended_task& it) {
-                      take_group_run(each.first, each.second, it);
-                  });
-        }
-        wait_until_at_most(0);
-    }
-
-    /// A test may fail only after the others, or a program after its last test.
-    void add_failed_groups() {
-        for (std::size_t index = 0; index < tests_.size(); ++index) {
-            if (tests_[index].group && records_[index].status() == test_status::failing)
-                failed_groups_.erase(*tests_[index].group);
-        }
-        for (auto& [group, found] : failed_groups_) {
-            const listed_test& whole = tests_.emplace_back(results_.suite.groups[group]);
-            test_record& record = records_.emplace_back(test_record{.has_run = true, .trials = 1});
-            const test_search search = search_of(whole, isolation_);
-            record.add(keeper_.keep(std::move(found), search, progress_.seed));
+            const auto whole = wholes_.find(tests_[index].group.get());
+            if (whole == wholes_.end() || whole->second == index ||
+                records_[index].status() > test_status::unsupported)
+                continue;
+            std::erase_if(records_[whole->second].failures, [](const kept_failure& it) {
+                return it.found.status == test_status::unsupported;
+            });
         }
     }
 
     // ---- searches ----
 
-    [[nodiscard]] task_result search_turn(const test_turn& turn) const {
+    [[nodiscard]] test_findings search_group(const test_turn& turn,
+                                             const test_search_limits& limits,
+                                             const isolation_options& isolation) const {
+        const listed_test& whole = tests_[turn.test];
+        const test_record& record = records_[turn.test];
+        const auto search = group_search::around(whole, tests_, context_, isolation).value();
+        std::set<std::string> excluded;
+        for (std::size_t index = 0; index < tests_.size(); ++index) {
+            const test_status status = records_[index].status();
+            if (tests_[index].group == whole.group &&
+                (status <= test_status::unsupported || status == test_status::order_dependent))
+                excluded.insert(tests_[index].member_name);
+        }
+        if (turn.kind == search_kind::orders) {
+            test_search_limits continued = limits;
+            continued.seed = progress_.seed;
+            return search.search_orders(continued, record.effort(turn.kind).trials,
+                                        std::move(excluded));
+        }
+        // Both tests of a failure would show it again.
+        for (const test_record& each : records_) {
+            for (const kept_failure& entry : each.failures) {
+                const auto company = company_in(entry.found.schedule);
+                if (company && company->relation == test_relation::overlaps)
+                    excluded.insert(company->others.begin(), company->others.end());
+            }
+        }
+        std::vector<std::string> candidates = search.overlapping(record.reported);
+        std::erase_if(candidates, [&](const std::string& it) { return excluded.contains(it); });
+        return search.search_overlaps(limits, std::move(candidates));
+    }
+
+    [[nodiscard]] task_result search_turn(const test_turn& turn) {
         const listed_test& test = tests_[turn.test];
         const test_record& record = records_[turn.test];
         isolation_options isolation = isolation_;
         isolation.jobs = turn.jobs;
-        const test_search search = search_of(test, isolation);
-        const std::uint64_t earlier = record.efforts.at(turn.ignores_body ? 1 : 0).searches;
-        return keep(
-            search.search({.seed = mix_bits(progress_.seed ^ name_hash(test.name)) + earlier,
-                           .trials_max = turn.trials_max,
-                           .budget = turn.time,
-                           .keeps_going = limits_.keeps_going,
-                           .virtual_time = record.virtual_time,
-                           .ignores_body = turn.ignores_body,
-                           .is_first = earlier == 0 && !turn.ignores_body}),
-            search, record);
+        const std::uint64_t earlier = record.effort(turn.kind).searches;
+        const test_search_limits limits{
+            .seed = mix_bits(progress_.seed ^ name_hash(test.name)) + earlier,
+            .trials_max = turn.trials_max,
+            .budget = turn.time,
+            .keeps_going = limits_.keeps_going,
+            .traits = record.traits,
+            .ignores_body = turn.kind == search_kind::without_body,
+            .is_first = earlier == 0 && turn.kind == search_kind::usual};
+        if (test.is_whole_group) return keep(search_group(turn, limits, isolation), turn.test);
+        const listed_test form = searched_form_of(test, record.traits, tests_, context_);
+        return keep(search_of(form, isolation).search(limits), turn.test);
     }
 
     void take_turn(const test_turn& turn, const ended_task& end) {
-        test_record& record = records_[turn.test];
-        const std::optional<task_result> result = take(end, tests_[turn.test], record);
-        search_effort& effort = record.efforts.at(turn.ignores_body ? 1 : 0);
+        const std::optional<task_result> result = take(end, turn.test);
+        search_effort& effort = records_[turn.test].efforts.at(static_cast<std::size_t>(turn.kind));
         ++effort.searches;
         effort.time += end.time;
-        effort.is_exhausted = result && result->findings.is_exhausted;
+        // A search that is stopped must count too, or a bound of trials would never end it.
+        effort.trials += std::max<std::uint64_t>(result ? result->findings.trials : 0,
+                                                 turn.kind == search_kind::usual ? 1 : 0);
+        effort.is_saturated = effort.is_saturated || (result && result->findings.is_saturated);
+        effort.is_exhausted =
+            result ? result->findings.is_exhausted : tests_[turn.test].is_whole_group;
         save(turn.test);
     }
 
@@ -343,27 +402,21 @@ class suite_run {
         return context_.subject_of({.runner = "", .name = "", .command = {"true"}}, {});
     }
 
-    [[nodiscard]] bool needs_threads() const {
-        const fault_plan plan = context_.plan_of(example_subject());
-        return std::ranges::all_of(kinds_of(plan), [](fault_kind it) {
-            return it == fault_kind::stall || row_of(it).in_programs.within_machine;
-        });
-    }
-
     void search() {
         constexpr duration turn_min = 100ms;
         if (!may_start()) return;
-        // The turns of a test share its start, and all tests share one budget of memory.
-        const auto machines = warm_scope::include(example_subject().app, limits_.isolation.jobs);
         duration searched{0};
         for (const test_record& each : records_) searched += each.time() - each.first_time;
         const suite_clock::time_point end =
             suite_clock::now() +
-            (limits_.budget ? time_left()
-                            : suite_search_time_usual -
-                                  searched / static_cast<std::int64_t>(limits_.isolation.jobs));
+            (limits_.budget || limits_.trials_max
+                 ? time_left()
+                 : suite_search_time_usual -
+                       searched / static_cast<std::int64_t>(limits_.isolation.jobs));
         budget_shares shares(tests_, records_,
-                             {limits_.isolation.jobs, limits_.keeps_going, needs_threads()});
+                             {.jobs = limits_.isolation.jobs,
+                              .keeps_going = limits_.keeps_going,
+                              .trials_max = limits_.trials_max.value_or(UINT64_MAX)});
         std::size_t jobs = 0;
         while (interruptions::came() == 0 && end - suite_clock::now() > turn_min) {
             if (!pool_.has_room()) {
@@ -404,7 +457,8 @@ class suite_run {
     progress_file file_;
 
     suite_clock::time_point start_ = suite_clock::now();
-    std::map<std::size_t, test_failure> failed_groups_;
+    std::map<std::string, std::size_t> indices_;       // by name
+    std::map<const test_group*, std::size_t> wholes_;  // only looked up
     std::set<std::string> prepared_;
 
     task_pool pool_;

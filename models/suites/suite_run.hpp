@@ -13,6 +13,7 @@ namespace partita::engine {
 struct suite_limits {
     std::uint64_t seed = 0;  ///< unless an interrupted run continues with its own
     std::optional<std::chrono::nanoseconds> budget{};
+    std::optional<std::uint64_t> trials_max{};  ///< of each test
     bool runs_once = false;
     bool keeps_going = false;
     bool saves = true;
@@ -21,11 +22,10 @@ struct suite_limits {
     std::string identity{};
 };
 
-/// Without a budget, the searches have this long after the first runs.
+/// Without a budget or a bound of trials, the searches have this long after the first runs.
 inline constexpr std::chrono::minutes suite_search_time_usual{3};
 
 struct suite_results {
-    /// A group that fails only as a whole is added to the tests, and has a record.
     test_suite suite;
     suite_progress progress;
     bool has_resumed = false;
@@ -42,8 +42,8 @@ struct suite_listener {
     std::function<void(const std::string&)> prepare_executable;
 };
 
-/// Runs each test once, and then searches them. Returns partial results after a signal.
-/// Requires: an `interruptions` object exists.
+/// Runs each group and each test once, and then searches them. Returns partial results after a
+/// signal. Requires: an `interruptions` object exists.
 [[nodiscard]] suite_results run_suite(const suite_context&, test_suite, const suite_limits&,
                                       const suite_listener&);
 

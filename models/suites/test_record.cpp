@@ -21,8 +21,14 @@ test_status test_record::status() const {
     if (!has_run) return test_status::not_run;
     if (is_skipped) return test_status::skipped;
     const bool was_searched =
-        !kinds.empty() || std::ranges::any_of(efforts, &search_effort::is_exhausted);
+        !kinds.empty() || std::ranges::any_of(efforts, &search_effort::is_saturated);
     return needs_search && !was_searched ? test_status::not_searched : test_status::stable;
+}
+
+duration test_record::time() const {
+    duration sum = first_time;
+    for (const search_effort& each : efforts) sum += each.time;
+    return sum;
 }
 
 bool test_record::is_fixed() const {

@@ -11,16 +11,17 @@
 #include <models/wording/failure.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
-#include <partita/text/list.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/supervision.hpp>
 #include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>
+#include <partita/workers/interruptions.hpp>
 
 std::string_view partita::to_text(test_status status) {
-    constexpr std::array<std::string_view, 8> names{
-        "always failing", "flaky",        "not supported", "sensitive to time",
-        "not run",        "not searched", "stable",        "skipped"};
+    constexpr std::array<std::string_view, 9> names{
+        "always failing",   "flaky",   "not supported", "sensitive to time",
+        "depends on order", "not run", "not searched",  "stable",
+        "skipped"};
     return names.at(static_cast<std::size_t>(status));
 }
 
@@ -31,35 +32,15 @@ using namespace std::chrono_literals;
 
 constexpr std::string_view bound_parameter = "recovers";
 
-/// A record of the test needs only these parts.
-trial_report essentials_of(const trial_report& report) {
-    trial_report part;
-    part.verdict = report.verdict;
-    part.violation = report.violation;
-    part.trace_hash = report.trace_hash;
-    return part;
-}
-
-test_failure failure_with(test_status status, const schedule& input, const trial_report& report) {
-    return {.status = status,
-            .schedule = with_named_events(input, report),
-            .report = essentials_of(report)};
-}
-
-test_failure unsupported(const schedule& input, const std::string& reason) {
-    trial_report report;
-    report.verdict = verdict::inconclusive;
-    report.violation = violation{"bounds", "not supported", reason};
-    return {.status = test_status::unsupported, .schedule = input, .report = report};
-}
-
 /// A trial in which a test hangs takes long if its timers keep firing, so a short test gets a
 /// shorter bound. That still outlasts the usual timeout of a minute, whose message says more.
-std::vector<std::string> bound_for(duration virtual_time) {
+std::vector<std::string> defaults_for(const test_traits& traits) {
     constexpr int factor = 10;
     constexpr duration bound = 2min;
-    if (factor * virtual_time > bound) return {};
-    return {std::string(bound_parameter) + "=" + to_text(bound)};
+    std::vector<std::string> defaults = traits.defaults;
+    if (factor * traits.virtual_time <= bound)
+        defaults.push_back(std::string(bound_parameter) + "=" + to_text(bound));
+    return defaults;
 }
 
 /// What keeps a search without a finding from holding. A budget that is too small is no property of
@@ -91,16 +72,32 @@ std::optional<test_failure> obstacle_in(const subject& target, const exploration
 bool has_used_all_places(const explore_outcome& outcome) {
     // By then the delay has reached its highest step.
     constexpr std::uint64_t trials_min = 200;
+    constexpr std::uint64_t trials_without_places = 8;
     const auto is_used = [](const stall_coverage& it) { return it.used == it.reached; };
     const auto is_empty = [](const stall_coverage& it) { return it.reached == 0; };
     if (!outcome.stalls) return outcome.is_saturated;
     if (std::ranges::all_of(*outcome.stalls, is_empty) && outcome.inventory.empty())
-        return outcome.trials >= trials_without_threads;
+        return outcome.trials >= trials_without_places;
     return outcome.trials >= trials_min && std::ranges::all_of(*outcome.stalls, is_used) &&
            (outcome.inventory.empty() || outcome.is_saturated);
 }
 
 }  // namespace
+
+test_failure failure_with(test_status status, const schedule& input, const trial_report& report) {
+    test_failure found{.status = status, .schedule = with_named_events(input, report)};
+    found.report.verdict = report.verdict;
+    found.report.violation = report.violation;
+    found.report.trace_hash = report.trace_hash;
+    return found;
+}
+
+test_failure unsupported(const schedule& input, const std::string& reason) {
+    trial_report report;
+    report.verdict = verdict::inconclusive;
+    report.violation = violation{"bounds", "not supported", reason};
+    return {.status = test_status::unsupported, .schedule = input, .report = report};
+}
 
 search_facts facts_of(const test_failure& found) {
     search_facts facts{.failures = found.status <= test_status::flaky ? 1U : 0U,
@@ -115,14 +112,20 @@ test_search::test_search(const suite_context& context, const listed_test& test,
 
 /// A test may have moved to another program since, and the user may judge it by other rules.
 std::vector<stored_schedule> test_search::present_entries(const subject& target) const {
-    constexpr std::array<std::string_view, 5> replaced{
-        "command", directory_parameter, bound_parameter, partita::detail::delay_max_parameter,
-        no_excuse_parameter};
+    constexpr std::array<std::string_view, 6> replaced{"command",
+                                                       selection_parameter,
+                                                       directory_parameter,
+                                                       bound_parameter,
+                                                       partita::detail::delay_max_parameter,
+                                                       no_excuse_parameter};
     const auto& present = target.base.application.parameters;
     std::vector<stored_schedule> entries;
     for (const counterexample& each : stored_) {
         schedule input = each.schedule;
-        for (const std::string_view name : replaced) {
+        const std::optional<test_company> company = company_in(input);
+        // The first two select the tests.
+        const bool has_others = company && company->relation <= test_relation::overlaps;
+        for (const std::string_view name : std::span(replaced).subspan(has_others ? 2 : 0)) {
             input.application.parameters.erase(std::string(name));
             if (const auto now = present.find(std::string(name)); now != present.end())
                 input.application.parameters.insert(*now);
@@ -137,63 +140,92 @@ std::optional<known_bugs> test_search::skipped_bugs(const subject& target) const
     return known_bugs(context_.systems, present_entries(target), isolation_);
 }
 
-test_failure test_search::classify_first_failure(const subject& target, const outcome& first,
-                                                 test_findings& findings) const {
-    constexpr int other_seeds = 5;
+bool test_search::can_pass(const subject& target, int seeds, test_findings& findings) const {
+    constexpr int first_seed = 6;
     schedule other = target.base;
     other.application.parameters.try_emplace(std::string(start_parameter), "fresh");
-    for (int seed = 1; seed <= other_seeds; ++seed) {
-        other.application.parameters["seed"] = std::to_string(seed + other_seeds);
+    for (int seed = first_seed; seed < first_seed + seeds; ++seed) {
+        other.application.parameters["seed"] = std::to_string(seed);
         ++findings.trials;
-        if (run_isolated(target.app, other, isolation_).verdict == verdict::holds)
-            return failure_with(test_status::flaky, target.base, first);
+        if (run_warm(target.app, other, isolation_).verdict == verdict::holds) return true;
     }
-    return failure_with(test_status::failing, target.base, first);
+    return false;
 }
 
-test_findings test_search::run_once(bool tries_other_seeds,
-                                    const std::vector<std::string>& defaults) const {
-    std::optional<subject> target;
+// Work that takes time ends a stress test, but can make a long computation miss its timeout. So a
+// failure must also occur without it. A stress test does not end then, and keeps its result.
+undisturbed_run test_search::run(std::vector<std::string> defaults) const {
+    constexpr int time_factor = 4;
+    const auto run_with = [&](const isolation_options& isolation) {
+        subject target = context_.subject_of(test_, defaults);
+        outcome result = run_warm(target.app, target.base, isolation);
+        excuse_real_time(target.app, target.base, result);
+        undisturbed_run own{std::move(target), std::move(result), defaults};
+        for (const auto& [name, value] : own.result.amendments) {
+            own.target.base.application.parameters[name] = value;
+            own.defaults.push_back(std::string(name).append("=").append(value));
+        }
+        return own;
+    };
+    const auto begin = std::chrono::steady_clock::now();
+    undisturbed_run first = run_with(isolation_);
+    if (first.result.verdict == verdict::holds) return first;
+    isolation_options bounded = isolation_;
+    const auto now = std::chrono::steady_clock::now();
+    bounded.deadline = std::min(bounded.deadline, now + 5s + time_factor * (now - begin));
+    defaults.push_back(std::string(work_time_parameter) + "=off");
     try {
-        target = context_.subject_of(test_, defaults);
+        undisturbed_run second = run_with(bounded);
+        const bool says_more = second.result.verdict != verdict::inconclusive &&
+                               second.result.trace_hash != first.result.trace_hash;
+        if (says_more) return second;
+    } catch (const interrupted&) {
+        if (interruptions::came() != 0) throw;
+    }
+    return first;
+}
+
+test_findings test_search::run_once(bool tries_other_seeds) const {
+    constexpr int other_seeds = 5;
+    std::optional<undisturbed_run> own;
+    try {
+        own = run();
     } catch (const failure& error) {
         return {.failures = {unsupported({}, error.what())}};
     }
-    outcome first = run_isolated(target->app, target->base, isolation_);
-    excuse_real_time(target->app, target->base, first);
+    const auto& [target, first, defaults] = *own;
     test_findings findings{.trials = 1,
                            .digest = first.trace_hash,
-                           .wakeups = first.tally.wakeups,
-                           .virtual_time = first.counters.virtual_time};
-    findings.excuses.add_trial(first.excuses, target->base);
-    for (const printed_line& each : first.printed) {
-        const auto report =
-            test_.read_report != nullptr ? test_.read_report(each.text) : std::nullopt;
-        if (report && (report->has_ended || first.verdict == verdict::holds))
-            findings.reported[report->name] = report->is_skipped;
-    }
-    // A test that is repeated may pass first.
-    if (first.violation && first.violation->failure) {
-        for (const reported_error& each : first.violation->failure->errors)
-            findings.reported.erase(each.test);
-    }
-    const auto own = findings.reported.find(test_.reported_name);
+                           .traits = {.wakeups = first.tally.wakeups,
+                                      .uses_chance = first.tally.uses_chance,
+                                      .virtual_time = first.counters.virtual_time,
+                                      .defaults = defaults},
+                           .reported = report_of_trial(test_.read_report, first)};
+    findings.excuses.add_trial(first.excuses, target.base);
+    const auto has_test = [&](const std::set<std::string>& names) {
+        return test_.reported_name.empty() ? !names.empty() : names.contains(test_.reported_name);
+    };
+    const runner_report& reported = findings.reported;
     if (first.verdict == verdict::inconclusive) {
-        findings.failures = {failure_with(test_status::unsupported, target->base, first)};
-    } else if (auto skipped = skipped_bugs(*target);
+        findings.failures = {failure_with(test_status::unsupported, target.base, first)};
+    } else if (auto skipped = skipped_bugs(target);
                skipped && first.violation &&
-               skipped->explains(target->app,
-                                 cause_of(target->app, {target->base, *first.violation}))) {
-        findings.is_skipped = findings.excuses.grant(excuse::known_failure, target->base);
+               skipped->explains(target.app,
+                                 cause_of(target.app, {target.base, *first.violation}))) {
+        findings.is_skipped = findings.excuses.grant(excuse::known_failure, target.base);
     } else if (first.verdict == verdict::violated) {
-        findings.failures = {tries_other_seeds
-                                 ? classify_first_failure(*target, first, findings)
-                                 : failure_with(test_status::failing, target->base, first)};
-    } else if (own != findings.reported.end()) {
-        findings.is_skipped = own->second;
-    } else if (!test_.reported_name.empty() && !first.is_output_cut) {
+        const bool is_flaky = tries_other_seeds && can_pass(target, other_seeds, findings);
+        findings.failures = {
+            failure_with(is_flaky ? test_status::flaky : test_status::failing, target.base, first)};
+    } else if (test_.read_report == nullptr || has_test(reported.passed)) {
+        // It has passed.
+    } else if (has_test(reported.skipped)) {
+        findings.is_skipped = true;
+    } else if (!first.is_output_cut) {
         findings.failures = {unsupported(
-            target->base, "the program exits with 0, but reports no result for this test")};
+            target.base, has_test(reported.failed)
+                             ? "the program exits with 0, but reports that this test has failed"
+                             : "the program exits with 0, but reports no result for this test")};
     }
     return findings;
 }
@@ -214,6 +246,7 @@ test_failure test_search::measured_again(const subject& target,
         if (!least)
             again = failure_with(test_status::sensitive, measured.smallest, measured.report);
         again.delay_min = delay_of(measured.smallest);
+        again.sleep = screen.sleep_in(measured, trials);
     } catch (const interrupted&) {
         // It has failed as it was stored, which counts without a measure.
     }
@@ -222,7 +255,7 @@ test_failure test_search::measured_again(const subject& target,
 
 void test_search::replay(test_findings& findings) const {
     if (stored_.empty()) return;
-    const subject target = context_.subject_of(test_, bound_for(findings.virtual_time));
+    const subject target = context_.subject_of(test_, defaults_for(findings.traits));
     const std::vector<stored_schedule> entries = present_entries(target);
     for (std::size_t index = 0; index < entries.size(); ++index) {
         const counterexample& each = stored_[index];
@@ -256,7 +289,7 @@ void test_search::replay(test_findings& findings) const {
 test_findings test_search::search(const test_search_limits& limits) const {
     listed_test variant = test_;
     if (limits.ignores_body) variant.body.clear();
-    const subject target = context_.subject_of(variant, bound_for(limits.virtual_time));
+    const subject target = context_.subject_of(variant, defaults_for(limits.traits));
     std::optional<known_bugs> skipped = skipped_bugs(target);
     isolation_options isolation = isolation_;
     isolation.repeats_first = limits.is_first;
@@ -274,9 +307,11 @@ test_findings test_search::search(const test_search_limits& limits) const {
     test_findings findings{.trials = outcome.trials,
                            .inconclusive = outcome.inconclusive,
                            .digest = outcome.digest,
-                           .is_exhausted = has_used_all_places(outcome),
+                           .is_saturated = has_used_all_places(outcome),
                            .shortfalls = outcome.shortfalls,
                            .excuses = result.excuses};
+    findings.is_exhausted =
+        findings.is_saturated && limits.traits.wakeups == 0 && !limits.traits.uses_chance;
     for (const fault_kind kind : outcome.acting_kinds) findings.kinds.emplace_back(to_text(kind));
     if (std::ranges::count(outcome.acting_kinds, fault_kind::stall) != 0)
         findings.delay_reached = delay_reached_in(outcome.trials);
@@ -284,15 +319,17 @@ test_findings test_search::search(const test_search_limits& limits) const {
         findings.failures.push_back(std::move(*obstacle));
     if (result.leak) return findings;
     const auto add = [&](test_status status, const shrink_outcome& found,
-                         std::optional<duration> delay) {
+                         std::optional<duration> delay, std::optional<duration> sleep) {
         if (found.report.verdict != verdict::violated) return;
-        findings.failures.push_back(failure_with(status, found.smallest, found.report));
-        findings.failures.back().delay_min = delay.value_or(delay_of(found.smallest));
+        test_failure& own =
+            findings.failures.emplace_back(failure_with(status, found.smallest, found.report));
+        own.delay_min = delay.value_or(delay_of(found.smallest));
+        own.sleep = sleep;
     };
-    for (const bug_group& each : result.bugs) add(test_status::flaky, each.shrunk, each.delay_min);
-
+    for (const bug_group& each : result.bugs)
+        add(test_status::flaky, each.shrunk, each.delay_min, each.sleep);
     for (const sensitive_failure& each : result.sensitive_to_time)
-        add(test_status::sensitive, each.least, std::nullopt);
+        add(test_status::sensitive, each.least, std::nullopt, each.sleep);
     return findings;
 }
 
@@ -301,44 +338,6 @@ counterexample test_search::counterexample_for(const test_failure& found,
     const subject target = context_.subject_of(test_, {});
     return counterexample_of(target.app, found.schedule, found.report, "random",
                              std::to_string(seed), origin_of(target, context_.plan_of(target)));
-}
-
-std::string reason_of(const test_failure& found) {
-    const violation& problem = found.report.violation.value();
-    const bool has_errors = found.status != test_status::unsupported && problem.failure &&
-                            !problem.failure->errors.empty() &&
-                            kind_of(problem) == violation_kind::program_failed;
-    if (!has_errors) return problem.explanation;
-    // The row has the name of the test, so only those of its subtests and of others are news.
-    std::vector<reported_error> errors = problem.failure->errors;
-    const auto test = test_of(found.schedule);
-    for (reported_error& each : errors) {
-        const bool has_more =
-            !each.message.empty() || !each.assertion.empty() || !each.type.empty();
-        if (test && has_more && test->second.ends_with(each.test)) each.test.clear();
-    }
-    return errors_text(errors);
-}
-
-std::string condition_of(const test_failure& found) {
-    if (found.status != test_status::flaky && found.status != test_status::sensitive) return "";
-    std::set<std::string_view> others;
-    for (const deviation& each : found.schedule.deviations) {
-        const fault_kind kind = parse_action(each).value().kind;
-        if (kind != fault_kind::stall && kind != fault_kind::loopback_delay)
-            others.insert(row_of(kind).plural);
-    }
-    for (const step& each : found.schedule.steps) {
-        const auto* const words = std::get_if<fault_step>(&each);
-        const auto fault = words != nullptr ? parse_fault(*words) : result<read_fault>();
-        if (words != nullptr && fault && !fault->ends) others.insert(row_of(fault->kind).plural);
-    }
-    if (others.empty() && found.delay_min == duration{0})
-        return "fails without a fault, depending on its random numbers";
-    if (others.empty()) return format_least_delay(found.delay_min);
-    return "fails with " + joined(others) +
-           (found.delay_min == duration{0} ? ""
-                                           : ", and a delay of " + delay_text(found.delay_min));
 }
 
 }  // namespace partita::engine

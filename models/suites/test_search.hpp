@@ -10,6 +10,8 @@
 
 #include <models/replaying/known_bugs.hpp>
 #include <models/searching/verdict.hpp>
+#include <models/suites/runner_report.hpp>
+#include <models/suites/test_company.hpp>
 #include <models/suites/test_suite.hpp>
 #include <partita/corpus/counterexample.hpp>
 #include <partita/schedules/replay.hpp>
@@ -23,6 +25,7 @@ enum class test_status : std::uint8_t {
     flaky,
     unsupported,
     sensitive,
+    order_dependent,
     not_run,
     not_searched,
     stable,
@@ -36,18 +39,32 @@ enum class test_status : std::uint8_t {
 /// What is done with one test: its first run, the replays of its stored failures, and searches.
 namespace partita::engine {
 
-/// A test without threads can differ only by its random bytes and the order of its directories.
-inline constexpr std::uint64_t trials_without_threads = 8;
-
+/// Its schedule names its test, which need not be the one that was searched.
 struct test_failure {
     test_status status = test_status::flaky;
     partita::schedule schedule{};
     trial_report report{};  ///< has a violation
     duration delay_min{0};
-    std::string stored_id{};  ///< of the counterexample whose replay it is
+    std::optional<duration> sleep{};  ///< see sleep_relied_on()
+    std::string stored_id{};          ///< of the counterexample whose replay it is
     bool is_nondeterministic = false;
 };
-PARTITA_MESSAGE(test_failure, status, schedule, report, delay_min, stored_id, is_nondeterministic)
+PARTITA_MESSAGE(test_failure, status, schedule, report, delay_min, sleep, stored_id,
+                is_nondeterministic)
+
+/// Keeps of the report only what a record of the test needs.
+[[nodiscard]] test_failure failure_with(test_status, const schedule&, const trial_report&);
+[[nodiscard]] test_failure unsupported(const schedule&, const std::string& reason);
+
+/// What the first run of a test has shown, for its searches.
+struct test_traits {
+    std::uint64_t wakeups = 0;  ///< see trial_tally
+    bool uses_chance = false;   ///< the same
+    duration virtual_time{0};
+    std::vector<std::string> defaults{};   ///< see suite_context::subject_of
+    std::optional<test_company> needed{};  ///< without which it fails
+};
+PARTITA_MESSAGE(test_traits, wakeups, uses_chance, virtual_time, defaults, needed)
 
 /// What it means for the verdict.
 [[nodiscard]] search_facts facts_of(const test_failure&);
@@ -59,9 +76,10 @@ struct test_findings {
     std::uint64_t inconclusive = 0;
     std::uint64_t digest = 0;
     bool is_skipped = false;
-    std::uint64_t wakeups = 0;  ///< of the first run; see trial_tally
-    duration virtual_time{0};   ///< of the same
-    /// Whether more trials would only repeat the places that have had stalls.
+    test_traits traits{};
+    /// Each place that it reaches has had a stall, and further trials seldom show more.
+    bool is_saturated = false;
+    /// Also, it has no threads and does not depend on chance, so nothing is left to vary.
     bool is_exhausted = false;
     duration delay_reached{0};
     std::vector<std::string> kinds{};       ///< of which a fault has acted
@@ -70,12 +88,11 @@ struct test_findings {
     std::vector<std::string> fixed_ids{};
     std::vector<violation> fixed_failures{};
     std::vector<std::string> stale_ids{};
-    /// Of a group: whether each test that it has reported was skipped.
-    std::map<std::string, bool> reported{};
+    runner_report reported{};  ///< of the first run
     excuse_counts excuses{};
 };
-PARTITA_MESSAGE(test_findings, failures, trials, inconclusive, digest, is_skipped, wakeups,
-                virtual_time, is_exhausted, delay_reached, kinds, shortfalls, fixed_ids,
+PARTITA_MESSAGE(test_findings, failures, trials, inconclusive, digest, is_skipped, traits,
+                is_saturated, is_exhausted, delay_reached, kinds, shortfalls, fixed_ids,
                 fixed_failures, stale_ids, reported, excuses)
 
 struct test_search_limits {
@@ -83,9 +100,16 @@ struct test_search_limits {
     std::uint64_t trials_max = 0;
     std::optional<std::chrono::nanoseconds> budget{};
     bool keeps_going = false;
-    duration virtual_time{0};   ///< of the first run
+    test_traits traits{};
     bool ignores_body = false;  ///< see listed_test::is_body_guessed
     bool is_first = true;       ///< only the first search of a test runs its first trial twice
+};
+
+/// A trial without faults.
+struct undisturbed_run {
+    subject target;
+    outcome result;
+    std::vector<std::string> defaults;  ///< with which it has run
 };
 
 /// All functions throw `interrupted` after a signal, unless they have partial results.
@@ -95,9 +119,13 @@ class test_search {
     test_search(const suite_context&, const listed_test&, const isolation_options&,
                 std::span<const counterexample> stored = {});
 
-    /// `tries_other_seeds`: after a failure, to tell a flaky test from one that always fails.
-    [[nodiscard]] test_findings run_once(bool tries_other_seeds,
-                                         const std::vector<std::string>& defaults = {}) const;
+    /// Throws failure if the test cannot run.
+    [[nodiscard]] undisturbed_run run(std::vector<std::string> defaults = {}) const;
+    /// Runs and judges it. `tries_other_seeds`: after a failure, to tell a flaky test from one that
+    /// always fails.
+    [[nodiscard]] test_findings run_once(bool tries_other_seeds) const;
+    /// Whether the trial holds with one of this many other seeds.
+    [[nodiscard]] bool can_pass(const subject&, int seeds, test_findings&) const;
     /// Replays the stored failures with the command that the test has now.
     void replay(test_findings&) const;
     /// Requires: run_once() has found no failure.
@@ -108,8 +136,6 @@ class test_search {
 
    private:
     [[nodiscard]] test_failure measured_again(const subject&, const replay_outcome&) const;
-    [[nodiscard]] test_failure classify_first_failure(const subject&, const outcome&,
-                                                      test_findings&) const;
 
     [[nodiscard]] std::vector<stored_schedule> present_entries(const subject&) const;
     [[nodiscard]] std::optional<known_bugs> skipped_bugs(const subject&) const;
@@ -119,10 +145,5 @@ class test_search {
     const isolation_options& isolation_;
     std::span<const counterexample> stored_;
 };
-
-/// Why the test has failed or cannot run, in the words of its runner if these are known.
-[[nodiscard]] std::string reason_of(const test_failure&);
-/// What it needs: `fails with a delay of 1 ms or more`. Empty if it is not flaky or sensitive.
-[[nodiscard]] std::string condition_of(const test_failure&);
 
 }  // namespace partita::engine

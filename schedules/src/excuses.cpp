@@ -48,6 +48,8 @@ constexpr std::array all_excuses{
                "a server did not survive a fault in its first start", "--first-start"},
     excuse_row{excuse::sensitive_to_time, "sensitive-to-time", "a failure needed a long delay",
                "--delay-max off"},
+    excuse_row{excuse::other_order, "other-order",
+               "a test failed in an order that the command does not produce", ""},
     excuse_row{excuse::known_failure, "known-failure",
                "a failure had the cause of a stored counterexample",
                "leave out --skip-known, or --continue in a campaign"},

@@ -1,4 +1,7 @@
-"""check_suites.py PARTITA [TEST...]: `partita test` with each runner."""
+"""check_suites.py PARTITA [TEST...]: `partita test` with each runner.
+
+check_runners.py has the contract that all runners keep.
+"""
 import json
 import os
 import pathlib
@@ -10,7 +13,8 @@ import unittest
 import xml.etree.ElementTree as xml
 
 from case import PARTITA
-from cluster_case import ClusterCase, write
+from cluster_case import write
+from suite_case import SuiteCase
 
 # `./suite NAME` runs one test, and `./suite` the first two, with the output of Go.
 SUITE = r"""#include <pthread.h>
@@ -120,9 +124,74 @@ TEST(Shop, Start) {
 TEST(Shop, Plain) {}
 TEST(Shop, DISABLED_Old) { FAIL(); }
 """
+SINGLE_THREAD = """import asyncio, random, time
+def test_chance():
+    assert random.SystemRandom().random() >= 0.05
+def test_second():
+    created = int(time.time())
+    time.sleep(0.2)
+    assert int(time.time()) == created
+def test_set():
+    assert next(iter({f"user{it}" for it in range(5)})) != "user0"
+def test_timers():
+    async def work():
+        await asyncio.sleep(0.001)
+        await asyncio.sleep(0.001)
+    async def main():
+        task = asyncio.create_task(work())
+        await asyncio.sleep(0.004)
+        assert task.done()
+    asyncio.run(main())
+"""
+ORDERED_TESTS = """import "testing"
+var currency = "EUR"
+var isWritten bool
+func TestDefault(t *testing.T) { if currency != "EUR" { t.Fatal(currency) } }
+func TestOther(*testing.T) {}
+func TestDollar(*testing.T) { currency = "USD" }
+func TestWrite(*testing.T) { isWritten = true }
+func TestRead(t *testing.T) { if !isWritten { t.Fatal("not written") } }
+"""
+PARALLEL_TESTS = """import ("os"; "testing")
+func check(t *testing.T, region string) {
+    %s
+    os.Setenv("REGION", region)
+    os.Stat("go.mod")
+    if os.Getenv("REGION") != region { t.Fatal("another region") }
+}
+func TestNorth(t *testing.T) { check(t, "north") }
+func TestSouth(t *testing.T) { check(t, "south") }
+func TestOther(t *testing.T) { t.Parallel() }
+"""
+WAITING_TEST = """package shop
+import ("testing"; "time")
+func TestWork(t *testing.T) {
+    done := make(chan bool, 1)
+    go func() { done <- true }()
+    %s
+    if len(done) == 0 { t.Fatal("not done") }
+}
+"""
+STRESS_TEST = """#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <unistd.h>
+atomic_int is_done;
+void* work(void* unused) {
+    while (!is_done) getppid();
+    return unused;
+}
+int main(int count, char** words) {
+    pthread_t worker;
+    pthread_create(&worker, 0, work, 0);
+    sleep(atoi(words[1]));
+    is_done = 1;
+    return pthread_join(worker, 0);
+}
+"""
 
 
-class SuiteCase(ClusterCase):
+class ListedCase(SuiteCase):
     def build(self, *flags):
         write("suite.c", SUITE)
         subprocess.run(["gcc", "-g", "-pthread", *flags, "suite.c", "-o", "suite"], check=True)
@@ -130,29 +199,11 @@ class SuiteCase(ClusterCase):
     def listed(self, *names):
         return ["--list", "cat " + write("names", *names), "--run", "./suite {}"]
 
-    def search(self, *words, code, budget="150s"):
-        """The tests by name. A search ends early once they have failed or are exhausted."""
-        options = [] if "--once" in words else ["--seed=1", "--budget", budget]
-        result = subprocess.run([PARTITA, "test", "--json", "--jobs=1", *options, *words],
-                                capture_output=True, text=True)
-        self.assertEqual(result.returncode, code, result.stdout + result.stderr)
-        self.result = json.loads(result.stdout)
-        return {it["name"]: it for it in self.result["tests"]}
 
-    def assert_statuses(self, tests, expected):
-        self.assertEqual({name: it["status"] for name, it in tests.items()}, expected)
-
-    def assert_replays(self, test):
-        command = test["failures"][0]["replay"].replace("partita", PARTITA, 1)
-        result = subprocess.run(command, shell=True, capture_output=True, text=True)
-        self.assertEqual(result.returncode, 1, result.stdout + result.stderr)
-
-
-class Results(SuiteCase):
+class Results(ListedCase):
     def test_each_test_has_its_row(self):
         self.build()
-        tests = self.search(*self.listed("start", "timeout", "wrong", "gap", "plain"), code=1,
-                            budget="20s")
+        tests = self.search(*self.listed("start", "timeout", "wrong", "gap", "plain"), code=1)
         self.assert_statuses(tests, {"start": "flaky", "timeout": "sensitive to time",
                                      "wrong": "always failing", "gap": "not supported",
                                      "plain": "stable"})
@@ -160,13 +211,13 @@ class Results(SuiteCase):
         self.assertIn(tests["timeout"]["failures"][0]["delay_min_us"], range(190000, 220000))
         self.assertIn("ptrace", tests["gap"]["failures"][0]["because"])
         self.assertTrue(tests["plain"]["exhausted"])
-        self.assertLess(tests["plain"]["trials"], 30)
+        self.assertLess(tests["plain"]["trials"], 70)
         for name in "start", "timeout", "wrong":
             self.assert_replays(tests[name])
 
     def test_an_unknown_runner_has_its_failures_named(self):
         self.build()
-        tests = self.search("--", "./suite", code=1, budget="20s")
+        tests = self.search("--", "./suite", code=1)
         self.assert_statuses(tests, {"booking": "flaky", "start": "flaky"})
 
     def test_once_has_no_faults_and_no_sleeps(self):
@@ -178,7 +229,7 @@ class Results(SuiteCase):
 
     def test_a_test_without_a_fault_is_not_stable(self):
         self.build()
-        tests = self.search(*self.listed("booking"), "--kinds=kill_child", code=4, budget="2s")
+        tests = self.search(*self.listed("booking"), "--kinds=kill_child", code=4, trials=20)
         self.assertEqual(tests["booking"]["failures"], [])
         text = self.text("test", "--budget=1ms", *self.listed("booking", "start"), code=4)
         self.assertRegex(text, r"not (run|searched) within --budget: [^:]*start")
@@ -206,12 +257,12 @@ class Results(SuiteCase):
                 self.assertEqual(self.partita("test", *words, code=2).count("\n"), 1)
 
 
-class StoredFailures(SuiteCase):
+class StoredFailures(ListedCase):
     def test_a_fix_is_confirmed_and_its_revert_fails(self):
         self.build()
         self.search(*self.listed("booking"), code=1)
         self.build("-DFIXED")
-        self.search(*self.listed("booking"), code=0, budget="20s")
+        self.search(*self.listed("booking"), code=0)
         self.assertEqual(self.result["fixed"], ["booking"])
         self.build()
         tests = self.search(*self.listed("booking"), code=1)
@@ -220,7 +271,7 @@ class StoredFailures(SuiteCase):
     def test_a_lower_threshold_is_no_fix(self):
         self.build()
         self.search("--delay-max=1h", *self.listed("timeout"), code=1)
-        tests = self.search(*self.listed("timeout"), code=0, budget="1s")
+        tests = self.search(*self.listed("timeout"), code=0)
         self.assert_statuses(tests, {"timeout": "sensitive to time"})
         self.assertEqual(self.result["fixed"], [])
         self.partita("regress", code=1)
@@ -244,7 +295,7 @@ class StoredFailures(SuiteCase):
     def test_an_interrupted_run_continues(self):
         self.build("-DFIXED")
         words = self.listed("wrong", "timeout", "booking")
-        command = [PARTITA, "test", "--json", "--jobs=1", "--seed=1", "--budget=1h", *words]
+        command = [PARTITA, "test", "--json", "--jobs=1", "--seed=1", "--trials=300", *words]
         with subprocess.Popen(command, stdout=subprocess.PIPE) as first:
             # The header of the file precedes the first test.
             while not any(it.stat().st_size > 64
@@ -252,7 +303,7 @@ class StoredFailures(SuiteCase):
                 time.sleep(0.01)
             first.send_signal(signal.SIGINT)
             self.assertTrue(json.load(first.stdout)["interrupted"])
-        tests = self.search(*words, code=1, budget="5s")
+        tests = self.search(*words, code=1)
         self.assertTrue(self.result["resumed"])
         self.assertFalse(tests["wrong"]["failures"][0]["was_stored"])
         self.assertEqual(list(pathlib.Path().glob(".partita/progress-*")), [])
@@ -262,7 +313,7 @@ class Go(SuiteCase):
     def test_a_module_is_built_searched_and_explained(self):
         write("go.mod", "module shop", "go 1.19")
         write("sub/shop_test.go", GO_TESTS)
-        tests = self.search("--", "go", "test", "./...", code=1, budget="10s")
+        tests = self.search("--", "go", "test", "./...", code=1)
         self.assert_statuses(tests, {"sub::TestStart": "flaky", "sub::TestFile": "stable",
                                      "sub::TestSkip": "skipped"})
         [failure] = tests["sub::TestStart"]["failures"]
@@ -302,6 +353,98 @@ class Pytest(SuiteCase):
         self.assertRegex(self.text("why", failure["id"], code=1),
                          r"thread \d+ [^;]* (in|called by) \w+ \(test_shop.py:\d+\)")
 
+    def test_a_single_thread_depends_on_chance_dates_and_late_timers(self):
+        write("test_single.py", SINGLE_THREAD)
+        tests = self.search("--", "python3", "-m", "pytest", code=1, trials=3000)
+        self.assertEqual({it["status"] for it in tests.values()}, {"flaky"})
+        conditions = [it["failures"][0]["condition"] for it in tests.values()]
+        self.assertRegex("\n".join(conditions),
+                         r"random numbers\n.*if it starts at 2024-.*\n.*random numbers\n.*a delay")
+
+    def test_a_fixture_of_the_session_runs_before_the_selection(self):
+        write("conftest.py", "import pytest", "@pytest.fixture(scope='session')",
+              "def server(request): return len(request.session.items)")
+        write("test_a.py", "def test_one(server): assert server == 2",
+              "def test_two(server): assert server == 2")
+        tests = self.search("--", "python3", "-m", "pytest", code=0, trials=10)
+        self.assertEqual([(it["status"], it["exhausted"]) for it in tests.values()],
+                         [("stable", False)] * 2)
+
+
+class Together(SuiteCase):
+    def go(self, source, *flags, code, trials=20):
+        write("go.mod", "module shop", "go 1.19")
+        write("shop_test.go", "package shop", source)
+        return self.search("--", "go", "test", *flags, code=code, trials=trials)
+
+    def conditions(self, tests):
+        return {name: (it["status"], it["failures"][0]["condition"])
+                for name, it in tests.items() if it["failures"]}
+
+    def test_an_order_that_the_command_lacks_is_only_listed(self):
+        lines = {"TestDefault": "TestDefault fails after TestDollar",
+                 "TestRead": "TestRead needs TestWrite"}
+        for flags, status, code in ([], "depends on order", 0), (["-shuffle=on"], "flaky", 1):
+            tests = self.go(ORDERED_TESTS, *flags, code=code)
+            self.assertEqual(self.conditions(tests),
+                             {name: (status, line) for name, line in lines.items()})
+            if not flags:
+                self.assertEqual([it["name"] for it in self.result["excuses"]], ["other-order"])
+            for name in lines:
+                self.assert_replays(tests[name])
+                command = tests[name]["failures"][0]["on_linux"]
+                native = subprocess.run(command, shell=True, capture_output=True)
+                self.assertEqual(native.returncode, 1)
+
+    def test_parallel_tests_fail_together_and_their_fix_is_confirmed(self):
+        tests = self.go(PARALLEL_TESTS % "t.Parallel()", code=1, trials=600)
+        [(name, (status, condition))] = self.conditions(tests).items()
+        self.assertEqual(status, "flaky")
+        self.assertRegex(condition, "^Test(North and TestSouth|South and TestNorth) fail together")
+        self.go(PARALLEL_TESTS % "", code=0)
+        self.assertEqual(self.result["fixed"], [name])
+
+    def test_a_campaign_runs_the_whole_command(self):
+        victim = ORDERED_TESTS.splitlines()[3]
+        self.go(ORDERED_TESTS.replace(victim, "") + victim, code=1)
+        write("a.campaign", "test --trials 5 -- go test")
+        self.partita("campaign", "shard", "a.campaign", "--shard", "1/1")
+        self.assertIn("TestDefault", self.partita("campaign", "gate", "a.db", code=1))
+
+    def test_a_command_that_fails_after_its_tests_does_not_hold(self):
+        tests = self.go("""import ("os"; "testing")
+var runs int
+func TestMain(m *testing.M) { m.Run(); os.Exit(runs / 2) }
+func TestA(*testing.T) { runs++ }
+func TestB(*testing.T) { runs++ }""", code=1, trials=1)
+        self.assertEqual(tests["*"]["status"], "always failing")
+
+
+class Clocks(SuiteCase):
+    def test_a_sleep_is_a_finding_and_a_timeout_of_its_length_is_not(self):
+        write("go.mod", "module shop", "go 1.19")
+        write("shop_test.go", WAITING_TEST % "time.Sleep(50 * time.Millisecond)")
+        [test] = self.search("--", "go", "test", code=1).values()
+        self.assertEqual((test["status"], test["failures"][0]["sleep_us"]), ("flaky", 50_000))
+        write("shop_test.go", WAITING_TEST % (
+            "select { case <-done: return; case <-time.After(50 * time.Millisecond): }"))
+        [test] = self.search("--", "go", "test", code=0).values()
+        self.assertEqual(test["status"], "sensitive to time")
+        self.assertEqual([it.get("sleep_us") for it in test["failures"]], [None])
+
+    def test_work_advances_the_clock_of_a_stress_test(self):
+        write("stress.c", STRESS_TEST)
+        subprocess.run("gcc -pthread stress.c -o stress".split(), check=True)
+        for words, status in ([], "stable"), (["--set=work-time=off"], "not supported"):
+            tests = self.search("--once", *words, "--", "./stress", "300", code=4 * len(words))
+            self.assert_statuses(tests, {"./stress 300": status})
+
+    def test_work_that_would_miss_a_timeout_takes_no_time(self):
+        write("finite.c", "#include <unistd.h>",
+              "int main(void) { alarm(2); for (int i = 0; i < 200000; ++i) getppid(); }")
+        subprocess.run("gcc finite.c -o finite".split(), check=True)
+        self.search("--", "./finite", code=0, trials=10)
+
 
 class Cargo(SuiteCase):
     def test_a_package_is_built_and_searched(self):
@@ -327,7 +470,7 @@ class GoogleTestAndCTest(SuiteCase):
               "add_test(fails /bin/false)", "set_tests_properties(fails PROPERTIES WILL_FAIL 1)",
               "add_test(variable /usr/bin/printenv A)",
               "set_tests_properties(variable PROPERTIES ENVIRONMENT A=1)")
-        tests = self.search("--", "ctest", "--test-dir", "build", code=1, budget="20s")
+        tests = self.search("--", "ctest", "--test-dir", "build", code=1)
         self.assert_statuses(tests, {"start": "flaky", "fails": "stable", "variable": "stable"})
 
     def test_repeated_names_and_timeouts_of_ctest_count(self):

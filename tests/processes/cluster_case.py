@@ -18,7 +18,7 @@ FETCH = IMPORTS + "print(socket.create_connection((sys.argv[1], 7)).recv(99), fi
 
 
 def write(name: str, *lines: str) -> str:
-    pathlib.Path(name).parent.mkdir(exist_ok=True)
+    pathlib.Path(name).parent.mkdir(parents=True, exist_ok=True)
     pathlib.Path(name).write_text("\n".join(lines) + "\n")
     return name
 

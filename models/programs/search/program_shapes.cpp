@@ -279,6 +279,11 @@ class program_shapes final : public shape_table, private spare_trials {
             return completed(row.draw(generators_), power_losses_);
         }
         if (due_world_) return completed(*std::exchange(due_world_, std::nullopt), power_losses_);
+        if (generators_.stalls && generators_.stalls->is_of_test()) {
+            program_draft draft{generators_.undisturbed};
+            generators_.stalls->vary_world(draft.schedule, false);
+            return completed(std::move(draft), power_losses_);
+        }
         if (generators_.faults)
             return completed(generators_.faults->draw_other_seed(), power_losses_);
         return completed({commands_.draw(shape).schedule}, power_losses_);

@@ -6,6 +6,7 @@
 
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/supervision.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 namespace partita::detail {
 
@@ -15,6 +16,8 @@ void restore_usual_parameters(const application& app, shrink_outcome& result, ru
     std::vector<std::string> names{std::string(first_start_parameter),
                                    std::string(late_seed_parameter),
                                    std::string(setup_sync_parameter)};
+    if (result.smallest.application.parameters.contains(std::string(test_parameter)))
+        names.emplace_back(date_parameter);
     // Otherwise a program whose fix is to exit at the error would still fail the replay.
     if (!injects_disk_errors(result.smallest)) names.emplace_back(disk_exits_parameter);
     for (const auto& [name, values] : app.varied_values) names.push_back(name);

@@ -102,6 +102,7 @@ class program_attachment final : public trial_attachment {
             each.time = std::max(each.time - steps_start.time_since_epoch(), duration{0});
         result.tally.start_work = parts_.resources.start_work;
         result.tally.wakeups = parts_.resources.wakeups;
+        result.tally.uses_chance = parts_.resources.uses_chance;
         result.tally.longest_outage = parts_.resources.longest_outage;
         result.tally.longest_timer = parts_.resources.longest_timer;
         for (const auto& [name, counts] : parts_.resources.operation_counts)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
+#include <set>
 #include <variant>
 
 #include <models/suites/runners/runner.hpp>
@@ -12,24 +14,64 @@
 namespace partita::engine::suites {
 namespace {
 
-std::string ctest_pattern_for(const std::string& name) {
-    std::string pattern = "^";
-    for (const char each : name) {
-        if (std::string_view(R"(\^$.|?*+()[])").find(each) != std::string_view::npos)
-            pattern += '\\';
-        pattern += each;
+/// The user's command, and the tests that it has listed.
+struct ctest_project {
+    word_list command;    ///< without the options that repeat a failed test
+    word_list retries;    ///< those options
+    std::string timeout;  ///< of --timeout; may be empty
+    bool is_parallel = false;
+    std::map<std::string, word_list> dependencies;  ///< by name
+
+    /// ctest adds the fixtures of a test by itself, but not what it only depends on.
+    [[nodiscard]] word_list selecting(const word_list& names) const {
+        if (names.empty()) return {};
+        word_list all = names;
+        std::set<std::string> included(names.begin(), names.end());
+        for (std::size_t index = 0; index < all.size(); ++index) {
+            const auto own = dependencies.find(all[index]);
+            if (own == dependencies.end()) continue;
+            for (const std::string& each : own->second) {
+                if (included.insert(each).second) all.push_back(each);
+            }
+        }
+        // Of two patterns, ctest takes the last.
+        return {"-R", regex_for_any(all)};
     }
-    return pattern + "$";
+};
+
+ctest_project ctest_project_of(const word_list& command) {
+    ctest_project project;
+    for (std::size_t index = 0; index < command.size(); ++index) {
+        const std::string& word = command[index];
+        const std::string next = index + 1 < command.size() ? command[index + 1] : "";
+        if (word == "--timeout") project.timeout = next;
+        if (word.starts_with("-j") || word.starts_with("--parallel"))
+            project.is_parallel = word != "-j1" && next != "1";
+        if (word == "--repeat" && !next.starts_with("until-fail")) {
+            project.retries = {word, next};
+            ++index;
+        } else if (word != "-Q" && word != "--quiet" && word != "--progress") {
+            project.command.push_back(with_simulated_paths(word));
+        }
+    }
+    project.command.emplace_back("--output-on-failure");
+    return project;
 }
 
-/// ctest reports the fixtures of a test too, but each of them under its own name.
+/// `1/5 Test #3: name ....   Passed    0.01 sec`. ctest also reports the fixtures of a test.
 std::optional<reported_test> read_ctest_report(std::string_view line) {
     const auto test = between(line, "Test ", "");
     const std::size_t end = test ? test->rfind(" .") : std::string::npos;
-    if (end == std::string::npos || test->find(": ") > end) return std::nullopt;
-    const bool is_skipped = test->find("Skipped", end) != std::string::npos;
-    if (!is_skipped && test->find("Passed", end) == std::string::npos) return std::nullopt;
-    return reported_test{between(test->substr(0, end), ": ", "").value(), is_skipped};
+    if (end == std::string::npos || test->find(": ") > end ||
+        test->find('#') != test->find_first_not_of(' '))
+        return std::nullopt;
+    const auto has = [&](std::string_view word) {
+        return test->find(word, end) != std::string::npos;
+    };
+    const test_event event = has("Skipped") || has("(Disabled)") ? test_event::is_skipped
+                             : has("Passed")                     ? test_event::passes
+                                                                 : test_event::fails;
+    return reported_test{between(test->substr(0, end), ": ", "").value(), event};
 }
 
 std::string seconds_in(const json_reader& number) {
@@ -37,51 +79,100 @@ std::string seconds_in(const json_reader& number) {
     return digits != nullptr ? digits->text : std::to_string(number.count());
 }
 
-std::optional<listed_test> ctest_entry(const json_reader& entry, const word_list& ctest) {
-    // Only ctest can judge a test with one of these.
-    const word_list special = words_in(
-        "WILL_FAIL PASS_REGULAR_EXPRESSION FAIL_REGULAR_EXPRESSION SKIP_RETURN_CODE "
-        "SKIP_REGULAR_EXPRESSION FIXTURES_REQUIRED ENVIRONMENT_MODIFICATION");
+std::vector<json_reader> ctest_items(const json_reader& entry, std::string_view key) {
+    return entry.has(key) ? entry[key].items() : std::vector<json_reader>{};
+}
+
+/// Nothing if only ctest can run or judge the test.
+std::optional<listed_test> plain_ctest(const json_reader& entry, std::string timeout) {
+    const word_list harmless = words_in(
+        "LABELS WORKING_DIRECTORY ENVIRONMENT TIMEOUT COST PROCESSORS PROCESSOR_AFFINITY "
+        "RUN_SERIAL "
+        "RESOURCE_LOCK FIXTURES_SETUP ATTACHED_FILES ATTACHED_FILES_ON_FAIL MEASUREMENT "
+        "DEF_SOURCE_LINE");
     constexpr std::string_view filter_flag = "--gtest_filter=";
     listed_test test{
         .runner = "ctest", .name = entry["name"].text(), .command = {}, .directory = "."};
     word_list words;
-    if (entry.has("command")) {
-        for (const json_reader& each : entry["command"].items())
-            words.push_back(words.empty() ? project_path(each.text())
-                                          : with_simulated_paths(each.text()));
-    }
+    for (const json_reader& each : ctest_items(entry, "command"))
+        words.push_back(with_simulated_paths(each.text()));
+    if (words.empty()) return std::nullopt;
     const auto filter = std::ranges::find_if(words, [&](const std::string& it) {
         return it.starts_with(filter_flag) && it.find_first_of("*?:") == std::string::npos;
     });
     if (filter != words.end()) use_googletest(test, filter->substr(filter_flag.size()));
-    bool needs_ctest = words.empty();
-    word_list time_limit;
-    for (const json_reader& each :
-         entry.has("properties") ? entry["properties"].items() : std::vector<json_reader>{}) {
+    for (const json_reader& each : ctest_items(entry, "properties")) {
         const std::string& name = each["name"].text();
-        if (name == "DISABLED") return std::nullopt;
-        if (name == "TIMEOUT") time_limit = {"timeout", "--verbose", seconds_in(each["value"])};
-        if (name == "WORKING_DIRECTORY") test.directory = project_path(each["value"].text());
-        for (const json_reader& variable :
-             name == "ENVIRONMENT" ? each["value"].items() : std::vector<json_reader>{})
-            test.command.push_back(with_simulated_paths(variable.text()));
         const bool is_read_here = name == "SKIP_REGULAR_EXPRESSION" && filter != words.end();
-        needs_ctest = needs_ctest || (std::ranges::count(special, name) != 0 && !is_read_here);
+        if (std::ranges::count(harmless, name) == 0 && !is_read_here) return std::nullopt;
+        if (name == "TIMEOUT") timeout = seconds_in(each["value"]);
+        if (name == "WORKING_DIRECTORY") test.directory = project_path(each["value"].text());
+        if (name != "ENVIRONMENT") continue;
+        for (const json_reader& variable : each["value"].items())
+            test.command.push_back(with_simulated_paths(variable.text()));
     }
-    if (!needs_ctest) {
-        if (words.front().find('/') == std::string::npos) words.front().insert(0, "./");
-        test.command = test.command + time_limit + words;
+    // `timeout` starts in the directory of the test, so it needs the absolute path.
+    if (!timeout.empty()) {
+        test.command = test.command + word_list{"timeout", "--verbose", timeout} + words;
         return test;
     }
-    // Of two patterns, ctest takes the last.
-    return listed_test{
-        .runner = test.runner,
-        .name = test.name,
-        .command = ctest + word_list{"--output-on-failure", "-R", ctest_pattern_for(test.name)},
-        .body = ": " + test.name,
-        .read_report = read_ctest_report,
-        .reported_name = test.name};
+    words.front() = project_path(entry["command"].items().front().text());
+    if (words.front().find('/') == std::string::npos) words.front().insert(0, "./");
+    test.command = test.command + words;
+    return test;
+}
+
+/// Also notes their dependencies.
+std::vector<json_reader> enabled_ctests(const json_reader& root, ctest_project& project) {
+    std::vector<json_reader> entries;
+    for (const json_reader& entry : root["tests"].items()) {
+        bool is_disabled = false;
+        for (const json_reader& each : ctest_items(entry, "properties")) {
+            is_disabled = is_disabled || each["name"].text() == "DISABLED";
+            if (each["name"].text() != "DEPENDS") continue;
+            for (const json_reader& name : each["value"].items())
+                project.dependencies[entry["name"].text()].push_back(name.text());
+        }
+        if (!is_disabled) entries.push_back(entry);
+    }
+    return entries;
+}
+
+test_suite ctest_suite(const json_reader& root, const word_list& command) {
+    const auto project = std::make_shared<ctest_project>(ctest_project_of(command));
+    const auto launch_of = [project](const test_selection& it) {
+        return test_launch{project->command + (it.retries ? project->retries : word_list{}) +
+                           project->selecting(it.names)};
+    };
+    const listed_test whole{.runner = "ctest",
+                            .name = "*",
+                            .command = {},
+                            .body = "Start ",
+                            .read_report = read_ctest_report};
+    std::vector<listed_test> tests;
+    std::map<std::string, int> uses;  // two directories may use one name
+    for (const json_reader& each : enabled_ctests(root, *project)) {
+        const std::string& name = each["name"].text();
+        listed_test& test = tests.emplace_back(plain_ctest(each, project->timeout).value_or(whole));
+        if (test.command.empty()) {
+            test.command = launch_of({.names = {name}}).command;
+            test.body = ": " + name;
+            test.reported_name = name;
+        }
+        test.name = test.member_name = name;
+        if (const int use = ++uses[name]; use > 1) test.name += " (" + std::to_string(use) + ")";
+    }
+    test_suite suite;
+    // Its option for a random order takes no seed.
+    add_group(suite, std::move(tests), whole,
+              {.launch_of = launch_of,
+               .own_command_of = [project, command](
+                                     const test_selection& it,
+                                     bool) { return command + project->selecting(it.names); },
+               .shuffles = std::ranges::count(command, "--schedule-random") != 0,
+               .can_retry = !project->retries.empty(),
+               .overlap = project->is_parallel ? test_overlap::all : test_overlap::none});
+    return suite;
 }
 
 }  // namespace
@@ -91,24 +182,12 @@ bool is_ctest(const word_list& command) { return file_name_of(command.front()) =
 test_suite list_ctest(const word_list& command) {
     constexpr json_bounds bounds{.bytes_max = 64 << 20, .elements_max = 1'000'000};
     const std::string listing = output_of(command + word_list{"--show-only=json-v1"});
-    word_list ctest;
-    for (const std::string& each : command) ctest.push_back(with_simulated_paths(each));
     // With --test-dir, a line of text precedes the JSON.
     const std::string_view json =
         std::string_view(listing).substr(std::min(listing.find('{'), listing.size()));
-    return value_or_throw(
-        read_json(json, "the list of ctest", bounds, [&](const json_reader& root) {
-            test_suite suite;
-            std::map<std::string, int> uses;  // two directories may use one name
-            for (const json_reader& each : root["tests"].items()) {
-                std::optional<listed_test> test = ctest_entry(each, ctest);
-                if (!test) continue;
-                if (const int use = ++uses[test->name]; use > 1)
-                    test->name += " (" + std::to_string(use) + ")";
-                suite.tests.push_back(std::move(*test));
-            }
-            return suite;
-        }));
+    return value_or_throw(read_json(json, "the list of ctest", bounds, [&](const json_reader& it) {
+        return ctest_suite(it, command);
+    }));
 }
 
 }  // namespace partita::engine::suites

@@ -1,6 +1,7 @@
 // `go test`, and the programs that `go test -c` builds.
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <climits>
 #include <map>
@@ -8,6 +9,7 @@
 #include <models/replaying/files.hpp>
 #include <models/suites/runners/runner.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 
 namespace partita::engine::suites {
 namespace {
@@ -16,6 +18,7 @@ namespace {
 struct go_flags {
     word_list others;     ///< that each trial gets
     std::string pattern;  ///< of `-test.run`
+    std::string shuffle;  ///< `on`, `off` or a seed
 };
 
 /// Splits a pattern as Go does: not within brackets or parentheses, or after a backslash.
@@ -42,7 +45,7 @@ go_flags read_go_flags(const word_list& arguments) {
     const word_list with_value = words_in(
         "run list bench fuzz shuffle testlogfile coverprofile gocoverdir outputdir "
         "fuzzcachedir");
-    go_flags flags{.others = {}, .pattern = "."};
+    go_flags flags{.others = {}, .pattern = ".", .shuffle = "off"};
     for (std::size_t index = 0; index < arguments.size(); ++index) {
         const std::string& word = arguments[index];
         const std::size_t sign = word.find('=');
@@ -56,14 +59,43 @@ go_flags read_go_flags(const word_list& arguments) {
         const bool takes_next = sign == std::string::npos && index + 1 < arguments.size();
         const std::string value = takes_next ? arguments[++index] : word.substr(sign + 1);
         if (name == "run" && !value.empty()) flags.pattern = value;
+        if (name == "shuffle") flags.shuffle = value;
     }
     return flags;
 }
 
+/// A subtest runs with its parent, and fails it.
 std::optional<reported_test> read_go_report(std::string_view line) {
-    if (auto name = between(line, "--- PASS: ", " (")) return reported_test{std::move(*name)};
-    if (auto name = between(line, "--- SKIP: ", " (")) return reported_test{std::move(*name), true};
+    constexpr std::array<std::pair<std::string_view, test_event>, 5> marks{
+        {{"=== RUN   ", test_event::begins},
+         {"=== PAUSE ", test_event::pauses},
+         {"--- PASS: ", test_event::passes},
+         {"--- SKIP: ", test_event::is_skipped},
+         {"--- FAIL: ", test_event::fails}}};
+    // A test that logs the output of another one indents it.
+    if (line.starts_with("    ")) return std::nullopt;
+    for (const auto& [mark, event] : marks) {
+        std::optional<std::string> name = between(line, mark, mark.starts_with('=') ? "" : " (");
+        if (name && name->find('/') == std::string::npos)
+            return reported_test{std::move(*name), event};
+    }
     return std::nullopt;
+}
+
+/// Go shuffles all tests before it selects some.
+word_list go_order(const std::string& prefix, std::uint32_t order) {
+    if (order == 0) return {};
+    return {prefix + "shuffle=" + std::to_string(order)};
+}
+
+/// `user` is a go command with the prefix `-`, or a test program with `-test.`.
+word_list own_go_command(word_list user, const std::string& prefix, const test_selection& selection,
+                         bool repeats) {
+    const word_list flags = word_list{prefix + "run=" + regex_for_any(selection.names),
+                                      prefix + (repeats ? "count=10000" : "count=1")} +
+                            go_order(prefix, selection.order);
+    user.insert(std::ranges::find(user, "-args"), flags.begin(), flags.end());
+    return user;
 }
 
 /// The name at the end of a line. TestMain may have printed before it, without a line break.
@@ -94,13 +126,10 @@ word_list go_tests_for(const std::string& pattern, const auto& list) {
     return names;
 }
 
-/// `program` has the runner, the directory, and the prefix of the names.
+/// `program` has the runner, the directory, the prefix of the names, and the user's command.
 void add_go_tests(listed_test program, const std::string& executable, const word_list& arguments,
                   test_suite& suite) {
     const go_flags flags = read_go_flags(arguments);
-    const auto command_for = [&](const std::string& pattern) {
-        return word_list{executable, "-test.v", "-test.run=" + pattern} + flags.others;
-    };
     const auto list = [&](const std::string& pattern) {
         return output_of(word_list{executable, "-test.list=" + pattern} + flags.others, {},
                          program.directory);
@@ -119,17 +148,39 @@ void add_go_tests(listed_test program, const std::string& executable, const word
     }
     const std::string prefix = program.name.empty() ? "" : program.name + "::";
     program.read_report = read_go_report;
+    program.body = "=== RUN";
+    const auto launch_of = [executable, flags, patterns](const test_selection& selection) {
+        word_list parts;
+        for (const std::string& each : selection.names)
+            parts = std::move(parts) + patterns.at(each);
+        const std::string pattern = parts.empty() ? flags.pattern : joined(parts, "|");
+        return test_launch{word_list{executable, "-test.v", "-test.run=" + pattern} +
+                           go_order("-test.", selection.order) + flags.others};
+    };
+    std::vector<listed_test> tests;
     for (const std::string& name : names) {
-        listed_test& test = suite.tests.emplace_back(program);
+        listed_test& test = tests.emplace_back(program);
         test.name = prefix + name;
         test.reported_name = name;
-        test.command = command_for(joined(patterns[name], "|"));
-        test.body = "=== RUN";
-        test.group = suite.groups.size();
+        test.command = launch_of({.names = {name}}).command;
     }
+    const auto own_command_of = [user = program.command](const test_selection& it, bool repeats) {
+        return own_go_command(user, is_go_test(user) ? "-" : "-test.", it, repeats);
+    };
+    // A seed that an order cannot hold counts as any.
+    const std::optional<std::uint64_t> seed = parse_number(flags.shuffle);
+    const bool is_fixed = seed > 0 && seed <= UINT32_MAX;
+    const bool shuffles = flags.shuffle != "off" && !is_fixed;
     program.name = prefix + "*";
-    program.command = command_for(flags.pattern);
-    suite.groups.push_back(std::move(program));
+    add_group(suite, std::move(tests), std::move(program),
+              {.launch_of = launch_of,
+               .own_command_of = own_command_of,
+               .own_order = is_fixed   ? static_cast<std::uint32_t>(seed.value())
+                            : shuffles ? 1
+                                       : 0,
+               .shuffles = shuffles,
+               .orders_max = INT32_MAX,
+               .overlap = test_overlap::paused});
 }
 
 }  // namespace
@@ -156,7 +207,7 @@ test_suite list_go_test(const word_list& command) {
         put_own_file(file, read_file(program.copy, program_bytes_max), true);
         add_go_tests({.runner = "go",
                       .name = directory == "." ? "" : directory,
-                      .command = {},
+                      .command = command,
                       .directory = directory},
                      file, program.arguments, suite);
     });
@@ -171,7 +222,7 @@ test_suite list_go_program(const word_list& command) {
     test_suite suite;
     add_go_tests({.runner = "go " + file_name_of(command.front()),
                   .name = "",
-                  .command = {},
+                  .command = command,
                   .directory = "."},
                  command.front(), {command.begin() + 1, command.end()}, suite);
     return suite;

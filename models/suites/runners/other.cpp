@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <models/suites/runners/runner.hpp>
+#include <models/suites/runners/plugin.hpp>
 #include <models/wording/failure.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/quote.hpp>
@@ -46,7 +46,8 @@ std::string with_test_name(std::string word, const std::string& name) {
 
 }  // namespace
 
-test_suite list_by_command(const std::string& list, const std::string& run) {
+test_suite list_by_command(const std::string& list, const std::string& run,
+                           command_observer observe) {
     const word_list pattern = run_pattern_in(run);
     const auto listing = decode_text(output_of({"sh", "-c", list}));
     if (!listing) throw failure("--list: " + listing.error().message);
@@ -60,6 +61,13 @@ test_suite list_by_command(const std::string& list, const std::string& run) {
                          .body = name,
                          .is_body_guessed = true};
         for (const std::string& each : pattern) test.command.push_back(with_test_name(each, name));
+        if (observe(test.command)) {
+            for (std::string& each : test.command) each = with_simulated_paths(each);
+            test.command.insert(test.command.begin(), observing_variable);
+            test.body = plugin_body;
+            test.is_body_guessed = false;
+            test.read_report = read_plugin_report;
+        }
         suite.tests.push_back(std::move(test));
     }
     return suite;

@@ -13,6 +13,7 @@
 #include <models/wording/failure.hpp>
 #include <partita/images/tool.hpp>
 #include <partita/processes/inspection.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/test_parameters.hpp>
 
@@ -85,6 +86,44 @@ std::optional<std::string> between(std::string_view line, std::string_view befor
     return std::string(line.substr(begin, end - begin));
 }
 
+bool names_program(const word_list& command, const word_list& names) {
+    constexpr std::ptrdiff_t words_max = 6;
+    return std::any_of(
+        command.begin(), command.begin() + std::min(std::ssize(command), words_max),
+        [&](const std::string& it) { return std::ranges::count(names, file_name_of(it)) != 0; });
+}
+
+std::string regex_for(const std::string& text) {
+    std::string pattern;
+    for (const char each : text) {
+        if (std::string_view(R"(\^$.|?*+()[]{})").find(each) != std::string_view::npos)
+            pattern += '\\';
+        pattern += each;
+    }
+    return pattern;
+}
+
+std::string regex_for_any(const word_list& names) {
+    return "^(" + joined_names(names, regex_for, "|") + ")$";
+}
+
+void add_group(test_suite& suite, std::vector<listed_test> tests, listed_test whole,
+               test_group group) {
+    whole.group = std::make_shared<const test_group>(std::move(group));
+    const bool has_several = tests.size() > 1;
+    for (listed_test& each : tests) {
+        each.group = whole.group;
+        if (each.member_name.empty()) each.member_name = each.reported_name;
+        suite.tests.push_back(std::move(each));
+    }
+    if (!has_several) return;
+    test_launch launch = whole.group->launch_of({.order = whole.group->own_order});
+    whole.command = std::move(launch.command);
+    whole.selection = std::move(launch.selection);
+    whole.is_whole_group = true;
+    suite.tests.push_back(std::move(whole));
+}
+
 // ---- the real computer ----
 
 std::optional<fs::path> find_program(const std::string& name) {
@@ -141,22 +180,26 @@ void put_own_file(const fs::path& file, const std::string& content, bool is_exec
     rename(draft, file);
 }
 
+build_directory::build_directory()
+    : path(absolute(own_path("build-" + std::to_string(::getpid())))) {
+    remove_all(path);
+    create_directories(store());
+}
+
+build_directory::~build_directory() {
+    std::error_code ignored;
+    remove_all(path, ignored);
+}
+
 void with_kept_programs(const word_list& command, const word_list& variables,
                         const std::function<void(const kept_program&)>& use) {
-    const fs::path work = absolute(own_path("build-" + std::to_string(::getpid())));
-    const std::unique_ptr<const fs::path, void (*)(const fs::path*)> cleanup(
-        &work, [](const fs::path* it) {
-            std::error_code ignored;
-            remove_all(*it, ignored);
-        });
-    remove_all(work);
-    create_directories(work / "kept");
-    put_own_file(work / keeper_name, keeper_script, true);
+    const build_directory work;
+    put_own_file(work.path / keeper_name, keeper_script, true);
     if (build_listener) build_listener(command.front());
-    output_of(command, variables + word_list{"PATH=" + search_path() + ":" + work.string(),
-                                             "PARTITA_KEPT=" + (work / "kept").string()});
+    output_of(command, variables + word_list{"PATH=" + search_path() + ":" + work.path.string(),
+                                             work.variable()});
     std::vector<kept_program> programs;
-    for (const fs::directory_entry& each : fs::directory_iterator(work / "kept"))
+    for (const fs::directory_entry& each : fs::directory_iterator(work.store()))
         programs.push_back(read_kept(each));
     std::ranges::sort(programs, {}, [](const kept_program& it) {
         return std::pair(it.directory, it.original.filename());

@@ -12,6 +12,14 @@
 
 /// What the files of this folder share. Each has one runner: a function that recognises its
 /// command, and one that lists its tests. All may throw failure.
+///
+/// Every runner keeps one contract, which tests/processes/check_runners.py checks:
+///
+/// - It lists each test that the user's command runs, under a name that is the same each time.
+/// - The command of a test runs exactly that test, once, with its fixtures and without a retry.
+/// - It writes listed_test::body just before the test's own code.
+/// - It reports each result, so that a test cannot pass without running.
+/// - Its test_group does the same for any selection of tests.
 namespace partita::engine::suites {
 
 using word_list = std::vector<std::string>;
@@ -24,6 +32,18 @@ using word_list = std::vector<std::string>;
 [[nodiscard]] std::optional<std::string> between(std::string_view line, std::string_view before,
                                                  std::string_view after);
 
+/// Whether one of the first words has one of these file names. A runner may follow `npx`,
+/// `uv run` or `bundle exec`.
+[[nodiscard]] bool names_program(const word_list& command, const word_list& names);
+/// A regular expression for exactly this text, in any of the usual dialects.
+[[nodiscard]] std::string regex_for(const std::string& text);
+/// `^(a|b)$`.
+[[nodiscard]] std::string regex_for_any(const word_list& names);
+
+/// Appends the tests. If there are several, it also appends `whole` as the entry of their group,
+/// with the command of the group's own order.
+void add_group(test_suite&, std::vector<listed_test> tests, listed_test whole, test_group);
+
 // ---- the real computer ----
 
 /// As a shell finds it.
@@ -35,6 +55,20 @@ std::string output_of(const word_list& command, const word_list& variables = {},
                       const std::filesystem::path& directory = ".");
 /// Leaves a file with this content as it is, because other trials may be reading it.
 void put_own_file(const std::filesystem::path&, const std::string& content, bool is_executable);
+
+/// A directory for one build, which is removed with this object.
+struct build_directory {
+    build_directory();
+    build_directory(const build_directory&) = delete;
+    build_directory& operator=(const build_directory&) = delete;
+    ~build_directory();
+
+    /// Empty at first. A script that the build runs finds it in the variable.
+    [[nodiscard]] std::filesystem::path store() const { return path / "kept"; }
+    [[nodiscard]] std::string variable() const { return "PARTITA_KEPT=" + store().string(); }
+
+    std::filesystem::path path;
+};
 
 /// A test program that a build tool was about to run.
 struct kept_program {
@@ -80,7 +114,34 @@ void use_googletest(listed_test&, const std::string& name);
 [[nodiscard]] bool is_ctest(const word_list&);
 [[nodiscard]] test_suite list_ctest(const word_list&);
 
-[[nodiscard]] test_suite list_by_command(const std::string& list, const std::string& run);
+[[nodiscard]] bool is_maven(const word_list&);
+[[nodiscard]] test_suite list_maven(const word_list&);
+
+// The last function of each adds reports to a command of --run, which selects its tests itself.
+
+[[nodiscard]] bool is_jest(const word_list&);
+[[nodiscard]] test_suite list_jest(const word_list&);
+[[nodiscard]] word_list observed_jest(const word_list&);
+
+[[nodiscard]] bool is_vitest(const word_list&);
+[[nodiscard]] test_suite list_vitest(const word_list&);
+[[nodiscard]] word_list observed_vitest(const word_list&);
+
+[[nodiscard]] bool is_node_test(const word_list&);
+[[nodiscard]] test_suite list_node_test(const word_list&);
+[[nodiscard]] word_list observed_node_test(const word_list&);
+
+[[nodiscard]] bool is_rspec(const word_list&);
+[[nodiscard]] test_suite list_rspec(const word_list&);
+[[nodiscard]] word_list observed_rspec(const word_list&);
+
+/// What `npm test` or a relative runs, if the script is one simple command.
+[[nodiscard]] std::optional<word_list> script_of_package(const word_list&);
+
+/// `observe` may change a test's command, and returns whether it now has the reports of a plug-in.
+using command_observer = bool (*)(word_list& command);
+[[nodiscard]] test_suite list_by_command(const std::string& list, const std::string& run,
+                                         command_observer observe);
 /// For a program whose tests cannot be listed.
 [[nodiscard]] listed_test whole_program(const word_list& command);
 

@@ -15,20 +15,28 @@ constexpr std::string_view rust_harness_mark = "RUST_TEST_THREADS";
 std::optional<reported_test> read_rust_report(std::string_view line) {
     const std::size_t dots = line.find(" ... ");
     if (!line.starts_with("test ") || dots == line.npos) return std::nullopt;
-    const bool is_ignored = line.substr(dots).starts_with(" ... ignored");
-    if (line.ends_with("FAILED")) return std::nullopt;
-    // The name appears before the test runs, and the output of a child can follow it.
-    return reported_test{.name = between(line, "test ", " ").value(),
-                         .is_skipped = is_ignored,
-                         .has_ended = is_ignored || line.ends_with(" ok")};
+    const std::string name = between(line, "test ", " ").value();
+    if (line.substr(dots).starts_with(" ... ignored"))
+        return reported_test{name, test_event::is_skipped};
+    if (line.ends_with("FAILED")) return reported_test{name, test_event::fails};
+    // With one thread, the name appears before the test runs, and the output of a child can follow.
+    return reported_test{
+        name, line.ends_with(" ok") ? test_event::passes : test_event::passes_with_program};
+}
+
+bool has_one_test_thread(const word_list& arguments) {
+    const word_list apart{"--test-threads", "1"};
+    return std::ranges::count(arguments, "--test-threads=1") != 0 ||
+           !std::ranges::search(arguments, apart).empty();
 }
 
 /// `program` has the runner, the directory, the prefix of the names, and the variables and the
-/// executable. `variables` are the same on the real computer.
+/// executable. `variables` are the same on the real computer. The arguments of a test program may
+/// follow the `user`'s command.
 void add_rust_tests(listed_test program, const word_list& variables, const word_list& arguments,
-                    test_suite& suite) {
+                    const word_list& user, test_suite& suite) {
     const word_list kept_flags = words_in("--ignored --include-ignored");
-    word_list flags{"--test-threads=1"};
+    word_list flags;
     for (const std::string& each : arguments) {
         if (std::ranges::count(kept_flags, each) != 0) flags.push_back(each);
     }
@@ -37,18 +45,30 @@ void add_rust_tests(listed_test program, const word_list& variables, const word_
     const std::string listing =
         output_of(word_list{program.command.back()} + arguments + word_list{"--list"}, variables,
                   program.directory);
+    std::vector<listed_test> tests;
     for (const std::string& line : lines_in(listing)) {
         if (!line.ends_with(": test")) continue;
-        listed_test& test = suite.tests.emplace_back(program);
+        listed_test& test = tests.emplace_back(program);
         test.reported_name = line.substr(0, line.rfind(':'));
         test.name = prefix + test.reported_name;
-        test.command = program.command + flags + word_list{"--exact", test.reported_name};
+        test.command = program.command + word_list{"--test-threads=1"} + flags +
+                       word_list{"--exact", test.reported_name};
         test.body = "running 1 test";
-        test.group = suite.groups.size();
     }
+    const bool is_serial = has_one_test_thread(arguments);
+    if (is_serial) flags.emplace_back("--test-threads=1");
+    const auto launch_of = [start = program.command, arguments, flags](const test_selection& it) {
+        return test_launch{
+            start + (it.names.empty() ? arguments : flags + word_list{"--exact"} + it.names)};
+    };
     program.name = prefix + "*";
-    program.command = program.command + arguments;
-    suite.groups.push_back(std::move(program));
+    program.body = "running ";
+    // Only a nightly compiler has an option for the order.
+    add_group(suite, std::move(tests), std::move(program),
+              {.launch_of = launch_of,
+               .own_command_of = [user](const test_selection& it,
+                                        bool) { return user + word_list{"--exact"} + it.names; },
+               .overlap = is_serial ? test_overlap::none : test_overlap::all});
 }
 
 /// Those that tests commonly read. A program needs the libraries of Rust only if it names them.
@@ -89,7 +109,8 @@ bool is_cargo_test(const word_list& command) {
 test_suite list_cargo_test(const word_list& command) {
     // This keeps rustdoc from running the examples of the documentation on the real computer.
     const bool has_mark = std::ranges::count(command, "--") != 0;
-    const word_list build = command + (has_mark ? word_list{"--list"} : word_list{"--", "--list"});
+    const word_list user = has_mark ? command : command + word_list{"--"};
+    const word_list build = user + word_list{"--list"};
     test_suite suite{.tests = {}, .notes = {"tests in the documentation are left out"}};
     std::set<std::string> names;
     const word_list variables{
@@ -115,7 +136,7 @@ test_suite list_cargo_test(const word_list& command) {
         listed_test whole{
             .runner = "cargo", .name = name, .command = words, .directory = directory};
         if (program_contains(program.original, rust_harness_mark))
-            return add_rust_tests(std::move(whole), own, arguments, suite);
+            return add_rust_tests(std::move(whole), own, arguments, user, suite);
         whole.command = words + arguments;
         whole.is_whole_program = true;
         suite.tests.push_back(std::move(whole));
@@ -133,7 +154,7 @@ test_suite list_rust_program(const word_list& command) {
                     .name = "",
                     .command = {command.front()},
                     .directory = "."},
-                   {}, {command.begin() + 1, command.end()}, suite);
+                   {}, {command.begin() + 1, command.end()}, command, suite);
     return suite;
 }
 

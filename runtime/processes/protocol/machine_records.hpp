@@ -14,6 +14,8 @@ inline constexpr std::string_view working_directory = "/simulated/3/2/1/here";
 /// Programs report assertions through the files in this directory; see docs/assertions.md.
 inline constexpr std::string_view report_directory = "/run/partita";
 inline constexpr std::string_view message_file = "/run/partita/sdk.jsonl";
+/// Exists only for the test of a suite; see selection_wanted.
+inline constexpr std::string_view selection_file = "/run/partita/test";
 inline constexpr std::string_view stop_faults_file = "/run/partita/stop-faults";
 
 // ---- to the guest kernel ----
@@ -31,7 +33,9 @@ struct configure {
     std::uint32_t hang_ms = 0;          ///< of real processor time without a system call
     std::int64_t memory_bytes_max = 0;  ///< of the node's program; 0: it is not measured
     std::uint32_t is_debugged = 0;      ///< see debugger_records.hpp
-    std::uint32_t has_async_io = 0;     ///< native AIO and io_uring
+    std::uint16_t has_async_io = 0;     ///< native AIO and io_uring
+    std::uint8_t has_selection = 0;     ///< see selection_file
+    std::uint8_t has_work_time = 0;     ///< see guest/tasks/work_time.hpp
 };
 
 /// One for each host, in the order of their numbers. Data: its name and its aliases, each followed
@@ -111,7 +115,7 @@ struct list_waits {
 };
 
 /// Turns the real processes into a snapshot, if they can be forked. Allowed in place of the answer
-/// to `idle`, `start_ended` or `body_begun`. The answer is `frozen`.
+/// to `idle`, `start_ended`, `selection_wanted` or `body_begun`. The answer is `frozen`.
 ///
 /// A snapshot receives no further records. Any process asks it for a fork with a byte that carries
 /// the fork's socket, and gets `forked` on that socket.
@@ -119,7 +123,18 @@ struct freeze {
     static constexpr record_kind kind = machine_record(22);
 };
 
+/// Data: the content of selection_file. Precedes the reply to `selection_wanted`.
+struct selection {
+    static constexpr record_kind kind = machine_record(83);
+};
+
 // ---- to the simulator ----
+
+/// A program opens selection_file. The machine learns its content only now, so the trials of all
+/// tests that have one command share what it has done until then.
+struct selection_wanted {
+    static constexpr record_kind kind = machine_record(84);
+};
 
 /// Ends the part of the start that does not depend on the world's seed.
 struct start_ended {
@@ -165,8 +180,9 @@ struct idle {
     std::uint64_t calls = 0;        ///< system calls since the previous `idle`
     std::uint32_t wakeups = 0;      ///< of a thread of the node's program by another, since then
     // Whether the node's program has them; see guest/tasks/children.hpp.
-    std::uint16_t has_children = 0;
-    std::uint16_t has_workers = 0;
+    std::uint8_t has_children = 0;
+    std::uint8_t has_workers = 0;
+    std::uint16_t uses_chance = 0;   ///< see machine_settings
     std::int64_t longest_timer = 0;  ///< see take_longest_timer() in guest/tasks/clock.hpp
 };
 

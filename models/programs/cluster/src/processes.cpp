@@ -55,6 +55,10 @@ void apply_test_settings(const settings& parameters, program& target) {
         target.start_directory = parameters.value(directory_parameter);
     if (!parameters.is(body_parameter, "none")) target.body_text = parameters.value(body_parameter);
     target.body_seed = parameters.number(late_seed_parameter);
+    for (const std::string_view each : {test_parameter, selection_parameter}) {
+        if (!parameters.is(each, "none")) target.selection = parameters.value(each);
+    }
+    target.has_work_time = parameters.is(work_time_parameter, "on");
 }
 
 result<void> check_cluster(const cluster_file& file, const settings& parameters) {
@@ -425,7 +429,13 @@ application single_program() {
           "threads have sites only after it has written this text"},
          {std::string(detail::late_seed_parameter), "0", "changes the random bytes from then on"},
          {std::string(runner_parameter), "none", "which runner the test has; only a label"},
-         {std::string(test_parameter), "none", "the name of the test; only a label"}});
+         {std::string(test_parameter), "none", "the name of the test, which /run/partita/test has"},
+         {std::string(selection_parameter), "none", "another text for that file"},
+         {std::string(together_parameter), "none", "which other tests matter; only a label"},
+         {std::string(work_time_parameter),
+          "off",
+          "a long stretch of work takes time",
+          {"off", "on"}}});
     std::erase_if(app.properties, [](const property& it) { return it.name == "history"; });
     return app;
 }

@@ -62,7 +62,7 @@ result<void> check_program_settings(const settings& parameters) {
             error_code::bad_input,
             "sync-time: found " + shown(parameters.value("sync-time")) + ", expected 0s to 1h");
     }
-    if (const auto date = parse_start_date(parameters.value(date_parameter)); !date)
+    if (const auto date = parse_start_time(parameters.value(date_parameter)); !date)
         return fail(error_code::bad_input, "start-date: " + date.error().message);
     if (!dumped_stall_in(parameters)) {
         return fail(
@@ -187,7 +187,7 @@ void apply_settings(const settings& parameters, program& target) {
     if (auto directories = search_path_in(parameters.value(search_path_parameter)))
         target.search_path = std::move(directories);
     target.clock_offset =
-        parse_start_date(parameters.value(date_parameter)).value() - usual_start_date;
+        parse_start_time(parameters.value(date_parameter)).value() - usual_start_date;
     target.traces_calls = parameters.is("calls", "on");
     target.disk = parameters.is("disk", "posix") ? disk_model::posix : disk_model::ext4;
     target.has_async_io = parameters.is("async-io", "on");

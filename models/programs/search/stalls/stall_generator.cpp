@@ -10,6 +10,7 @@
 
 #include "loopback_faults.hpp"
 #include "search_odds.hpp"
+#include "start_dates.hpp"
 
 namespace partita::detail {
 namespace {
@@ -37,6 +38,7 @@ stall_generator::stall_generator(const application& application, const schedule&
     varies_processors_ = is_automatic(processors_parameter);
     varies_start_ = is_automatic(start_parameter);
     has_body_ = base.application.parameters.contains(std::string(body_parameter));
+    is_of_test_ = base.application.parameters.contains(std::string(test_parameter));
     for (const node_id each : nodes_of(config)) servers_.insert(each.name());
     if (delay_threshold_of(application, base.application) &&
         plan.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty())
@@ -75,7 +77,10 @@ std::optional<schedule> stall_generator::next_survey() {
 }
 
 void stall_generator::learn(const schedule& input, const trial_report& report) {
-    ++trials_;
+    // A trial lasts whole seconds, but a runner prints until its end.
+    if (const auto& lines = report.tally.timeline.lines; trials_++ == 0)
+        usual_time_ = lines.empty() ? report.tally.time : lines.back().time;
+    has_wakeups_ = has_wakeups_ || report.tally.wakeups != 0;
     start_work_ = report.tally.start_work;
     work_in_seed_ += report.work;
     if (ladder_) ladder_->learn(input, report);
@@ -124,7 +129,8 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     const std::string seed = std::to_string(1 + random_.below(seeds));
     // Another seed repeats all that precedes the body, such as the imports of an interpreter.
     constexpr std::uint64_t cheap_start_work = 20'000;
-    constexpr std::uint64_t work_per_start_work = 8;
+    // A test without threads has little else to vary.
+    const std::uint64_t work_per_start_work = is_of_test_ && !has_wakeups_ ? 1 : 8;
     if (start_work_ > cheap_start_work && work_in_seed_ < work_per_start_work * start_work_) {
         if (!parameters.contains("seed"))
             parameters.try_emplace(std::string(late_seed_parameter), seed);
@@ -133,6 +139,9 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     work_in_seed_ = 0;
     parameters.try_emplace("seed", seed);
     if (varies_start_) parameters.try_emplace(std::string(start_parameter), "fresh");
+    if (is_of_test_)
+        parameters.try_emplace(std::string(date_parameter),
+                               date_text(draw_start_date(usual_time_, random_)));
 }
 
 duration stall_generator::draw_length(duration scale) {

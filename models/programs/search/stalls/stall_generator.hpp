@@ -44,6 +44,11 @@ class stall_generator {
     /// `keeps_world`: it seldom varies the world's seed. Requires: has_places().
     void add_stalls(schedule&, bool keeps_world);
 
+    /// Whether the program is the test of a suite, whose date a search varies too.
+    [[nodiscard]] bool is_of_test() const { return is_of_test_; }
+    /// Varies the seed, and what goes with it. add_stalls() does so too.
+    void vary_world(schedule&, bool keeps_world);
+
     [[nodiscard]] stall_coverages coverage() const;
 
    private:
@@ -51,7 +56,6 @@ class stall_generator {
 
     [[nodiscard]] const node_tables::value_type& draw_node(const node_tables&);
     void add_stalls(schedule&, trial_purpose);
-    void vary_world(schedule&, bool keeps_world);
     /// Keeps the stalls that follow `others` other deviations within the plan and the bound of
     /// their delay.
     void bound_stalls(schedule&, std::size_t others);
@@ -71,6 +75,9 @@ class stall_generator {
     bool varies_processors_ = false;
     bool varies_start_ = false;
     bool has_body_ = false;
+    bool is_of_test_ = false;
+    bool has_wakeups_ = false;  // in any trial
+    duration usual_time_{0};    // of the first trial
     bool has_loopback_kinds_;
     std::uint64_t start_work_ = 0;        // see trial_tally
     std::uint64_t work_in_seed_ = 0;      // since the last trial with a start of its own

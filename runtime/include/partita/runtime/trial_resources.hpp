@@ -64,6 +64,8 @@ struct trial_resources {
     bool is_timed_out = false;      ///< the same
     /// The longest timer or timeout, up to ten minutes, that was set while a program was running.
     duration longest_timer{0};
+    /// A program has read random bytes, the date, or a directory whose order follows the seed.
+    bool uses_chance = false;
 };
 
 }  // namespace partita

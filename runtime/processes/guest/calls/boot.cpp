@@ -191,6 +191,8 @@ void configure_machine(const protocol::configure& settings, std::string_view hom
     machine().memory_bytes_max = settings.memory_bytes_max;
     machine().is_debugged = settings.is_debugged != 0;
     machine().has_async_io = settings.has_async_io != 0;
+    machine().has_selection = settings.has_selection != 0;
+    machine().has_work_time = settings.has_work_time != 0;
     machine().user = settings.user;
     machine().group = settings.group;
     machine().real_user = settings.real_user;
@@ -253,6 +255,8 @@ void receive_machine_record(const protocol::record& next) {
         start_watching();
     } else if (next.is<protocol::halt_machine>()) {
         halt_with_waits();
+    } else if (next.is<protocol::selection>()) {
+        machine().selection = next.data;
     } else if (next.is<protocol::set_seed>()) {
         seed_random(next.as<protocol::set_seed>().random);
         machine().listing_seed = next.as<protocol::set_seed>().listing;

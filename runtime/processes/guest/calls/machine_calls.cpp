@@ -19,6 +19,8 @@ constexpr long kibibyte = 1024;
 
 long read_random(user<char> target, std::size_t size, unsigned flags) {
     if (has(flags, ~(GRND_NONBLOCK | GRND_RANDOM | GRND_INSECURE))) return -EINVAL;
+    // Every program of glibc takes such a word for its allocator, where it has no effect.
+    if (size != sizeof(long) || flags != GRND_NONBLOCK) machine().uses_chance = true;
     io_buffer buffer = TRY(io_buffer::of_user(target, size));
     for (std::array<char, page_bytes> bytes; buffer.remaining() != 0;) {
         const std::size_t count = std::min(bytes.size(), buffer.remaining());

@@ -13,7 +13,7 @@ namespace {
 
 long read_date() {
     count_clock_read();
-    return wall_time();
+    return read_wall_time();
 }
 
 bool is_coarse_clock(int id) { return id == CLOCK_REALTIME_COARSE || id == CLOCK_MONOTONIC_COARSE; }

@@ -66,6 +66,11 @@ struct machine_settings {
     long memory_bytes_max = 0;  ///< 0: memory is not measured
     bool is_debugged = false;
     bool has_async_io = false;
+    bool has_selection = false;
+    std::string selection;  ///< empty until a program has asked for it
+    bool has_work_time = false;
+    /// A program has read random bytes, the date, or a directory whose order follows the seed.
+    bool uses_chance = false;
     bool traces_calls = false;
     bool reports_limits = false;
 };

@@ -35,7 +35,7 @@ long fast_clock_gettime(long id, long time) {
 long fast_gettimeofday(long time, long zone) {
     if (must_trap() || time == 0 || zone != 0) return trap(SYS_gettimeofday, time, zone);
     count_clock_read();
-    *as<timeval*>(time) = to_timeval(wall_time());
+    *as<timeval*>(time) = to_timeval(read_wall_time());
     return 0;
 }
 
@@ -43,7 +43,7 @@ long fast_time(long time, long) {
     if (must_trap()) return trap(SYS_time, time, 0);
     count_clock_read();
     if (time != 0) *as<long*>(time) = wall_time() / second;
-    return wall_time() / second;
+    return read_wall_time() / second;
 }
 
 struct alignas(page_bytes) shared_object {

@@ -8,6 +8,7 @@
 #include "../base/user_memory.hpp"
 #include "../host/link.hpp"
 #include "../tasks/scheduler.hpp"
+#include "../tasks/work_time.hpp"
 
 namespace partita::guest {
 namespace {
@@ -26,7 +27,10 @@ result<io_buffer> written_by(const thread& writer) {
 
 }  // namespace
 
-void await_body(std::string_view text) { *body_text = text; }
+void await_body(std::string_view text) {
+    *body_text = text;
+    suspend_work_time(true);
+}
 
 void check_body(const thread& self) {
     constexpr std::size_t searched_bytes_max = 16 << 10;
@@ -37,6 +41,7 @@ void check_body(const thread& self) {
     if (!bytes.ok() || bytes->find(*body_text) == std::string::npos) return;
     body_text->clear();
     forget_wakeups();
+    suspend_work_time(false);
     ask(protocol::body_begun{});
 }
 

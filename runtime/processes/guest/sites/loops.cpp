@@ -8,8 +8,10 @@
 #include "../base/heap.hpp"
 #include "../base/user_memory.hpp"
 #include "../host/link.hpp"
+#include "../host/machine.hpp"
 #include "../tasks/interval_timer.hpp"
 #include "../tasks/scheduler.hpp"
+#include "../tasks/work_time.hpp"
 #include "position.hpp"
 
 namespace partita::guest {
@@ -109,7 +111,8 @@ void pause_work(thread& self, const protocol::code_point& point, const ucontext_
     }
     constexpr long pauses_max = 4096;  // four minutes for one thread that is not interrupted
     const long pauses = ++loops_so_far->work_pauses[point.offset];
-    if (pauses == 1) report_pause(self, context, true);
+    // Where work takes time anyway, such a pause is nothing that could excuse a failure.
+    if (pauses == 1 && !machine().has_work_time) report_pause(self, context, true);
     if (pauses <= pauses_max && may_be_released(self, false)) return;
     report_loop({context.uc_mcontext.gregs, protocol::position_registers},
                 {.counts = 1, .site = protocol::loop_kind::unpaused});
@@ -218,7 +221,10 @@ void pause_in_loop(thread& self) {
     constexpr long pause_min = 20 * microsecond;
     constexpr long sleep_max = 64 * millisecond;
     constexpr long pauses_per_wait = 16;
-    pause_for(self, std::clamp((now() - self.spin.since) / pauses_per_wait, pause_min, sleep_max));
+    constexpr long events_per_pause = 256;
+    const long time =
+        std::max((now() - self.spin.since) / pauses_per_wait, time_of_work(events_per_pause));
+    pause_for(self, std::clamp(time, pause_min, sleep_max));
 }
 
 }  // namespace partita::guest

@@ -8,6 +8,7 @@
 #include <partita/text/hash.hpp>
 
 #include "../base/heap.hpp"
+#include "../host/machine.hpp"
 
 namespace partita::guest {
 namespace {
@@ -34,6 +35,14 @@ long checked_time(long seconds, long fraction, long unit) {
 
 long now() { return clocks->monotonic; }
 long wall_time() { return clocks->monotonic + clocks->wall_offset; }
+
+long read_wall_time() {
+    machine().uses_chance = true;
+    return wall_time();
+}
+
+void spend_time(long time) { clocks->monotonic += time; }
+long clock_lead() { return now() - clocks->simulator_time; }
 
 /// A read takes time, so that a loop that waits for a time ends. Its length is uneven, because a
 /// program that measures a clock's resolution may never see a step if all reads are equally long.

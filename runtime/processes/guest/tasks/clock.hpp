@@ -15,6 +15,12 @@ namespace partita::guest {
 long now();
 /// The date, in nanoseconds since 1970.
 long wall_time();
+/// The same for a program that asks for it.
+long read_wall_time();
+/// Lets this time pass without the simulator.
+void spend_time(long time);
+/// How far the clock is ahead of the simulator's.
+long clock_lead();
 /// Lets the time of one clock read and of the preceding work pass, and returns it.
 long spend_clock_read(long work_time);
 /// Moves the monotonic clock forward without the simulator. Returns false if the deadline is too

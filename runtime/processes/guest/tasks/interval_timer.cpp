@@ -8,7 +8,7 @@ namespace partita::guest {
 
 long program_clock::read() const {
     if (kind == source::monotonic) return now();
-    if (kind == source::date) return wall_time();
+    if (kind == source::date) return read_wall_time();
     if (kind == source::process) {
         const process* const target = find_process(owner);
         return target == nullptr ? 0 : target->processor_time;

@@ -8,6 +8,7 @@
 #include "children.hpp"
 #include "crash_points.hpp"
 #include "gaps.hpp"
+#include "work_time.hpp"
 
 namespace partita::guest {
 namespace {
@@ -37,7 +38,8 @@ struct scheduler_state {
     long traps_at_last_break = 0;
     long disk_changes = 0;  ///< since the last break
     long deferred_work_time = 0;
-    bool is_clock_ahead = false;  ///< of the simulator, by the time of some work
+    bool is_clock_ahead = false;    ///< of the simulator, by the time of some work
+    bool is_pause_of_work = false;  ///< the next wait of all threads is no rest
     std::uint64_t unreported_calls = 0;
     std::uint32_t unreported_wakeups = 0;
     std::uint64_t turns = 0;
@@ -81,8 +83,19 @@ void let_simulator_run(long deadline) {
     protocol::idle state{deadline, std::exchange(scheduler->unreported_calls, 0),
                          std::exchange(scheduler->unreported_wakeups, 0)};
     describe_children(state);
+    state.uses_chance = machine().uses_chance;
     state.longest_timer = take_longest_timer();
     ask(state);
+}
+
+/// The simulator learns of that time at a later switch.
+void spend_work(long events) {
+    const long time = time_of_work(events);
+    if (time == 0) return;
+    spend_time(time);
+    if (scheduler->current != nullptr) charge(*scheduler->current, time);
+    constexpr long lead_max = 10 * millisecond;
+    if (clock_lead() >= lead_max) scheduler->is_clock_ahead = true;
 }
 
 void stop_at_crash_point() {
@@ -256,6 +269,7 @@ void count_trap(bool uses_slice) {
     if (uses_slice) {
         ++state.slice;
         ++state.unreported_calls;
+        spend_work(1);
     }
     if (state.slice >= traps_per_slice || state.traps % busy_traps == 0) switch_thread();
 }
@@ -275,7 +289,9 @@ void switch_thread() {
     for (long deadline = fire_timers(); state.runnable.empty(); deadline = fire_timers()) {
         if (skip_to(deadline)) continue;
         state.traps = state.traps_at_last_break = 0;
+        const long rest_begin = now();
         let_simulator_run(deadline);
+        if (!std::exchange(state.is_pause_of_work, false)) count_rest(now() - rest_begin);
         run_root_work();
     }
     state.current = state.runnable.front();
@@ -308,6 +324,7 @@ void count_clock_read() {
     const long work_time = std::exchange(scheduler->deferred_work_time, 0);
     thread& self = this_thread();
     charge(self, spend_clock_read(work_time));
+    spend_work(1);
     count_polling(1);
     ++self.polling.clock_reads;
     if (work_time == 0) return;
@@ -340,6 +357,7 @@ void pause_if_polling(thread& self) {
 
 void pause_for(thread& self, long time) {
     self.polling.paused_since = now();
+    scheduler->is_pause_of_work = true;
     watch(scheduler->paused_threads);
     self.state = thread::phase::waiting;
     self.alarm.set(now() + time);

@@ -90,6 +90,7 @@ class open_character_device final : public open_file {
     long read_at(io_buffer& buffer, long /*offset*/) override {
         if (number() == null_device) return 0;
         count_own_progress();
+        if (is_random()) machine().uses_chance = true;
         char piece[page_bytes] = {};
         long total = 0;
         while (buffer.remaining() > 0) {

@@ -52,7 +52,10 @@ std::string encode_entry(const listed_entry& entry, long next_offset, bool is_ol
 long open_directory::load() {
     std::vector<listed_entry> children = TRY(list_children(node()));
     report_listing(*entry);
-    if (node().system.accepts_changes()) sort_by_hash(children, listing_seed_of(node()));
+    if (node().system.accepts_changes()) {
+        sort_by_hash(children, listing_seed_of(node()));
+        machine().uses_chance = true;
+    }
     entries_.reserve(children.size() + first_child_offset);
     const inode& parent = entry->parent ? *entry->parent->node : node();
     entries_.push_back({.name = ".", .type = DT_DIR, .serial = node().serial, .offset = 0});

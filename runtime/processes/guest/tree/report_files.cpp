@@ -1,10 +1,12 @@
 // The files through which programs report assertions: the library of Antithesis' SDKs, the file for
-// messages, and the program that stops the faults. See docs/assertions.md.
+// messages, and the program that stops the faults. See docs/assertions.md. The runner of a test
+// also reads its selection here.
 #include <linux/magic.h>
 #include <sys/mman.h>
 
 #include <protocol/machine_records.hpp>
 
+#include "../host/machine.hpp"
 #include "mounts.hpp"
 #include "open_file.hpp"
 
@@ -134,6 +136,22 @@ class open_message_file final : public open_file {
     bool was_sent_unfinished_ = false;
 };
 
+bool is_selection(std::string_view path) {
+    return machine().has_selection && path == protocol::selection_file;
+}
+
+/// Like a file of /proc, it reports no size.
+class open_selection final : public open_file {
+   public:
+    using open_file::open_file;
+
+    long read_at(io_buffer& buffer, long offset) override {
+        const std::string_view text = machine().selection;
+        return offset >= std::ssize(text) ? 0 : buffer.fill(text.substr(as<std::size_t>(offset)));
+    }
+    long write_at(io_buffer& /*buffer*/, long /*offset*/) override { return -EINVAL; }
+};
+
 /// Serves the directory, which takes other files too, and the library.
 class report_file_system final : public file_system {
    public:
@@ -142,7 +160,8 @@ class report_file_system final : public file_system {
     result<inode_pointer> find(const std::string& path) override {
         if (path == protocol::report_directory)
             return make_image(path, image_attributes(S_IFDIR | ACCESSPERMS));
-        if (takes_messages(path)) return make_image(path, image_attributes(S_IFREG | DEFFILEMODE));
+        if (takes_messages(path) || is_selection(path))
+            return make_image(path, image_attributes(S_IFREG | DEFFILEMODE));
         if (content_of(path).empty()) return -ENOENT;
         inode_pointer image = make_image(path, image_attributes(S_IFREG | 0755));
         image->size = std::ssize(content_of(path));
@@ -158,6 +177,10 @@ class report_file_system final : public file_system {
     }
 
     result<std::shared_ptr<description>> open(const entry_pointer& entry, int flags) override {
+        if (is_selection(path_of(*entry))) {
+            if (machine().selection.empty()) ask(protocol::selection_wanted{});
+            return std::make_shared<open_selection>(entry, flags);
+        }
         if (!takes_messages(path_of(*entry))) return file_system::open(entry, flags);
         return std::make_shared<open_message_file>(entry, flags);
     }

@@ -1,6 +1,9 @@
 #include "program_threads.hpp"
 
+#include <sys/syscall.h>
+
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cstring>
 #include <filesystem>
@@ -24,6 +27,17 @@ std::string place_of_point(std::uint32_t point) {
     const std::string call = system_call_name(point / 2);
     if (point % 2 != 0) return std::string(return_prefix) + call;
     return call == "sync" ? "sync()" : call;  // `NODE at sync` is a site of the disk
+}
+
+/// A thread without a rival races only with its own timers and with I/O. Their order is decided
+/// where it waits for them, so a stall elsewhere shows little more.
+bool is_wait_for_events(const protocol::point_visit& report) {
+    constexpr std::array calls{SYS_epoll_wait,    SYS_epoll_pwait, SYS_epoll_pwait2,
+                               SYS_poll,          SYS_ppoll,       SYS_select,
+                               SYS_pselect6,      SYS_nanosleep,   SYS_clock_nanosleep,
+                               SYS_io_uring_enter};
+    return report.code == 0 && report.point != protocol::start_point &&
+           std::ranges::count(calls, report.point / 2) != 0;
 }
 
 /// Returns nothing for the place of an instruction.
@@ -229,12 +243,14 @@ const program_threads::place_details& program_threads::details_of(
 
 void program_threads::visit(const protocol::point_visit& report, const record_sink& sink) {
     const place_details& details = details_of(report);
+    const bool is_test = !program_.selection.empty();
+    const bool can_race = report.is_concurrent != 0 || (is_test && is_wait_for_events(report));
     const duration time = watcher_->visit(node_, {.place = details.name,
                                                   .kind = details.kind,
                                                   .group = details.group,
                                                   .is_own_code = details.is_own_code,
                                                   .thread = report.thread,
-                                                  .is_concurrent = report.is_concurrent != 0,
+                                                  .is_concurrent = can_race,
                                                   .is_last = report.is_last != 0});
     if (report.asks == 0) return;
     stall_ = {.place = details.name, .time = time};

@@ -1,8 +1,9 @@
 #include <partita/processes/dates.hpp>
 
-#include <array>
+#include <algorithm>
 #include <ctime>
 
+#include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita {
@@ -27,12 +28,22 @@ result<std::chrono::sys_seconds> parse_start_date(std::string_view text) {
                     "2030-01-31T12:00:00");
 }
 
-std::string start_date_text(std::chrono::sys_seconds date) {
-    const std::time_t seconds = date.time_since_epoch().count();
-    std::tm parts{};
-    ::gmtime_r(&seconds, &parts);
-    std::array<char, sizeof "2030-01-31T12:00:00Z"> text{};
-    return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts)};
+std::string start_date_text(std::chrono::sys_seconds date) { return date_text(date); }
+
+result<exact_date> parse_start_time(std::string_view text) {
+    constexpr std::size_t fraction_digits = 6;
+    const std::size_t point = text.find('.');
+    std::string_view digits = text.substr(point == text.npos ? text.size() : point + 1);
+    if (digits.ends_with('Z')) digits.remove_suffix(1);
+    const bool has_fraction = text.find('T') < point && !digits.empty() &&
+                              digits.size() <= fraction_digits &&
+                              std::ranges::all_of(digits, is_digit);
+    std::string fraction(has_fraction ? digits : "");
+    fraction.resize(fraction_digits, '0');
+    return parse_start_date(has_fraction ? text.substr(0, point) : text)
+        .map([&](auto it) -> exact_date {
+            return it + std::chrono::microseconds(std::stol(fraction));
+        });
 }
 
 }  // namespace partita

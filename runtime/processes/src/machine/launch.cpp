@@ -217,7 +217,9 @@ std::string configuration_records(const program& target, const machine_files& fi
                             .hang_ms = static_cast<std::uint32_t>(program_hang_time.count()),
                             .memory_bytes_max = static_cast<std::int64_t>(target.memory_bytes_max),
                             .is_debugged = mode.is_debugged,
-                            .has_async_io = target.has_async_io},
+                            .has_async_io = target.has_async_io,
+                            .has_selection = !target.selection.empty(),
+                            .has_work_time = target.has_work_time},
         files.project().native());
     records += host_records(target.hosts, self, 0);
     if (!target.start_directory.empty())

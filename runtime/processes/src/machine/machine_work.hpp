@@ -17,6 +17,7 @@ inline void count_work(const protocol::record& next, trial_resources& resources)
     if (!next.is<protocol::idle>()) return;
     resources.work += next.as<protocol::idle>().calls;
     resources.wakeups += next.as<protocol::idle>().wakeups;
+    if (next.as<protocol::idle>().uses_chance != 0) resources.uses_chance = true;
 }
 
 /// Call when the body of a test begins. Trials share all that precedes it, and only repeat its

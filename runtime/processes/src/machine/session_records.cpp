@@ -54,6 +54,11 @@ void process_actor::session::apply_to_machine(context& self, const protocol::rec
         printing_ = &jobs_.at(job);
         printing_->add(detail::stream_numbered(stream), next.data, node_->real_clock().now(),
                        line_sink_of(self, job));
+    } else if (next.is<protocol::selection_wanted>()) {
+        std::string records;
+        protocol::append_record(records, protocol::selection{}, program_.selection);
+        protocol::append_record(records, protocol::reply{});
+        process_->send_encoded(records);
     } else if (next.is<protocol::job_ended>()) {
         finish_job(self, next.as<protocol::job_ended>());
     } else if (detail::kernel_timers::accepts(next)) {

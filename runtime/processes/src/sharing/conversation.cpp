@@ -113,7 +113,8 @@ protocol::record conversation::receive() {
     } else {
         output_.bytes += bytes;
     }
-    is_after_start_ = next.is<protocol::start_ended>() || next.is<protocol::body_begun>();
+    is_after_start_ = next.is<protocol::start_ended>() || next.is<protocol::body_begun>() ||
+                      next.is<protocol::selection_wanted>();
     has_job_ended_ = has_job_ended_ || next.is<protocol::job_ended>();
     details_.can_freeze = is_after_start_ || next.is<protocol::idle>();
     if (details_.can_freeze) details_.cost = real_time() - start_;

@@ -70,7 +70,7 @@ class conversation {
     std::size_t added_data_bytes_ = 0;  // in blocks, also in those that the tree had
     std::chrono::nanoseconds added_cost_{0};
     running_machine machine_;
-    bool is_after_start_ = false;  // the last record was start_ended or body_begun
+    bool is_after_start_ = false;  // the last record has ended what many trials share
     bool has_job_ended_ = false;   // since all threads last waited
 
     // The current exchange.

@@ -46,6 +46,7 @@ enum class excuse : std::uint8_t {
     // Of a search.
     first_start,
     sensitive_to_time,
+    other_order,
     known_failure,
     drawn_wait,
     no_success,

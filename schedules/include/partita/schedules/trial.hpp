@@ -191,6 +191,7 @@ struct trial_tally {
     /// What an operator has done to a cluster, such as `upgrade` and `admin snapshot`.
     std::vector<function_outcomes> operated{};
     std::chrono::nanoseconds longest_timer{0};  ///< see trial_resources
+    bool uses_chance = false;                   ///< the same
 };
 
 /// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator

@@ -23,6 +23,9 @@ inline constexpr duration delay_max_usual = std::chrono::milliseconds(5);
 /// come back. The default of `--delay-max` grows by this many.
 inline constexpr int slices_per_race = 2;
 
+/// By default, a test that relies on a sleep of up to this length is a finding.
+inline constexpr duration sleep_max_usual = std::chrono::milliseconds(100);
+
 /// Delays are measured in this unit. Computing takes no time, so it suffices for most races.
 inline constexpr duration delay_unit = std::chrono::microseconds(1);
 
@@ -32,7 +35,7 @@ inline constexpr duration drawn_delay_max = std::chrono::seconds(20);
 /// A failure that needs a longer delay is only listed.
 struct delay_threshold {
     duration length = delay_max_usual;
-    bool is_automatic = true;  ///< it grows with time slices, and a race with the disk is exempt
+    bool is_automatic = true;  ///< it grows with time slices, and sleeps and disks are exempt
 };
 
 /// Reads delay_max_parameter. With a threshold, searches also raise the delay step by step. There
@@ -65,6 +68,11 @@ struct delay_threshold {
 /// far, which is not marked minimal.
 [[nodiscard]] shrink_outcome with_least_delay(const schedule& failing, const trial_report& report,
                                               runner&);
+
+/// The length of the sleep that a program has in place of a wait, if the stalls of a result of
+/// with_least_delay() outlast one. Nothing for a race or a missed timeout. Runs up to 20 trials.
+[[nodiscard]] std::optional<duration> sleep_relied_on(const schedule& failing, const traced_trial&,
+                                                      runner&);
 
 /// Whether a result of with_least_delay() says nothing about the delay that the failure needs. In a
 /// program with many timers, every stall changes all that follows, so none can be removed. If the

@@ -10,6 +10,13 @@ inline constexpr std::string_view test_parameter = "test";
 inline constexpr std::string_view directory_parameter = "directory";
 /// The text that the program writes when the body of its test begins.
 inline constexpr std::string_view body_parameter = "body";
+/// What the runner reads from /run/partita/test, if that is not the name of the test.
+inline constexpr std::string_view selection_parameter = "selection";
+/// How the other tests of the trial are related to its own; only a label.
+inline constexpr std::string_view together_parameter = "together";
+inline constexpr std::string_view work_time_parameter = "work-time";
+/// Every application of programs has this one, but only the search of a test varies it.
+inline constexpr std::string_view date_parameter = "start-date";
 
 /// `partita test` keeps its builds in this directory of the project.
 inline constexpr std::string_view suite_directory = ".partita";

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include <partita/text/date.hpp>
 #include <partita/text/result.hpp>
 
 /// The dates that simulated machines show.
@@ -23,5 +24,8 @@ inline constexpr std::string_view today_word = "today";
 [[nodiscard]] result<std::chrono::sys_seconds> parse_start_date(std::string_view text);
 /// `2030-01-31T12:00:00Z`.
 [[nodiscard]] std::string start_date_text(std::chrono::sys_seconds);
+
+/// Like parse_start_date(), with up to six digits after the seconds: `2030-01-31T23:59:59.98`.
+[[nodiscard]] result<exact_date> parse_start_time(std::string_view text);
 
 }  // namespace partita

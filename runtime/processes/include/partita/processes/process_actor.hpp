@@ -84,6 +84,9 @@ struct program {
     std::uint32_t dumped_stall = 0;
     partita::faulty_children faulty_children = partita::faulty_children::workers;
     bool has_async_io = true;  ///< otherwise native AIO and io_uring fail with ENOSYS
+    /// Unless empty, it is the test of a suite, and can read this text from /run/partita/test.
+    std::string selection{};
+    bool has_work_time = false;  ///< a long time of work advances its clock; see docs/machines.md
 };
 
 /// The real file or directory that a path of the program's machine shows at first. It need not

@@ -6,6 +6,7 @@
 #include <partita/processes/process_actor.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 /// What all applications share whose nodes are unchanged programs.
 namespace partita {
@@ -25,7 +26,6 @@ inline constexpr std::string_view search_path_parameter = "search-path";
 /// For application::surroundings. `search_path` is that of the programs.
 [[nodiscard]] std::map<std::string, std::string> surroundings_of(const std::string& search_path);
 
-inline constexpr std::string_view date_parameter = "start-date";
 /// The entry of application::surroundings for that parameter, if its value is `today`.
 [[nodiscard]] std::map<std::string, std::string> date_surroundings(const settings&);
 

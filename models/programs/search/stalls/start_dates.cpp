@@ -1,0 +1,45 @@
+#include "start_dates.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+
+namespace partita::detail {
+namespace {
+
+constexpr std::chrono::year drawn_year{2024};
+
+/// The first moment of the next second, minute, hour, day, month or year.
+exact_date draw_boundary_after(exact_date date, random_source& random) {
+    using namespace std::chrono;
+    const year_month_day day{floor<days>(date)};
+    // Most code that cuts a date short cuts it to seconds.
+    const std::array<exact_date, 8> boundaries{ceil<seconds>(date),
+                                               ceil<seconds>(date),
+                                               ceil<seconds>(date),
+                                               ceil<minutes>(date),
+                                               ceil<hours>(date),
+                                               ceil<days>(date),
+                                               sys_days((day.year() / day.month() + months(1)) / 1),
+                                               sys_days((drawn_year + years(1)) / January / 1)};
+    return boundaries.at(random.below(boundaries.size()));
+}
+
+std::chrono::microseconds draw_below(std::chrono::microseconds limit, random_source& random) {
+    const auto count = static_cast<std::uint64_t>(std::max<std::int64_t>(limit.count(), 1));
+    return std::chrono::microseconds(random.below(count));
+}
+
+}  // namespace
+
+exact_date draw_start_date(std::chrono::nanoseconds length, random_source& random) {
+    using namespace std::chrono;
+    const sys_days first = drawn_year / January / 1;
+    const sys_days end = (drawn_year + years(1)) / January / 1;
+    const exact_date date = first + draw_below(end - first, random);
+    if (random.chance(1, 2)) return date;
+    const exact_date boundary = draw_boundary_after(date, random);
+    return boundary - draw_below(floor<microseconds>(length), random);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,66 @@
+// The plug-in of `partita test` for node:test, which has no way to list tests or to select one by
+// its whole name. Each of its tests is an asynchronous resource, so a hook finds their class.
+"use strict";
+
+const {createHook} = require("async_hooks");
+
+const protocol = require("./partita_protocol.cjs");
+
+const file = process.argv[1];
+const kindOf = (/** @type {any} */ test) => test.constructor.name;
+
+/** @param {any} test @returns {string[]} */
+const titlesOf = (test) => (test.parent ? [...titlesOf(test.parent), test.name] : []);
+
+/** A subtest runs with its parent. @param {any} test @returns {boolean} */
+function isOwnTest(test) {
+    if (!test.parent || kindOf(test) === "TestHook" || kindOf(test) === "Suite") return false;
+    return !test.parent.parent || kindOf(test.parent) === "Suite";
+}
+
+/** @param {any} test @param {() => Promise<void>} run */
+async function runTest(test, run) {
+    const name = protocol.nameOf(file, titlesOf(test));
+    const isFiltered = test.skipped && /does not match pattern/.test(test.message);
+    if (protocol.isListing && !isFiltered) tests.push(protocol.listed(file, titlesOf(test)));
+    if (protocol.isListing || isFiltered || !protocol.readSelection().has(name)) {
+        test.skipped = true;
+        test.fn = () => {};
+        return run();
+    }
+    const body = test.fn;
+    test.fn = function(/** @type {any[]} */...words) {
+        protocol.print("the body begins");
+        return body.apply(this, words);
+    };
+    // The number of parameters says whether the test takes a callback.
+    Object.defineProperty(test.fn, "length", {value: body.length});
+    protocol.print("begins " + name);
+    await run();
+    const event = test.skipped || test.isTodo ? "skipped" : test.passed ? "passed" : "failed";
+    return protocol.print(`${event} ${name}`);
+}
+
+/** @type {object[]} */
+const tests = [];
+
+const hook = createHook({
+    init(id, type, trigger, resource) {
+        if (type !== "Test") return;
+        hook.disable();
+        const prototype = Object.getPrototypeOf(resource);
+        const run = prototype.run;
+        prototype.run = function(/** @type {any[]} */...words) {
+            if (protocol.isListing && kindOf(this) === "TestHook") this.fn = () => {};
+            const plain = () => run.apply(this, words);
+            return isOwnTest(this) ? runTest(this, plain) : plain();
+        };
+    },
+});
+
+// With --test, this process only starts one for each file.
+if (!process.execArgv.includes("--test")) {
+    hook.enable();
+    if (protocol.isListing)
+        process.on("exit", () => protocol.list({command: protocol.command, tests}));
+}

@@ -1,0 +1,50 @@
+// Vitest. Its files run one after the other.
+
+#include <models/suites/runners/plugin.hpp>
+#include <partita/text/list.hpp>
+
+namespace partita::engine::suites {
+namespace {
+
+word_list with_vitest_plugin(const word_list& command) {
+    put_plugin("partita_protocol");
+    const std::string reporter =
+        std::filesystem::absolute(put_plugin("partita_vitest")).lexically_normal();
+    // A single test cannot reach a threshold of coverage.
+    return command + word_list{"--run", "--no-file-parallelism", "--coverage.enabled=false",
+                               "--reporter=default", "--reporter=" + reporter};
+}
+
+word_list vitest_order(std::uint32_t order) {
+    if (order == 0) return {};
+    return {"--sequence.shuffle.tests", "--sequence.seed=" + std::to_string(order)};
+}
+
+}  // namespace
+
+bool is_vitest(const word_list& command) {
+    return names_program(command, {"vitest", "vitest.mjs"});
+}
+
+test_suite list_vitest(const word_list& command) {
+    const word_list variables = user_variables({"NODE_OPTIONS"});
+    const auto own_command_of = [command](const std::vector<plugin_test>& tests,
+                                          std::uint32_t order) {
+        // Older versions begin a full name with a blank.
+        const std::string pattern = "^ ?(" + joined_names(titles_of(tests), regex_for, "|") + ")$";
+        return command + word_list{"--run", "-t", pattern} + vitest_order(order);
+    };
+    test_suite suite{.tests = {}, .notes = {"the files of Vitest run one after the other"}};
+    add_plugin_group(suite,
+                     {.name = "vitest",
+                      .variables = variables,
+                      .can_retry = true,
+                      .order_options = vitest_order,
+                      .own_command_of = own_command_of},
+                     lists_of(with_vitest_plugin(command), variables).front());
+    return suite;
+}
+
+word_list observed_vitest(const word_list& command) { return with_vitest_plugin(command); }
+
+}  // namespace partita::engine::suites

@@ -1,0 +1,326 @@
+"""check_runners.py PARTITA [TEST...]: the contract of models/suites/runners/runner.hpp.
+
+Each class has one project with the same tests, as far as its runner can express them:
+
+    pass      passes, and needs a fixture
+    pass more has a name that begins with that of another test, and odd characters
+    fail      fails
+    skip      is skipped
+    expected  fails as expected
+    retry     fails at its first attempt, and may be repeated
+    dollar    changes a variable, so that `euro` then fails
+    sleep     sleeps for 10 ms where it should wait for a thread or for I/O
+
+Debian's Jest needs Debian's Node.js, and it has no Vitest. tools/try_runners installs both from
+npm, and passes their directory in PARTITA_NODE_MODULES.
+"""
+import os
+import subprocess
+import unittest
+
+from cluster_case import write
+from suite_case import SuiteCase
+
+STATUSES = {"pass": "stable", "pass more": "stable", "fail": "always failing", "skip": "skipped",
+            "expected": "stable", "retry": "flaky", "dollar": "stable", "euro": "always failing",
+            "sleep": "stable"}
+ODD = "pass (1+1) [\"é\"] $x"
+
+
+class RunnerCase(SuiteCase):
+    def check(self, command, only_sleep, names, statuses=None):
+        """`names` maps the tests above to their rows. The command `only_sleep` selects one."""
+        tests = self.search("--once", "--", *command, code=1)
+        expected = {**STATUSES, **(statuses or {})}
+        self.assert_statuses(tests, {row: expected[it] for it, row in names.items()})
+        [failure] = tests[names["euro"]]["failures"]
+        self.assertEqual(len(failure["other_tests"]), 1)
+        self.assertTrue(names["dollar"].endswith(failure["other_tests"][0]))
+        native = subprocess.run(failure["on_linux"], shell=True, capture_output=True, text=True)
+        self.assertNotEqual(native.returncode, 0, native.stdout + native.stderr)
+        self.assertIn("USD", native.stdout + native.stderr)
+        for each in "fail", "euro":
+            self.assert_replays(tests[names[each]])
+        if only_sleep is not None:
+            tests = self.search("--", *only_sleep, code=1, trials=2000)
+            self.assert_statuses(tests, {names["sleep"]: "flaky"})
+
+
+class Go(RunnerCase):
+    def test_the_contract(self):
+        write("go.mod", "module shop", "go 1.19")
+        write("shop_test.go", """package shop
+import ("os"; "testing")
+var currency string
+func TestMain(m *testing.M) { currency = "EUR"; os.Exit(m.Run()) }
+func TestPass(t *testing.T) { if currency == "" { t.Fail() } }
+func TestPass_é(t *testing.T) {
+    t.Run("a (b)", func(t *testing.T) { t.Log("\\n--- FAIL: TestX (1s)") })
+}
+func TestFail(t *testing.T) { t.Run("a", (*testing.T).Fail) }
+func TestSkip(t *testing.T) { t.Skip() }
+func TestDollar(*testing.T) { currency = "USD" }
+func TestEuro(t *testing.T) { if currency != "EUR" { t.Fatal(currency) } }""")
+        self.check(["go", "test", "./..."], None, {
+            "pass": "TestPass", "pass more": "TestPass_é", "fail": "TestFail", "skip": "TestSkip",
+            "dollar": "TestDollar", "euro": "TestEuro"})
+
+
+class Pytest(RunnerCase):
+    def test_the_contract(self):
+        write("test_shop.py", """import pytest
+state = {"currency": "EUR", "attempts": 0}
+@pytest.fixture(scope="session")
+def shop(): return "open"
+def test_pass(shop): assert shop == "open"
+@pytest.mark.parametrize("word", ["a::b [c]"])
+def test_pass_more(word): pass
+def test_fail(): assert False
+@pytest.mark.skip
+def test_skip(): pass
+@pytest.mark.xfail(strict=True)
+def test_expected(): assert False
+@pytest.mark.flaky(reruns=2)
+def test_retry():
+    state["attempts"] += 1
+    assert state["attempts"] > 1
+def test_dollar(): state["currency"] = "USD"
+def test_euro(): assert state["currency"] == "EUR"
+""")
+        names = {it: "test_shop.py::test_" + it for it in STATUSES if it != "sleep"}
+        names["pass more"] = "test_shop.py::test_pass_more[a::b [c]]"
+        self.check(["/usr/bin/python3", "-m", "pytest", "test_shop.py"], None, names,
+                   {"expected": "skipped"})
+
+
+class Cargo(RunnerCase):
+    def test_the_contract(self):
+        write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"', 'edition = "2021"')
+        write("src/lib.rs", """
+#[cfg(test)] static CURRENCY: std::sync::Mutex<&str> = std::sync::Mutex::new("EUR");
+#[test] fn pass() {}
+#[test] fn pass_more() {}
+#[test] fn fail() { panic!() }
+#[test] #[ignore] fn skip() {}
+#[test] #[should_panic] fn expected() { panic!() }
+#[test] fn dollar() { *CURRENCY.lock().unwrap() = "USD" }
+#[test] fn euro() { assert_eq!(*CURRENCY.lock().unwrap(), "EUR") }""")
+        self.check(["cargo", "test", "--offline", "--", "--test-threads=1"], None, {
+            it: "shop::" + it.replace(" ", "_") for it in STATUSES if it not in ("retry", "sleep")})
+
+
+class GoogleTest(RunnerCase):
+    def test_the_contract(self):
+        write("shop.cpp", """#include <gtest/gtest.h>
+std::string currency = "EUR";
+struct Shop : testing::Test { bool is_open = false; void SetUp() override { is_open = true; } };
+TEST_F(Shop, Pass) { EXPECT_TRUE(is_open); }
+TEST_F(Shop, PassWith_DISABLED_Word) {}
+TEST_F(Shop, DISABLED_Old) { FAIL(); }
+TEST_F(Shop, Fail) { FAIL(); }
+TEST_F(Shop, Skip) { GTEST_SKIP(); }
+TEST_F(Shop, Dollar) { currency = "USD"; }
+TEST_F(Shop, Euro) { EXPECT_EQ(currency, "EUR"); }""")
+        subprocess.run("g++ shop.cpp -lgtest_main -lgtest -o shop".split(), check=True)
+        names = {it: "Shop." + it.title() for it in ("pass", "fail", "skip", "dollar", "euro")}
+        self.check(["./shop", "--gtest_color=yes"], None,
+                   {**names, "pass more": "Shop.PassWith_DISABLED_Word"})
+
+
+class CTest(RunnerCase):
+    def test_the_contract(self):
+        os.chmod(write("sub/passes", "#!/bin/sh"), 0o755)
+        write("sub/CTestTestfile.cmake", f"add_test(pass {os.getcwd()}/sub/passes)",
+              "set_tests_properties(pass PROPERTIES TIMEOUT 60)")
+        write("CTestTestfile.cmake", """
+add_test("pass (1+1)" /bin/true)
+add_test(fail /bin/true)
+set_tests_properties(fail PROPERTIES REQUIRED_FILES missing)
+add_test(skip /bin/sh -c "exit 77")
+set_tests_properties(skip PROPERTIES SKIP_RETURN_CODE 77)
+add_test(expected /bin/false)
+set_tests_properties(expected PROPERTIES WILL_FAIL ON)
+add_test(retry /bin/sh -c "test -e tried || ! touch tried")
+add_test(dollar /bin/sh -c "echo USD > currency")
+add_test(euro /bin/sh -c "! cat currency")
+subdirs(sub)""")
+        names = {it: it for it in STATUSES if it != "sleep"}
+        self.check(["ctest", "--output-on-failure", "--repeat", "until-pass:2"], None,
+                   {**names, "pass more": "pass (1+1)"})
+
+    def test_tests_run_after_what_they_depend_on(self):
+        write("CTestTestfile.cmake", """
+add_test(setup /bin/touch db)
+add_test(query /bin/cat db)
+add_test(cleanup /bin/rm db)
+set_tests_properties(setup PROPERTIES FIXTURES_SETUP db)
+set_tests_properties(query PROPERTIES FIXTURES_REQUIRED db)
+set_tests_properties(cleanup PROPERTIES FIXTURES_CLEANUP db)
+add_test(write /bin/touch out)
+add_test(compare /bin/rm out)
+set_tests_properties(compare PROPERTIES DEPENDS write)
+add_test(slow /bin/sleep 3)""")
+        tests = self.search("--", "ctest", "--timeout", "1", code=1, trials=9)
+        self.assertEqual({name: it["status"] for name, it in tests.items() if it["failures"]},
+                         {"slow": "always failing"})
+
+
+class RSpec(RunnerCase):
+    def test_the_contract(self):
+        write("spec/shop_spec.rb", f"""$currency = "EUR"
+RSpec.configure {{ |config| config.before(:suite) {{ $is_open = true }} }}
+RSpec.describe "shop" do
+  it("pass") {{ expect($is_open).to be true }}
+  it('{ODD}') {{}}
+  it("fail") {{ raise "no" }}
+  xit("skip") {{}}
+  it("expected") {{ pending; raise "no" }}
+  it("dollar") {{ $currency = "USD" }}
+  it("euro") {{ expect($currency).to eq "EUR" }}
+  it "sleep" do
+    done = false
+    Thread.new {{ sleep 0.001; done = true }}
+    sleep 0.01
+    expect(done).to be true
+  end
+end""")
+        names = {it: "spec/shop_spec.rb::shop " + (ODD if it == "pass more" else it)
+                 for it in STATUSES if it != "retry"}
+        self.check(["rspec"], ["rspec", "-e", "sleep"], names, {"expected": "skipped"})
+
+
+POM = """<project><modelVersion>4.0.0</modelVersion>
+<groupId>example</groupId><artifactId>shop</artifactId><version>1</version>
+<properties><maven.compiler.source>17</maven.compiler.source>
+<maven.compiler.target>17</maven.compiler.target></properties>
+<dependencies>%s</dependencies><build><plugins>%s</plugins></build></project>"""
+JAVA_TESTS = """%s
+public class ShopTest {
+    static String currency = "EUR";
+    static int attempts;
+    boolean isOpen;
+    volatile boolean isDone;
+    @%s public void open() { isOpen = true; }
+    @Test public void pass() { assert isOpen; }
+    @Test public void pass$more() {}
+    @Test public void fail() { assert false; }
+    @Test @%s public void skip() {}
+    @Test public void retry() { assert ++attempts > 1; }
+    @Test public void dollar() { currency = "USD"; }
+    @Test public void sleep() throws Exception {
+        new Thread(() -> isDone = true).start();
+        Thread.sleep(10);
+        assert isDone;
+    }
+}"""
+JAVA_VICTIM = """%s
+public class TillTest {
+    @Test public void euro() { assert ShopTest.currency.equals("EUR") : ShopTest.currency; }
+}"""
+
+
+class MavenCase(RunnerCase):
+    REPOSITORY = "/usr/share/maven-repo"
+
+    def check_maven(self, dependencies, imports, before, ignored, searches):
+        """Debian's repository has one real version of each plug-in, and aliases that link to it."""
+        def latest(name):
+            versions = os.listdir(f"{self.REPOSITORY}/org/apache/maven/plugins/{name}")
+            return max(versions, key=lambda it: [int(part) for part in it.split(".")])
+        plugins = [f"maven-{it}-plugin" for it in ("resources", "compiler", "surefire")]
+        write("pom.xml", POM % (
+            "".join("<dependency><groupId>%s</groupId><artifactId>%s</artifactId>"
+                    "<version>%s</version></dependency>" % it for it in dependencies),
+            "".join(f"<plugin><artifactId>{it}</artifactId><version>{latest(it)}</version></plugin>"
+                    for it in plugins)))
+        write("src/test/java/ShopTest.java", JAVA_TESTS % (imports, before, ignored))
+        write("src/test/java/TillTest.java", JAVA_VICTIM % imports)
+        command = ["mvn", "-o", "-q", f"-Dmaven.repo.local={self.REPOSITORY}", "test",
+                   "-Dsurefire.runOrder=alphabetical", "-Dsurefire.rerunFailingTestsCount=1"]
+        names = {it: "ShopTest." + it.replace(" ", "$") for it in STATUSES if it != "expected"}
+        self.check(command, [*command, "-Dtest=ShopTest#sleep"] if searches else None,
+                   {**names, "euro": "TillTest.euro"})
+
+
+class JUnit4(MavenCase):
+    def test_the_contract(self):
+        self.check_maven([("junit", "junit", "4.x")], "import org.junit.*;", "Before", "Ignore",
+                         True)
+
+
+class JUnit5(MavenCase):
+    def test_the_contract(self):
+        self.check_maven([("org.junit.jupiter", "junit-jupiter-engine", "debian")],
+                         "import org.junit.jupiter.api.*;", "BeforeEach", "Disabled", False)
+
+
+JAVASCRIPT_TESTS = """%(imports)s
+let currency = "EUR", isOpen = false, attempts = 0;
+describe("shop", () => {
+    beforeEach(() => { isOpen = true; });
+    it("pass", () => assert(isOpen));
+    it('%(odd)s', () => {});
+    it("fail", () => assert(false));
+    it.skip("skip", () => {});
+    %(more)s
+    it("dollar", () => { currency = "USD"; });
+    it("euro", () => assert.equal(currency, "EUR"));
+    it("sleep", async () => {
+        let isDone = false;
+        fs.stat(".", () => { isDone = true; });
+        await new Promise((done) => setTimeout(done, 10));
+        assert(isDone);
+    });
+});"""
+REQUIRES = 'const assert = require("node:assert"), fs = require("node:fs");'
+
+
+class JavaScriptCase(RunnerCase):
+    def project(self, file, imports, more=""):
+        write(file, JAVASCRIPT_TESTS % {"imports": imports, "odd": ODD, "more": more})
+        return {it: f"{file}::shop > " + (ODD if it == "pass more" else it)
+                for it in STATUSES if more or it not in ("expected", "retry")}
+
+    def link_modules(self):
+        if "PARTITA_NODE_MODULES" not in os.environ:
+            self.skipTest("tools/try_runners installs this runner")
+        os.symlink(os.environ["PARTITA_NODE_MODULES"], "node_modules")
+
+
+class NodeTest(JavaScriptCase):
+    def test_the_contract(self):
+        names = self.project("shop.test.js", REQUIRES +
+                             'const { describe, it, beforeEach } = require("node:test");')
+        self.check(["node", "--test"], ["node", "--test", "--test-name-pattern=sleep"], names)
+
+    def test_a_pattern_of_the_user_that_selects_nothing_does_not_pass(self):
+        write("a.test.js", 'const { test } = require("node:test");', 'test("a", () => {});',
+              'test("b (c)", () => { throw 1; });')
+        tests = self.search("--once", "--list", "echo a; echo 'b (c)'", "--run",
+                            "node --test '--test-name-pattern=^{}$' a.test.js", code=4)
+        self.assert_statuses(tests, {"a": "stable", "b (c)": "not supported"})
+
+
+class Jest(JavaScriptCase):
+    def test_the_contract(self):
+        self.link_modules()
+        write("package.json", '{"scripts": {"test": "jest --maxWorkers=2"}}')
+        names = self.project("shop.test.js", REQUIRES + "jest.retryTimes(1);",
+                             'it.failing("expected", () => assert(false));'
+                             'it("retry", () => assert(++attempts > 1));')
+        self.check(["npm", "test"], ["npx", "jest", "-t", "sleep"], names)
+
+
+class Vitest(JavaScriptCase):
+    def test_the_contract(self):
+        self.link_modules()
+        write("package.json", "{}")
+        names = self.project("shop.test.mjs", 'import assert from "node:assert"; import fs from '
+                             '"node:fs"; import { describe, it, beforeEach } from "vitest";',
+                             'it.fails("expected", () => assert(false));'
+                             'it("retry", { retry: 1 }, () => assert(++attempts > 1));')
+        self.check(["npx", "vitest", "run"], ["npx", "vitest", "run", "-t", "sleep"], names)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,25 @@
+"""What the tests of `partita test` share."""
+import json
+import subprocess
+
+from case import PARTITA
+from cluster_case import ClusterCase
+
+
+class SuiteCase(ClusterCase):
+    def search(self, *words, code, trials=300):
+        """The tests by name. The search of each ends at its first failure, or after its trials."""
+        options = [] if "--once" in words else ["--seed=1", f"--trials={trials}"]
+        result = subprocess.run([PARTITA, "test", "--json", "--jobs=1", *options, *words],
+                                capture_output=True, text=True)
+        self.assertEqual(result.returncode, code, result.stdout + result.stderr)
+        self.result = json.loads(result.stdout)
+        return {it["name"]: it for it in self.result["tests"]}
+
+    def assert_statuses(self, tests, expected):
+        self.assertEqual({name: it["status"] for name, it in tests.items()}, expected)
+
+    def assert_replays(self, test):
+        command = test["failures"][0]["replay"].replace("partita", PARTITA, 1)
+        result = subprocess.run(command, shell=True, capture_output=True, text=True)
+        self.assertEqual(result.returncode, 1, result.stdout + result.stderr)
