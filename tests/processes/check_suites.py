@@ -423,11 +423,11 @@ func TestB(*testing.T) { runs++ }""", code=1, trials=1)
 class Clocks(SuiteCase):
     def test_a_sleep_is_a_finding_and_a_timeout_of_its_length_is_not(self):
         write("go.mod", "module shop", "go 1.19")
-        write("shop_test.go", WAITING_TEST % "time.Sleep(50 * time.Millisecond)")
+        write("shop_test.go", WAITING_TEST % "time.Sleep(20 * time.Millisecond)")
         [test] = self.search("--", "go", "test", code=1).values()
-        self.assertEqual((test["status"], test["failures"][0]["sleep_us"]), ("flaky", 50_000))
+        self.assertEqual((test["status"], test["failures"][0]["sleep_us"]), ("flaky", 20_000))
         write("shop_test.go", WAITING_TEST % (
-            "select { case <-done: return; case <-time.After(50 * time.Millisecond): }"))
+            "select { case <-done: return; case <-time.After(20 * time.Millisecond): }"))
         [test] = self.search("--", "go", "test", code=0).values()
         self.assertEqual(test["status"], "sensitive to time")
         self.assertEqual([it.get("sleep_us") for it in test["failures"]], [None])

@@ -23,8 +23,9 @@ inline constexpr duration delay_max_usual = std::chrono::milliseconds(5);
 /// come back. The default of `--delay-max` grows by this many.
 inline constexpr int slices_per_race = 2;
 
-/// By default, a test that relies on a sleep of up to this length is a finding.
-inline constexpr duration sleep_max_usual = std::chrono::milliseconds(100);
+/// By default, a test that relies on a sleep of up to this length is a finding. A protocol whose
+/// timeout expires while its test sleeps looks the same, and tests set such timeouts to 50 ms.
+inline constexpr duration sleep_max_usual = std::chrono::milliseconds(30);
 
 /// Delays are measured in this unit. Computing takes no time, so it suffices for most races.
 inline constexpr duration delay_unit = std::chrono::microseconds(1);
