@@ -34,8 +34,22 @@ int is_overbooked(void) {
     return seats != 0;
 }
 """
-SLICES = """#include <linux/futex.h>
+WAITS = """#include <linux/futex.h>
 #include <sys/syscall.h>
+void* announce(void* word) {
+    *(volatile int*)word = 1;
+    syscall(SYS_futex, word, FUTEX_WAKE, 1);
+    return 0;
+}
+int times_out(int microseconds) {
+    pthread_t thread;
+    volatile int word = 0;
+    pthread_create(&thread, 0, announce, (void*)&word);
+    syscall(SYS_futex, &word, FUTEX_WAIT, 0, &(struct timespec){0, microseconds * 1000});
+    const int result = !word;
+    pthread_join(thread, 0);
+    return result;
+}
 void* wait_in_slices(void* unused) {
     int word = 0;
     for (;;) syscall(SYS_futex, &word, FUTEX_WAIT, 0, &(struct timespec){0, 4000000});
@@ -129,21 +143,27 @@ class Delays(DelayCase):
         self.build("return is_late(100000);")
         self.text("regress")
 
-    def test_a_timeout_of_ten_milliseconds_is_only_listed(self):
+    def test_a_sleep_of_ten_milliseconds_is_a_finding_unless_the_option_is_given(self):
         self.build("return is_late(10000);")
+        self.assertEqual(self.search(code=1)["sleep_us"], 10000)
+        [entry] = self.search("--delay-max=5ms", code=0)["sensitive_to_time"]
+        self.assertEqual(entry["sleep_us"], 10000)
+
+    def test_a_timeout_of_ten_milliseconds_is_only_listed(self):
+        self.build("return times_out(10000);", WAITS)
         report = self.search(code=0)
         self.assertEqual((len(report["sensitive_to_time"]), report["delay_max_us"]), (1, 5000))
 
     def test_the_default_allows_for_two_time_slices(self):
         self.build("pthread_t thread; pthread_create(&thread, 0, wait_in_slices, 0);"
-                   "return is_late(10000);", SLICES)
+                   "return times_out(10000);", WAITS)
         self.assertEqual(self.search(code=1)["delay_max_us"], 13000)
         self.assertEqual(self.search("--delay-max=5ms", code=0)["delay_max_us"], 5000)
 
     def test_the_slices_of_one_failure_do_not_count_for_another(self):
-        self.build("if (is_late(8000)) return 3; pthread_t thread;"
+        self.build("if (times_out(8000)) return 3; pthread_t thread;"
                    "pthread_create(&thread, 0, wait_in_slices, 0);"
-                   "pthread_create(&thread, 0, book, 0); usleep(60000); return seats;", SLICES)
+                   "pthread_create(&thread, 0, book, 0); usleep(60000); return seats;", WAITS)
         text = self.text("explore", "--seed=3", "--trials=300", "--jobs=1", "--", "./test")
         self.assertEqual(re.findall(r"of (\d+)[.\d]* ms or more, which is above (\d+) ms", text),
                          [("8", "5"), ("60", "13")])

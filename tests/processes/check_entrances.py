@@ -166,8 +166,7 @@ ENTRANCES = {
     "workload": Entrance(build_workload, "explore a.cluster {bounds}", 40),
     "compose": Entrance(build_compose, "explore project.json {bounds}", 100),
     "command": Entrance(build_command, "explore {bounds} -- ./booking", 100),
-    "suite": Entrance(build_command, f"test --seed 1 {SUITE}", 100,
-                      line=f"test {{bounds}} {SUITE}"),
+    "suite": Entrance(build_command, f"test {{bounds}} {SUITE}", 100),
     "crash_test": Entrance(
         build_crash_test,
         "crash-test --setup 'echo old > settings' --check 'test -s settings || exec ./fail'"
