@@ -319,7 +319,7 @@ test_failure group_search::with_fewest_tests(test_failure race, std::vector<std:
 }
 
 test_findings group_search::search_overlaps(const test_search_limits& limits,
-                                            std::vector<std::string> candidates) const {
+                                            const std::vector<std::string>& candidates) const {
     // As many as the machine has processors, so that all of them run at once.
     constexpr std::size_t tests_max = 4;
     constexpr std::uint64_t trials_per_set = 200;

@@ -37,7 +37,7 @@ class group_search {
                                               std::set<std::string> excluded) const;
     /// Searches the stalls of a few of these tests at a time.
     [[nodiscard]] test_findings search_overlaps(const test_search_limits&,
-                                                std::vector<std::string> candidates) const;
+                                                const std::vector<std::string>& candidates) const;
 
     /// The number of other orders that are worth a trial.
     [[nodiscard]] std::uint64_t orders() const;

@@ -352,7 +352,7 @@ class suite_run {
         }
         std::vector<std::string> candidates = search.overlapping(record.reported);
         std::erase_if(candidates, [&](const std::string& it) { return excluded.contains(it); });
-        return search.search_overlaps(limits, std::move(candidates));
+        return search.search_overlaps(limits, candidates);
     }
 
     [[nodiscard]] task_result search_turn(const test_turn& turn) {

@@ -27,7 +27,8 @@ std::optional<reported_test> read_rust_report(std::string_view line) {
 bool has_one_test_thread(const word_list& arguments) {
     const word_list apart{"--test-threads", "1"};
     return std::ranges::count(arguments, "--test-threads=1") != 0 ||
-           !std::ranges::search(arguments, apart).empty();
+           std::search(arguments.begin(), arguments.end(), apart.begin(), apart.end()) !=
+               arguments.end();
 }
 
 /// `program` has the runner, the directory, the prefix of the names, and the variables and the
