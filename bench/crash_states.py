@@ -39,7 +39,9 @@ WORKLOADS = (
              'test "$(sqlite3 db "SELECT count(*) FROM t")" -ge "$(wc -l)"'),
     Workload("check in Python", 20, "touch log",
              OPEN + "for it in range(count): os.write(file, b'%d\\n' % it), os.fsync(file)",
-             "python3 -c 'import json; list(map(json.loads, open(\"log\")))'"),
+             # The last append can leave zeros.
+             "python3 -c 'import json, sys; list(map(json.loads, sys.argv[1:]))'"
+             " $(tr -d '\\0' < log)"),
 )
 
 

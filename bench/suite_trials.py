@@ -1,4 +1,4 @@
-"""What a trial of `partita test` costs, next to a run of the test on Linux; see tools/bench."""
+"""What a trial of `partita test` costs, next to a repetition within one process on Linux."""
 
 import argparse
 import json
@@ -14,15 +14,19 @@ from searching import executable
 ROUNDS = 3
 BUDGET = "10s"
 GO_PACKAGE = "golang.org/x/sync/singleflight"
-PYTHON_TEST = """from concurrent.futures import ThreadPoolExecutor
-def test_sum():
+PYTHON_TEST = """import os, pytest
+from concurrent.futures import ThreadPoolExecutor
+@pytest.mark.parametrize("repetition", range(int(os.environ.get("RUNS", 1))))
+def test_sum(repetition):
     with ThreadPoolExecutor(2) as pool:
         assert sum(pool.map(abs, range(10))) == 45
 """
-# Each with the number of its runs on Linux.
-COMMANDS = {
-    "Go": (["./singleflight.test", "-test.v", "-test.run=^TestDoChan$"], 500),
-    "pytest": (["/usr/bin/python3", "-m", "pytest", "-q", "test_sum.py"], 5),
+REPETITIONS = 2_000
+# Each with the words that repeat its test. The test of Python reads the variable RUNS.
+COMMANDS: dict[str, tuple[list[str], list[str]]] = {
+    "Go": (["./singleflight.test", "-test.v", "-test.run=^TestDoChan$"],
+           [f"-test.count={REPETITIONS}"]),
+    "pytest": (["/usr/bin/python3", "-m", "pytest", "-q", "test_sum.py"], []),
 }
 
 
@@ -31,11 +35,12 @@ def processor_seconds() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def seconds_on_linux(command: list[str], runs: int) -> float:
+def seconds_on_linux(command: list[str]) -> float:
+    """Of one repetition, with its share of the start."""
     start = processor_seconds()
-    for _ in range(runs):
-        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
-    return (processor_seconds() - start) / runs
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL,
+                   env=os.environ | {"RUNS": str(REPETITIONS)})
+    return (processor_seconds() - start) / REPETITIONS
 
 
 def seconds_of_a_trial(partita: Path, command: list[str], seed: int) -> float:
@@ -56,12 +61,13 @@ def main() -> None:
         Path("test_sum.py").write_text(PYTHON_TEST)
         subprocess.run(["go", "test", "-vet=off", "-c", GO_PACKAGE], check=True,
                        env=os.environ | {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode"})
-        for name, (command, runs) in COMMANDS.items():
-            rounds = [(seconds_on_linux(command, runs), seconds_of_a_trial(partita, command, seed))
+        for name, (command, repeats) in COMMANDS.items():
+            rounds = [(seconds_on_linux(command + repeats),
+                       seconds_of_a_trial(partita, command, seed))
                       for seed in range(1, ROUNDS + 1)]
             linux, trial = (statistics.median(it) for it in zip(*rounds))
-            print(f"{name:8} Linux {linux * 1000:6.1f} ms   a trial {trial * 1000:6.1f} ms   "
-                  f"ratio {trial / linux:.2f}", flush=True)
+            print(f"{name:8} Linux {linux * 1000:6.3f} ms   a trial {trial * 1000:6.1f} ms   "
+                  f"ratio {trial / linux:.0f}", flush=True)
 
 
 if __name__ == "__main__":

@@ -3,9 +3,12 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <ctime>
 #include <string>
+#include <thread>
 
 extern "C" {
 #include "batch.h"
@@ -47,6 +50,27 @@ TEST(receipts, each_has_its_time) {
     const std::time_t receipt_time = std::time(nullptr);
     EXPECT_TRUE(has_bug("same-second") ? receipt_time == start : receipt_time >= start)
         << "the second has changed";
+}
+
+TEST(accounts, none_is_DISABLED_by_mistake) {
+    EXPECT_FALSE(has_bug("disabled-in-name")) << "the account is disabled";
+}
+
+TEST(accounts, the_import_has_ended) {
+    constexpr std::chrono::milliseconds usually_enough(10);
+    std::atomic<bool> has_ended = false;
+    std::thread worker([&] { has_ended = true; });
+    std::this_thread::sleep_for(usually_enough);
+    if (!has_bug("sleep-instead-of-wait")) worker.join();
+    EXPECT_TRUE(has_ended) << "the import is still running";
+    if (worker.joinable()) worker.join();
+}
+
+TEST(accounts, a_session_lasts) {
+    using namespace std::chrono_literals;
+    const auto expiry = std::chrono::steady_clock::now() + (has_bug("late-timer") ? 3ms : 1h);
+    std::this_thread::sleep_for(1ms);
+    EXPECT_LT(std::chrono::steady_clock::now(), expiry) << "the session has expired";
 }
 
 }  // namespace
