@@ -31,7 +31,7 @@ PROGRAMS_OF_ENTRANCE = {
     "compose": ("server", "client"),
     "maelstrom": ("node",),
 }
-PACKAGES = ("libgtest-dev",)
+PACKAGES = ("libgtest-dev", "golang-go", "nodejs", "python3-pytest-rerunfailures")
 
 
 class BuildError(Exception):

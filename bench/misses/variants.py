@@ -57,8 +57,9 @@ class Variant:
 
 
 def planted_bugs() -> set[str]:
-    sources = "".join(path.read_text(encoding="utf-8") for path in PROGRAMS.glob("*.c*"))
-    return set(re.findall(r'has_bug\("([\w-]+)"\)', sources))
+    sources = "".join(path.read_text(encoding="utf-8")
+                      for path in PROGRAMS.iterdir() if path.is_file())
+    return set(re.findall(r'(?:has_bug\("|hasBug\("|add_test\()([\w-]+)', sources))
 
 
 def check_variant(variant: Variant, bugs: set[str]) -> None:

@@ -21,6 +21,7 @@
 #include <models/searching/exploration.hpp>
 #include <models/searching/findings.hpp>
 #include <models/suites/failure_words.hpp>
+#include <models/suites/first_run.hpp>
 #include <models/suites/group_search.hpp>
 
 namespace partita::cli {
@@ -348,7 +349,9 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
                               .keeps_going = suite.keeps_going,
                               .traits = first.traits};
     const bool has_passed = !first.is_skipped && (first.failures.empty() || first.traits.needed);
-    if (has_passed && test.is_whole_group) {
+    if (has_passed && test.is_whole_group && !test.group->programs.empty()) {
+        // They run together only once.
+    } else if (has_passed && test.is_whole_group) {
         const auto group = group_search::around(test, suite.tests, context, isolation).value();
         add(group.search_orders(limits, 0, first.reported.failed));
         add(group.search_overlaps(limits, group.overlapping(first.reported)));

@@ -8,6 +8,7 @@
 #include <models/replaying/files.hpp>
 #include <models/suites/runners/listing.hpp>
 #include <models/wording/outcome_text.hpp>
+#include <partita/processes/dates.hpp>
 #include <partita/processes/threads.hpp>
 #include <partita/text/legible.hpp>
 
@@ -60,7 +61,10 @@ void print_descriptions(const suite_context& context, const test_suite& suite, b
 }
 
 int test_suite_with(const session& invocation, const suite_arguments& args) {
-    const suite_options& options = args.suite;
+    suite_options options = args.suite;
+    // At the next noon, all files and certificates exist already, and the day does not end soon.
+    constexpr std::chrono::hours until_noon(13);
+    options.today = start_date_text(end_of_today() + until_noon);
     if (args.runs_once && (args.seed || args.trials_max || args.keeps_going || options.plan.kinds ||
                            options.delay_max))
         throw failure(

@@ -27,6 +27,8 @@ subject subject_of_test(const session& invocation, const listed_test& test,
     set("children", "off");
     set(body_parameter, test.body);
     set(work_time_parameter, "on");
+    const auto is_date = [](const std::string& it) { return it.starts_with("start-date="); };
+    if (std::ranges::none_of(options.set, is_date)) set(today_parameter, options.today);
     trial.set.insert(trial.set.end(), defaults.begin(), defaults.end());
     trial.set.insert(trial.set.end(), options.set.begin(), options.set.end());
     set(runner_parameter, test.runner);

@@ -186,7 +186,7 @@ std::vector<std::string> untried_in(const suite_report& report) {
         const listed_test& test = tests[index];
         const test_record& record = report.results.progress.records[index];
         if (!test.group && tests.size() > 1) together.emplace("several tests in one process");
-        if (!test.is_whole_group) continue;
+        if (!test.is_whole_group || !test.group->programs.empty()) continue;
         if (record.effort(search_kind::orders).trials == 0)
             together.emplace("other orders of tests");
         const search_effort& overlaps = record.effort(search_kind::overlaps);

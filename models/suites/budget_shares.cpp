@@ -17,8 +17,8 @@ budget_shares::budget_shares(const std::vector<listed_test>& tests,
     : tests_(tests), records_(records), settings_(options) {
     using enum search_kind;
     for (std::size_t index = 0; index < tests.size(); ++index) {
-        if (!tests[index].is_whole_group)
-            group_weights_[tests[index].group.get()] += weight_of({index, usual});
+        group_weights_[tests[index].group.get()] +=
+            tests[index].is_whole_group ? 1 : weight_of({index, usual});
     }
     for (std::size_t index = 0; index < tests.size(); ++index) {
         const listed_test& test = tests[index];

@@ -1,5 +1,6 @@
 #include <models/suites/failure_words.hpp>
 
+#include <algorithm>
 #include <set>
 #include <string_view>
 #include <variant>
@@ -75,6 +76,10 @@ std::string company_text(const schedule& input, test_status status) {
             return name + " needs " + others;
         case test_relation::retries:
             return "passes only on a retry";
+        case test_relation::reordered:
+            return "fails in some orders of the tests";
+        case test_relation::programs:
+            return "the tests of " + others + " fail on one computer, but not apart";
         case test_relation::among:
             break;
     }
@@ -92,10 +97,15 @@ std::string reason_of(const test_failure& found) {
     // The row has the name of the test, so only those of its subtests and of others are news.
     std::vector<reported_error> errors = problem.failure->errors;
     const auto test = test_of(found.schedule);
+    // Only the first few are printed.
+    const auto is_own = [&](const reported_error& it) {
+        return test && !it.test.empty() && test->second.ends_with(it.test);
+    };
+    std::ranges::stable_partition(errors, is_own);
     for (reported_error& each : errors) {
         const bool has_more =
             !each.message.empty() || !each.assertion.empty() || !each.type.empty();
-        if (test && has_more && test->second.ends_with(each.test)) each.test.clear();
+        if (has_more && is_own(each)) each.test.clear();
     }
     return errors_text(errors);
 }
@@ -111,8 +121,8 @@ std::string condition_of(const test_failure& found) {
 
 std::optional<std::string> own_command_of(const listed_test& test, const test_failure& found) {
     std::optional<test_company> company = company_in(found.schedule);
-    if (!test.group || !company || company->relation == test_relation::among ||
-        company->relation == test_relation::retries)
+    if (!test.group || !company || company->others.empty() ||
+        company->relation == test_relation::programs)
         return std::nullopt;
     if (company->relation == test_relation::needs) company = test_company{};
     return one_line_of(test.group->own_command_of(selection_of(test, *company),

@@ -15,24 +15,24 @@ namespace {
 
 using search_clock = std::chrono::steady_clock;
 
-/// Many tests can take longer together than any of them may alone.
-constexpr const char* bound_of_many = "recovers=24h";
-/// One polluter can fail hundreds of tests, and each explanation takes tens of trials.
+/// One polluter can fail hundreds of tests, and each explanation takes tens of trials. Further
+/// tests are reported without the names of the others.
 constexpr std::size_t explained_max = 5;
+
+constexpr const char* only_in_whole_text = "it passes in the whole command, but in no part of it";
 
 search_clock::time_point end_of(const test_search_limits& limits) {
     return limits.budget ? search_clock::now() + *limits.budget : search_clock::time_point::max();
 }
 
-/// Makes it a failure of that test.
+}  // namespace
+
 test_failure attributed(test_failure found, const listed_test& test, const test_company& company) {
     auto& parameters = found.schedule.application.parameters;
     parameters[std::string(test_parameter)] = test.name;
     parameters[std::string(together_parameter)] = label_of(company);
     return found;
 }
-
-}  // namespace
 
 std::optional<group_search> group_search::around(const listed_test& test,
                                                  std::span<const listed_test> all,
@@ -51,6 +51,11 @@ group_search::group_search(const listed_test& whole, std::span<const listed_test
         if (each.group != whole.group || each.is_whole_group) continue;
         if (!members_.emplace(each.member_name, &each).second) members_[each.member_name] = nullptr;
     }
+}
+
+const listed_test* group_search::member_named(const std::string& name) const {
+    const auto member = members_.find(name);
+    return member == members_.end() ? nullptr : member->second;
 }
 
 // ---- trials ----
@@ -130,22 +135,45 @@ test_failure group_search::explained(const listed_test& victim, const reported_r
     const listed_test part = in_company(victim, company);
     const reported_run least = run(part, findings);
     const bool has_failed = least.report.failed.contains(name);
-    const reported_run& shown = has_failed ? least : failing;
+    if (!has_failed) return unexplained(victim, failing, order, findings);
     // The others may only have drawn random numbers, so that the test got other ones.
     const bool is_chance =
-        test_search(context_, part, isolation_).can_pass(shown.target, other_seeds, findings);
-    if (!has_failed || company.others.empty() ||
-        (is_chance && company.relation != test_relation::overlaps))
+        test_search(context_, part, isolation_).can_pass(least.target, other_seeds, findings);
+    const bool can_occur = group_.shuffles || order == group_.own_order;
+    if (company.others.empty() ||
+        (is_chance && can_occur && company.relation == test_relation::after))
         company = {.order = order};
     test_failure found = attributed(
-        failure_with(test_status::flaky, shown.target.base, shown.result), victim, company);
-    if (is_chance || company.relation == test_relation::overlaps) return found;
+        failure_with(test_status::flaky, least.target.base, least.result), victim, company);
+    if (company.relation == test_relation::overlaps || (is_chance && can_occur) ||
+        (is_chance && company.others.empty()))
+        return found;
     found.status = status_of_order(order, found.schedule, findings);
-    const test_selection selection =
-        has_failed ? selection_of(victim, company) : test_selection{.order = order};
-    if (found.status == test_status::failing && passes_on_retry(selection, findings))
+    if (found.status == test_status::failing &&
+        passes_on_retry(selection_of(victim, company), findings))
         found.status = test_status::flaky;
     return found;
+}
+
+/// The failure of a test, or of the whole command, with all tests of that run.
+test_failure group_search::unexplained(const listed_test& victim, const reported_run& failing,
+                                       std::uint32_t order, test_findings& findings) const {
+    const bool is_usual = order == group_.own_order && !group_.shuffles;
+    test_failure found = attributed(
+        failure_with(test_status::unsupported, failing.target.base, failing.result), victim,
+        {.relation = is_usual ? test_relation::among : test_relation::reordered, .order = order});
+    if (failing.result.verdict == verdict::violated)
+        found.status = status_of_order(order, found.schedule, findings);
+    return found;
+}
+
+/// Whether the run has a failure that belongs to no single test.
+bool group_search::fails_as_whole(const reported_run& trial) const {
+    const std::set<std::string>& failed = trial.report.failed;
+    return trial.result.verdict == verdict::inconclusive ||
+           (trial.result.verdict == verdict::violated &&
+            (failed.empty() ||
+             std::ranges::any_of(failed, [&](auto& it) { return member_named(it) == nullptr; })));
 }
 
 std::optional<test_failure> group_search::unlisted_in(const reported_run& whole) const {
@@ -170,29 +198,54 @@ test_findings group_search::run_whole() const {
     const outcome& result = whole->result;
     const runner_report& report = findings.reported = whole->report;
     findings.digest = result.trace_hash;
-    findings.traits.wakeups = result.tally.wakeups;
+    findings.traits = {.wakeups = result.tally.wakeups,
+                       .virtual_time = result.counters.virtual_time,
+                       .defaults = whole->defaults};
     findings.is_skipped = result.verdict == verdict::holds && report.passed.empty();
     findings.excuses.add_trial(result.excuses, whole->target.base);
     if (result.verdict == verdict::holds) {
         if (auto unlisted = unlisted_in(*whole)) findings.failures.push_back(std::move(*unlisted));
         return findings;
     }
-    std::size_t failed = 0;
     for (const std::string& each : report.names) {
-        const auto member = members_.find(each);
-        if (!report.failed.contains(each) || member == members_.end()) continue;
-        if (++failed > explained_max || result.verdict != verdict::violated) break;
-        if (member->second != nullptr &&
-            run(*member->second, findings).result.verdict == verdict::holds)
-            findings.failures.push_back(
-                explained(*member->second, *whole, group_.own_order, findings));
+        const listed_test* const victim = member_named(each);
+        if (result.verdict != verdict::violated || !report.failed.contains(each) ||
+            victim == nullptr || run(*victim, findings).result.verdict != verdict::holds)
+            continue;
+        findings.failures.push_back(findings.failures.size() < explained_max
+                                        ? explained(*victim, *whole, group_.own_order, findings)
+                                        : unexplained(*victim, *whole, group_.own_order, findings));
     }
-    if (result.verdict != verdict::violated) {
-        findings.failures = {failure_with(test_status::unsupported, whole->target.base, result)};
-    } else if (failed == 0) {
-        findings.failures = {failure_with(test_status::failing, whole->target.base, result)};
+    if (fails_as_whole(*whole)) {
+        const bool is_violated = result.verdict == verdict::violated;
+        findings.failures.push_back(
+            failure_with(is_violated ? test_status::failing : test_status::unsupported,
+                         whole->target.base, result));
     }
     return findings;
+}
+
+/// The fewest tests after which this one passes, if it has passed in that report.
+std::optional<test_company> group_search::needed_by(const listed_test& test,
+                                                    const runner_report& report,
+                                                    std::uint32_t order,
+                                                    test_findings& findings) const {
+    const auto suffices = [&](const std::vector<std::string>& it) {
+        const reported_run trial = run(in_company(test, {.order = order, .others = it}), findings);
+        return trial.result.verdict == verdict::holds &&
+               trial.report.passed.contains(test.member_name);
+    };
+    std::vector<std::string> others = suspects_of(test.member_name, report);
+    std::erase_if(others, [&](const std::string& it) { return !report.passed.contains(it); });
+    if (!suffices(others)) {
+        // A later test may clean up before a check at the program's end.
+        others = report.names;
+        std::erase_if(others, [&](const std::string& it) {
+            return it == test.member_name || !report.passed.contains(it) || !members_.contains(it);
+        });
+        if (!suffices(others)) return std::nullopt;
+    }
+    return test_company{.order = order, .others = fewest_names(others, suffices)};
 }
 
 void group_search::explain_lone_failure(const listed_test& test, const runner_report* whole,
@@ -202,28 +255,34 @@ void group_search::explain_lone_failure(const listed_test& test, const runner_re
     constexpr std::uint32_t drawn_orders_max = 8;
     std::uint32_t order = group_.own_order;
     runner_report report = whole != nullptr ? *whole : run(whole_, findings).report;
+    if (report.skipped.contains(name) && !group_.shuffles) {
+        findings.is_skipped = true;
+        return findings.failures.clear();
+    }
     // A command that shuffles may only have drawn an order in which the test fails too.
     while (!report.passed.contains(name) && group_.shuffles &&
            order < std::min(drawn_orders_max, group_.orders_max))
         report = run(launching({.order = ++order}), findings).report;
-    if (!report.passed.contains(name) || members_.at(name) == nullptr) return;
-    test_company company{.order = order, .others = suspects_of(name, report)};
-    const auto suffices = [&](const std::vector<std::string>& it) {
-        return run(in_company(test, {.order = company.order, .others = it}), findings)
-                   .result.verdict == verdict::holds;
-    };
-    std::erase_if(company.others,
-                  [&](const std::string& it) { return !report.passed.contains(it); });
-    company.others = fewest_names(company.others, suffices);
-    if (!suffices(company.others)) {
-        found = unsupported(found.schedule, "it passes in the whole command, but in no part of it");
+    if (!report.passed.contains(name) || member_named(name) == nullptr) return;
+    std::optional<test_company> company = needed_by(test, report, order, findings);
+    if (!company) {
+        found = unsupported(found.schedule, only_in_whole_text);
         return;
     }
     findings.traits.needed = company;
-    if (company.others.empty()) return findings.failures.clear();
-    company.relation = test_relation::needs;
-    found = attributed(std::move(found), test, company);
+    if (company->others.empty()) return findings.failures.clear();
+    company->relation = test_relation::needs;
+    found = attributed(std::move(found), test, *company);
     found.status = status_of_order(std::nullopt, found.schedule, findings);
+}
+
+void group_search::explain_lone_skip(const listed_test& test, const runner_report& whole,
+                                     test_findings& findings) const {
+    if (!whole.passed.contains(test.member_name) || member_named(test.member_name) == nullptr)
+        return;
+    findings.is_skipped = false;
+    findings.traits.needed = needed_by(test, whole, group_.own_order, findings);
+    if (!findings.traits.needed) findings.failures = {unsupported({}, only_in_whole_text)};
 }
 
 // ---- other orders ----
@@ -232,8 +291,8 @@ void group_search::explain_lone_failure(const listed_test& test, const runner_re
 std::uint64_t group_search::orders() const {
     constexpr std::uint64_t orders_per_test = 8;
     constexpr std::uint64_t orders_max = 64;
-    return std::min(
-        {orders_per_test * (members_.size() - 1), orders_max, std::uint64_t{group_.orders_max}});
+    return std::min({orders_per_test * (std::max<std::size_t>(members_.size(), 1) - 1), orders_max,
+                     std::uint64_t{group_.orders_max}});
 }
 
 test_findings group_search::search_orders(const test_search_limits& limits, std::uint64_t earlier,
@@ -246,12 +305,15 @@ test_findings group_search::search_orders(const test_search_limits& limits, std:
         const auto order = static_cast<std::uint32_t>(
             1 + (limits.seed + earlier + findings.trials) % group_.orders_max);
         const reported_run trial = run(launching({.order = order}), findings);
+        if (fails_as_whole(trial) && excluded.insert(whole_.member_name).second)
+            findings.failures.push_back(unexplained(whole_, trial, order, others));
         if (trial.result.verdict != verdict::violated) continue;
         for (const std::string& each : trial.report.failed) {
-            const auto member = members_.find(each);
-            if (member != members_.end() && member->second != nullptr &&
-                findings.failures.size() < explained_max && excluded.insert(each).second)
-                findings.failures.push_back(explained(*member->second, trial, order, others));
+            const listed_test* const victim = member_named(each);
+            if (victim == nullptr || !excluded.insert(each).second) continue;
+            findings.failures.push_back(findings.failures.size() < explained_max
+                                            ? explained(*victim, trial, order, others)
+                                            : unexplained(*victim, trial, order, others));
         }
     }
     findings.excuses = std::move(others.excuses);
@@ -264,7 +326,7 @@ test_findings group_search::search_orders(const test_search_limits& limits, std:
 std::vector<std::string> group_search::overlapping(const runner_report& whole) const {
     std::vector<std::string> names;
     std::ranges::copy_if(whole.passed, std::back_inserter(names), [&](const std::string& it) {
-        return overlaps(it, whole) && members_.contains(it) && members_.at(it) != nullptr;
+        return overlaps(it, whole) && member_named(it) != nullptr;
     });
     return names;
 }
@@ -281,9 +343,9 @@ std::optional<test_failure> group_search::race_among(const std::vector<std::stri
     findings.trials += own.trials;
     findings.digest = mix_bits(findings.digest ^ own.digest);
     // All else is reported by the search of each test.
-    if (own.failures.empty() || own.failures.front().status > test_status::flaky)
-        return std::nullopt;
-    return own.failures.front();
+    const auto race = std::ranges::find_if(
+        own.failures, [](const test_failure& it) { return it.status <= test_status::flaky; });
+    return race == own.failures.end() ? std::nullopt : std::optional(*race);
 }
 
 /// A stall's site has other visits with other tests, so each smaller set needs a search of its own.
@@ -319,7 +381,7 @@ test_failure group_search::with_fewest_tests(test_failure race, std::vector<std:
 }
 
 test_findings group_search::search_overlaps(const test_search_limits& limits,
-                                            const std::vector<std::string>& candidates) const {
+                                            std::vector<std::string> candidates) const {
     // As many as the machine has processors, so that all of them run at once.
     constexpr std::size_t tests_max = 4;
     constexpr std::uint64_t trials_per_set = 200;
@@ -337,63 +399,18 @@ test_findings group_search::search_overlaps(const test_search_limits& limits,
         std::optional<test_failure> race = race_among(names, own, findings);
         if (!race) continue;
         if (limits.budget) own.budget = time_per_smaller_set;
-        findings.failures = {with_fewest_tests(std::move(*race), names, own, findings)};
-        break;
+        test_failure found = with_fewest_tests(std::move(*race), names, own, findings);
+        if (!company_in(found.schedule).value().others.empty() ||
+            !found.schedule.deviations.empty()) {
+            findings.failures = {std::move(found)};
+            break;
+        }
+        // It fails alone and undisturbed. Its own first run knows which other tests it needs.
+        const std::string victim = test_of(found.schedule).value().second;
+        std::erase_if(candidates, [&](auto& it) { return member_named(it)->name == victim; });
     }
     findings.is_exhausted = candidates.size() < 2;
     return findings;
-}
-
-// ---- any test ----
-
-test_findings first_run_of(const listed_test& test, std::span<const listed_test> all,
-                           const suite_context& context, const isolation_options& isolation,
-                           const first_run_options& options) {
-    if (test.is_whole_group)
-        return group_search::around(test, all, context, isolation).value().run_whole();
-    const test_search search(context, test, isolation, options.stored);
-    test_findings findings = search.run_once(!options.runs_once);
-    const auto has_failed = [&] {
-        return !findings.failures.empty() &&
-               findings.failures.front().status == test_status::failing;
-    };
-    if (has_failed() && test.group && test.group->can_retry) {
-        listed_test again = test;
-        test_launch launch = test.group->launch_of({.names = {test.member_name}, .retries = true});
-        again.command = std::move(launch.command);
-        again.selection = std::move(launch.selection);
-        if (test_search(context, again, isolation).run().result.verdict == verdict::holds) {
-            test_failure& found = findings.failures.front();
-            found = attributed(std::move(found), test, {.relation = test_relation::retries});
-            found.status = test_status::flaky;
-        }
-    }
-    if (has_failed()) {
-        if (const auto group = group_search::around(test, all, context, isolation))
-            group->explain_lone_failure(test, options.whole, findings);
-    }
-    if (findings.traits.needed) {
-        const std::optional<test_company> needed = findings.traits.needed;
-        findings.traits =
-            test_search(context, searched_form_of(test, findings.traits, all, context), isolation)
-                .run_once(false)
-                .traits;
-        findings.traits.needed = needed;
-    }
-    findings.reported = {};
-    if ((findings.failures.empty() || findings.traits.needed) && !findings.is_skipped &&
-        !options.runs_once)
-        search.replay(findings);
-    return findings;
-}
-
-listed_test searched_form_of(const listed_test& test, const test_traits& traits,
-                             std::span<const listed_test> all, const suite_context& context) {
-    if (!traits.needed) return test;
-    const isolation_options unused;
-    return group_search::around(test, all, context, unused)
-        .value()
-        .in_company(test, *traits.needed);
 }
 
 }  // namespace partita::engine

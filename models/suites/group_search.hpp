@@ -12,6 +12,9 @@
 
 namespace partita::engine {
 
+/// Many tests can take longer together than any of them may alone.
+inline constexpr const char* bound_of_many = "recovers=24h";
+
 /// Runs the tests of one group together: as the user's command does, in other orders, and at the
 /// same time. It shrinks a failure to the few tests that it needs. All functions throw
 /// `interrupted` after a signal.
@@ -29,15 +32,19 @@ class group_search {
     /// Call if the test has failed alone with all seeds. If it passes in the user's command, this
     /// replaces the failure by one that says why. `whole` is that command's report, or null.
     void explain_lone_failure(const listed_test&, const runner_report* whole, test_findings&) const;
+    /// Call if the test was skipped alone. If it passes in the user's command, this finds the tests
+    /// that it needs.
+    void explain_lone_skip(const listed_test&, const runner_report& whole, test_findings&) const;
     /// The test in that company.
     [[nodiscard]] listed_test in_company(const listed_test&, const test_company&) const;
 
-    /// Tries the orders after the first `earlier` ones. Failures of `excluded` do not count.
+    /// Tries the orders after the first `earlier` ones. Failures of the `excluded` member names do
+    /// not count. The whole command has the empty name.
     [[nodiscard]] test_findings search_orders(const test_search_limits&, std::uint64_t earlier,
                                               std::set<std::string> excluded) const;
     /// Searches the stalls of a few of these tests at a time.
     [[nodiscard]] test_findings search_overlaps(const test_search_limits&,
-                                                const std::vector<std::string>& candidates) const;
+                                                std::vector<std::string> candidates) const;
 
     /// The number of other orders that are worth a trial.
     [[nodiscard]] std::uint64_t orders() const;
@@ -53,6 +60,8 @@ class group_search {
     group_search(const listed_test& whole, std::span<const listed_test> all, const suite_context&,
                  const isolation_options&);
 
+    /// Null unless exactly one test has that member name.
+    [[nodiscard]] const listed_test* member_named(const std::string&) const;
     [[nodiscard]] reported_run run(const listed_test&, test_findings&) const;
     [[nodiscard]] listed_test launching(const test_selection&) const;
     [[nodiscard]] bool overlaps(const std::string& name, const runner_report&) const;
@@ -63,6 +72,11 @@ class group_search {
                                               test_findings&) const;
     [[nodiscard]] test_failure explained(const listed_test& victim, const reported_run&,
                                          std::uint32_t order, test_findings&) const;
+    [[nodiscard]] test_failure unexplained(const listed_test& victim, const reported_run&,
+                                           std::uint32_t order, test_findings&) const;
+    [[nodiscard]] bool fails_as_whole(const reported_run&) const;
+    [[nodiscard]] std::optional<test_company> needed_by(const listed_test&, const runner_report&,
+                                                        std::uint32_t order, test_findings&) const;
     [[nodiscard]] std::optional<test_failure> unlisted_in(const reported_run&) const;
     [[nodiscard]] std::optional<test_failure> race_among(const std::vector<std::string>& names,
                                                          test_search_limits, test_findings&) const;
@@ -77,18 +91,7 @@ class group_search {
     const isolation_options& isolation_;
 };
 
-struct first_run_options {
-    bool runs_once = false;  ///< neither other seeds nor the stored failures are tried
-    std::span<const counterexample> stored{};
-    const runner_report* whole = nullptr;  ///< of its group's command; null if it is not known yet
-};
-/// The first run of any entry of a suite, and the replays of its stored failures.
-[[nodiscard]] test_findings first_run_of(const listed_test&, std::span<const listed_test> all,
-                                         const suite_context&, const isolation_options&,
-                                         const first_run_options&);
-
-/// The test as its searches run it: after the tests that it needs.
-[[nodiscard]] listed_test searched_form_of(const listed_test&, const test_traits&,
-                                           std::span<const listed_test> all, const suite_context&);
+/// Makes it a failure of that test in that company.
+[[nodiscard]] test_failure attributed(test_failure, const listed_test&, const test_company&);
 
 }  // namespace partita::engine

@@ -10,6 +10,7 @@
 #include <models/searching/acting_faults.hpp>
 #include <models/suites/budget_shares.hpp>
 #include <models/suites/failure_keeper.hpp>
+#include <models/suites/first_run.hpp>
 #include <models/suites/group_search.hpp>
 #include <models/wording/failure.hpp>
 #include <partita/text/duration.hpp>
@@ -142,8 +143,14 @@ class suite_run {
         for (test_failure& each : std::exchange(findings.failures, {})) {
             const std::size_t owner = owner_of(each, index);
             if (!records_[owner].is_news(each)) continue;
-            records_[owner].add(result.failures.emplace_back(keeper_.keep(
-                std::move(each), search_of(tests_[owner], isolation_), progress_.seed)));
+            const test_search search = search_of(tests_[owner], isolation_);
+            // The search of a group does not know the stored failures of its tests.
+            if (tests_[index].is_whole_group && each.status <= test_status::flaky &&
+                search.is_known(each.schedule, each.report.violation.value()) &&
+                findings.excuses.grant(excuse::known_failure, each.schedule))
+                continue;
+            records_[owner].add(result.failures.emplace_back(
+                keeper_.keep(std::move(each), search, progress_.seed)));
         }
         result.findings = std::move(findings);
         return result;
@@ -267,7 +274,10 @@ class suite_run {
         // An explanation takes tens of trials.
         constexpr int runs_max = 4;
         std::map<const test_group*, std::int64_t> sizes;
-        for (const listed_test& each : tests_) ++sizes[each.group.get()];
+        for (const listed_test& each : tests_) {
+            const bool has_all = each.group && !each.group->programs.empty();
+            sizes[each.group.get()] += has_all ? std::ssize(tests_) : 1;
+        }
         for (std::size_t index = 0; index < tests_.size(); ++index) {
             if (!tests_[index].is_whole_group || records_[index].has_run) continue;
             wait_for_free_job();
@@ -306,6 +316,21 @@ class suite_run {
             }
         }
         wait_until_at_most(0);
+        repeat_early_skips();
+    }
+
+    /// A test that is skipped alone may have run before its group had shown that it can pass.
+    void repeat_early_skips() {
+        for (std::size_t index = 0; index < tests_.size(); ++index) {
+            const runner_report* const report = report_of_group(tests_[index]);
+            if (report == nullptr || !records_[index].is_skipped ||
+                !report->passed.contains(tests_[index].member_name))
+                continue;
+            wait_for_free_job();
+            records_[index] = {};
+            if (may_start()) start_first_run(index, first_time_max(), time_left());
+        }
+        wait_until_at_most(0);
     }
 
     /// A group needs no row of its own for what the row of one of its tests explains.
@@ -329,11 +354,12 @@ class suite_run {
         const listed_test& whole = tests_[turn.test];
         const test_record& record = records_[turn.test];
         const auto search = group_search::around(whole, tests_, context_, isolation).value();
-        std::set<std::string> excluded;
+        std::set<std::string> excluded = record.reported.failed;
         for (std::size_t index = 0; index < tests_.size(); ++index) {
             const test_status status = records_[index].status();
             if (tests_[index].group == whole.group &&
-                (status <= test_status::unsupported || status == test_status::order_dependent))
+                (status <= test_status::unsupported || status == test_status::order_dependent ||
+                 status == test_status::skipped))
                 excluded.insert(tests_[index].member_name);
         }
         if (turn.kind == search_kind::orders) {

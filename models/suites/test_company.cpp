@@ -12,8 +12,8 @@ namespace partita::engine {
 namespace {
 
 /// Stored schedules have these words.
-constexpr std::array<std::string_view, 5> relation_names{"among", "after", "overlaps", "needs",
-                                                         "retries"};
+constexpr std::array<std::string_view, 7> relation_names{
+    "among", "after", "overlaps", "needs", "retries", "reordered", "programs"};
 
 }  // namespace
 

@@ -13,11 +13,13 @@
 namespace partita::engine {
 
 enum class test_relation : std::uint8_t {
-    among,     ///< they run too, and nothing more is known
-    after,     ///< the test fails if they have run before it
-    overlaps,  ///< it fails if they run at the same time
-    needs,     ///< it fails alone, and passes after them
-    retries    ///< there are none: it fails alone, and passes if its runner may repeat it
+    among,      ///< they run too, and nothing more is known
+    after,      ///< the test fails if they have run before it
+    overlaps,   ///< it fails if they run at the same time
+    needs,      ///< it fails alone, and passes after them
+    retries,    ///< there are none: it fails alone, and passes if its runner may repeat it
+    reordered,  ///< all run, in a drawn order, and nothing more is known
+    programs    ///< the others are whole programs, which fail only on one machine
 };
 
 struct test_company {
@@ -25,6 +27,10 @@ struct test_company {
     std::uint32_t order = 0;            ///< see test_selection
     std::vector<std::string> others{};  ///< their member names, in the order in which they run
 
+    /// Whether the trial of the failure runs other tests too.
+    [[nodiscard]] bool is_in_trial() const {
+        return relation != test_relation::needs && relation != test_relation::retries;
+    }
     bool operator==(const test_company&) const = default;
 };
 PARTITA_MESSAGE(test_company, relation, order, others)

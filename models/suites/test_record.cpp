@@ -67,7 +67,8 @@ bool test_record::is_news(const test_failure& found) const {
     return std::ranges::none_of(failures, [&](const kept_failure& it) {
         // The corpus needs no second counterexample for a shorter delay.
         const bool is_as_good =
-            it.found.status <= test_status::flaky || rank_of(it.found) <= rank_of(found);
+            (it.found.status <= test_status::flaky && it.found.status <= found.status) ||
+            rank_of(it.found) <= rank_of(found);
         return is_as_good && has_same_cause(it.found, found);
     });
 }

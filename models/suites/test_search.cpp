@@ -112,20 +112,18 @@ test_search::test_search(const suite_context& context, const listed_test& test,
 
 /// A test may have moved to another program since, and the user may judge it by other rules.
 std::vector<stored_schedule> test_search::present_entries(const subject& target) const {
-    constexpr std::array<std::string_view, 6> replaced{"command",
-                                                       selection_parameter,
-                                                       directory_parameter,
-                                                       bound_parameter,
-                                                       partita::detail::delay_max_parameter,
-                                                       no_excuse_parameter};
+    const std::vector<std::string_view> rules{directory_parameter, bound_parameter,
+                                              partita::detail::delay_max_parameter,
+                                              no_excuse_parameter};
     const auto& present = target.base.application.parameters;
     std::vector<stored_schedule> entries;
     for (const counterexample& each : stored_) {
         schedule input = each.schedule;
         const std::optional<test_company> company = company_in(input);
-        // The first two select the tests.
-        const bool has_others = company && company->relation <= test_relation::overlaps;
-        for (const std::string_view name : std::span(replaced).subspan(has_others ? 2 : 0)) {
+        std::vector<std::string_view> replaced = rules;
+        if (!company || !company->is_in_trial())
+            replaced.insert(replaced.end(), {"command", selection_parameter});
+        for (const std::string_view name : replaced) {
             input.application.parameters.erase(std::string(name));
             if (const auto now = present.find(std::string(name)); now != present.end())
                 input.application.parameters.insert(*now);
@@ -138,6 +136,13 @@ std::vector<stored_schedule> test_search::present_entries(const subject& target)
 std::optional<known_bugs> test_search::skipped_bugs(const subject& target) const {
     if (!context_.skips_known) return std::nullopt;
     return known_bugs(context_.systems, present_entries(target), isolation_);
+}
+
+bool test_search::is_known(const schedule& failing, const violation& problem) const {
+    if (!context_.skips_known || stored_.empty()) return false;
+    const subject target = context_.subject_of(test_, {});
+    return skipped_bugs(target).value().explains(target.app,
+                                                 cause_of(target.app, {failing, problem}));
 }
 
 bool test_search::can_pass(const subject& target, int seeds, test_findings& findings) const {
@@ -208,11 +213,13 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
     const runner_report& reported = findings.reported;
     if (first.verdict == verdict::inconclusive) {
         findings.failures = {failure_with(test_status::unsupported, target.base, first)};
-    } else if (auto skipped = skipped_bugs(target);
-               skipped && first.violation &&
-               skipped->explains(target.app,
-                                 cause_of(target.app, {target.base, *first.violation}))) {
+    } else if (first.violation && is_known(target.base, *first.violation)) {
         findings.is_skipped = findings.excuses.grant(excuse::known_failure, target.base);
+    } else if (first.verdict == verdict::violated && !test_.reported_name.empty() &&
+               has_test(reported.passed) && !reported.failed.empty()) {
+        findings.failures = {
+            unsupported(target.base,
+                        "it passes, but runs with a test that fails: " + *reported.failed.begin())};
     } else if (first.verdict == verdict::violated) {
         const bool is_flaky = tries_other_seeds && can_pass(target, other_seeds, findings);
         findings.failures = {

@@ -124,6 +124,8 @@ class test_search {
     /// Runs and judges it. `tries_other_seeds`: after a failure, to tell a flaky test from one that
     /// always fails.
     [[nodiscard]] test_findings run_once(bool tries_other_seeds) const;
+    /// Whether `--skip-known` applies to this failure of the test.
+    [[nodiscard]] bool is_known(const schedule&, const violation&) const;
     /// Whether the trial holds with one of this many other seeds.
     [[nodiscard]] bool can_pass(const subject&, int seeds, test_findings&) const;
     /// Replays the stored failures with the command that the test has now.

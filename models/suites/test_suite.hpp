@@ -68,6 +68,10 @@ struct test_group {
     std::uint32_t orders_max = 0;  ///< the runner can produce the orders from 1 to this
     bool can_retry = false;
     test_overlap overlap = test_overlap::none;
+    bool checks_more = false;  ///< the whole command also runs benchmarks, or checks coverage
+    /// Not empty if it has no tests, but stands for all programs of the user's command. These are
+    /// the names in its selections; see program_search.hpp.
+    std::vector<std::string> programs{};
 };
 
 /// The runner of a command that Partita does not know.

@@ -92,6 +92,7 @@ partita_add_process_tests(inner_faults)
 partita_add_process_tests(output)
 partita_add_process_tests(suites)
 partita_add_process_tests(runners)
+partita_add_process_tests(whole_commands)
 partita_add_process_tests(runtimes)
 
 # The short form of a class that tests/slow.txt lists as long.

@@ -28,6 +28,8 @@ ODD = "pass (1+1) [\"é\"] $x"
 
 
 class RunnerCase(SuiteCase):
+    READS_ERRORS = True
+
     def check(self, command, only_sleep, names, statuses=None):
         """`names` maps the tests above to their rows. The command `only_sleep` selects one."""
         tests = self.search("--once", "--", *command, code=1)
@@ -39,6 +41,8 @@ class RunnerCase(SuiteCase):
         native = subprocess.run(failure["on_linux"], shell=True, capture_output=True, text=True)
         self.assertNotEqual(native.returncode, 0, native.stdout + native.stderr)
         self.assertIn("USD", native.stdout + native.stderr)
+        if self.READS_ERRORS:
+            self.assertIn("USD", failure["because"])
         for each in "fail", "euro":
             self.assert_replays(tests[names[each]])
         if only_sleep is not None:
@@ -92,6 +96,22 @@ def test_euro(): assert state["currency"] == "EUR"
         self.check(["/usr/bin/python3", "-m", "pytest", "test_shop.py"], None, names,
                    {"expected": "skipped"})
 
+    def test_only_the_whole_command_must_reach_a_threshold_of_coverage(self):
+        write("shop.py", "def buy():", "    return 1", "def sell():", "    return 2")
+        write("test_shop.py", "import shop", "def test_buy(): shop.buy()",
+              "def test_sell(): shop.sell()")
+        command = ["/usr/bin/python3", "-m", "pytest", "--cov=shop", "--cov-fail-under=100"]
+        self.search("--", *command, code=0, trials=10)
+        tests = self.search("--once", "--", *command, "-k", "buy", code=1)
+        self.assert_statuses(tests, {"test_shop.py::test_buy": "stable", "*": "always failing"})
+
+    def test_a_skipped_test_gets_no_fixture(self):
+        write("test_shop.py", "import pytest, time", "@pytest.fixture(scope='session')",
+              "def database():", "    while True: time.sleep(1)",
+              "@pytest.mark.skipif(True, reason='none')", "def test_query(database): pass",
+              "def test_other(): pass")
+        self.search("--", "/usr/bin/python3", "-m", "pytest", code=0, trials=10)
+
 
 class Cargo(RunnerCase):
     def test_the_contract(self):
@@ -107,6 +127,12 @@ class Cargo(RunnerCase):
 #[test] fn euro() { assert_eq!(*CURRENCY.lock().unwrap(), "EUR") }""")
         self.check(["cargo", "test", "--offline", "--", "--test-threads=1"], None, {
             it: "shop::" + it.replace(" ", "_") for it in STATUSES if it not in ("retry", "sleep")})
+        write(".cargo/config.toml", "[env]", 'RUST_TEST_THREADS = "1"', 'SHOP = "open"')
+        write("src/lib.rs", '#[test] fn a() { std::env::var("SHOP").unwrap(); }',
+              "#[test] fn b() {}")
+        self.search("--no-save", "--corpus=none.db", "--", "cargo", "test", "--offline", code=0,
+                    trials=20)
+        self.assertEqual(self.result["overlap_trials"], 0)
 
 
 class GoogleTest(RunnerCase):
@@ -128,6 +154,8 @@ TEST_F(Shop, Euro) { EXPECT_EQ(currency, "EUR"); }""")
 
 
 class CTest(RunnerCase):
+    READS_ERRORS = False
+
     def test_the_contract(self):
         os.chmod(write("sub/passes", "#!/bin/sh"), 0o755)
         write("sub/CTestTestfile.cmake", f"add_test(pass {os.getcwd()}/sub/passes)",
@@ -163,6 +191,23 @@ add_test(slow /bin/sleep 3)""")
         tests = self.search("--", "ctest", "--timeout", "1", code=1, trials=9)
         self.assertEqual({name: it["status"] for name, it in tests.items() if it["failures"]},
                          {"slow": "always failing"})
+
+    def test_a_test_is_not_blamed_for_another(self):
+        write("CTestTestfile.cmake", """
+add_test(broken /bin/false)
+add_test(unit /bin/echo "Test #1: ... ok")
+add_test(other /bin/true)
+set_tests_properties(unit PROPERTIES DEPENDS broken)""")
+        self.assert_statuses(self.search("--once", "--", "ctest", "-V", "-E", "broken", code=0),
+                             {"unit": "stable", "other": "stable"})
+        self.assertEqual(self.search("--once", "--", "ctest", code=1)["unit"]["status"], "stable")
+
+    def test_a_failure_of_a_repeated_name_fails_the_command(self):
+        write("CTestTestfile.cmake", "subdirs(a b)")
+        for each in "a", "b":
+            write(each + "/CTestTestfile.cmake", "add_test(unit /bin/mkdir ../out)")
+        self.assertEqual(self.search("--once", "--", "ctest", code=1)["*"]["status"],
+                         "always failing")
 
 
 class RSpec(RunnerCase):
@@ -240,6 +285,9 @@ class MavenCase(RunnerCase):
         names = {it: "ShopTest." + it.replace(" ", "$") for it in STATUSES if it != "expected"}
         self.check(command, [*command, "-Dtest=ShopTest#sleep"] if searches else None,
                    {**names, "euro": "TillTest.euro"})
+        tests = self.search("--once", "--", *command, "-DreuseForks=false",
+                            "-Dtest=ShopTest#dollar+pass,TillTest", code=0)
+        self.assertEqual(set(tests), {"ShopTest.dollar", "ShopTest.pass", "TillTest.euro"})
 
 
 class JUnit4(MavenCase):
@@ -292,6 +340,11 @@ class NodeTest(JavaScriptCase):
         names = self.project("shop.test.js", REQUIRES +
                              'const { describe, it, beforeEach } = require("node:test");')
         self.check(["node", "--test"], ["node", "--test", "--test-name-pattern=sleep"], names)
+
+    def test_a_file_that_fails_to_load_has_a_row(self):
+        write("a.test.js", 'throw new Error("broken");')
+        self.assert_statuses(self.search("--once", "--", "node", "--test", code=1),
+                             {"a.test.js": "always failing"})
 
     def test_a_pattern_of_the_user_that_selects_nothing_does_not_pass(self):
         write("a.test.js", 'const { test } = require("node:test");', 'test("a", () => {});',

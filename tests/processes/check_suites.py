@@ -359,7 +359,7 @@ class Pytest(SuiteCase):
         self.assertEqual({it["status"] for it in tests.values()}, {"flaky"})
         conditions = [it["failures"][0]["condition"] for it in tests.values()]
         self.assertRegex("\n".join(conditions),
-                         r"random numbers\n.*if it starts at 2024-.*\n.*random numbers\n.*a delay")
+                         r"random numbers\n.*if it starts at 20.*\n.*random numbers\n.*a delay")
 
     def test_a_fixture_of_the_session_runs_before_the_selection(self):
         write("conftest.py", "import pytest", "@pytest.fixture(scope='session')",

@@ -44,6 +44,31 @@ struct sample {
 };
 
 constexpr sample samples[]{
+    {R"( FAIL  pay.test.mjs > shop > pays
+AssertionError: expected 3 to be 4
+
+- Expected
++ Received
+
+ ❯ pay.test.mjs:3:17
+      3|   expect(total).toBe(4);
+       |                 ^
+
+⎯⎯⎯⎯⎯⎯[1/1]⎯
+)",
+     "shop > pays fails: AssertionError: expected 3 to be 4 at pay.test.mjs:3"},
+    {R"(Failures:
+
+  1) shop pays
+     Failure/Error: Integer("x")
+
+     ArgumentError:
+       invalid value
+     # ./spec/shop_spec.rb:3:in `Integer'
+
+Finished in 0.01576 seconds
+)",
+     "shop pays fails: ArgumentError: invalid value at shop_spec.rb:3"},
     {R"(Traceback (most recent call last):
   File "/shop/a.py", line 2, in load
     return json.loads("{")

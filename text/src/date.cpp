@@ -22,4 +22,15 @@ std::string date_text(exact_date date) {
     return text + 'Z';
 }
 
+std::optional<std::chrono::sys_seconds> parse_date(std::string_view text) {
+    std::string full(text);
+    if (full.find('T') == std::string::npos) full += "T00:00:00";
+    if (!full.ends_with('Z')) full += 'Z';
+    std::tm parts{};
+    if (::strptime(full.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr) return std::nullopt;
+    const std::chrono::sys_seconds date{std::chrono::seconds(::timegm(&parts))};
+    // The comparison rejects what these functions tolerate, such as 30 February.
+    return date_text(date) == full ? std::optional(date) : std::nullopt;
+}
+
 }  // namespace partita

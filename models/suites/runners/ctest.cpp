@@ -1,6 +1,7 @@
 // CTest. Most of its tests are plain commands, which run without it.
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <set>
@@ -20,7 +21,7 @@ struct ctest_project {
     word_list retries;    ///< those options
     std::string timeout;  ///< of --timeout; may be empty
     bool is_parallel = false;
-    std::map<std::string, word_list> dependencies;  ///< by name
+    std::map<std::string, word_list> dependencies;  ///< by the name of each listed test
 
     /// ctest adds the fixtures of a test by itself, but not what it only depends on.
     [[nodiscard]] word_list selecting(const word_list& names) const {
@@ -31,7 +32,8 @@ struct ctest_project {
             const auto own = dependencies.find(all[index]);
             if (own == dependencies.end()) continue;
             for (const std::string& each : own->second) {
-                if (included.insert(each).second) all.push_back(each);
+                if (dependencies.contains(each) && included.insert(each).second)
+                    all.push_back(each);
             }
         }
         // Of two patterns, ctest takes the last.
@@ -41,6 +43,10 @@ struct ctest_project {
 
 ctest_project ctest_project_of(const word_list& command) {
     ctest_project project;
+    if (const char* const jobs = std::getenv("CTEST_PARALLEL_LEVEL")) {
+        project.is_parallel = std::string_view(jobs) != "1";
+        project.command = user_variables({"CTEST_PARALLEL_LEVEL"});
+    }
     for (std::size_t index = 0; index < command.size(); ++index) {
         const std::string& word = command[index];
         const std::string next = index + 1 < command.size() ? command[index + 1] : "";
@@ -60,9 +66,11 @@ ctest_project ctest_project_of(const word_list& command) {
 
 /// `1/5 Test #3: name ....   Passed    0.01 sec`. ctest also reports the fixtures of a test.
 std::optional<reported_test> read_ctest_report(std::string_view line) {
-    const auto test = between(line, "Test ", "");
+    // With -V, the output of a test follows its number and a colon.
+    line.remove_prefix(std::min(line.find_first_not_of(" /0123456789"), line.size()));
+    const auto test = line.starts_with("Test ") ? between(line, "Test ", "") : std::nullopt;
     const std::size_t end = test ? test->rfind(" .") : std::string::npos;
-    if (end == std::string::npos || test->find(": ") > end ||
+    if (end == std::string::npos || test->find(": ") >= end - 1 ||
         test->find('#') != test->find_first_not_of(' '))
         return std::nullopt;
     const auto has = [&](std::string_view word) {
@@ -127,11 +135,12 @@ std::vector<json_reader> enabled_ctests(const json_reader& root, ctest_project& 
     std::vector<json_reader> entries;
     for (const json_reader& entry : root["tests"].items()) {
         bool is_disabled = false;
+        word_list& dependencies = project.dependencies[entry["name"].text()];
         for (const json_reader& each : ctest_items(entry, "properties")) {
             is_disabled = is_disabled || each["name"].text() == "DISABLED";
             if (each["name"].text() != "DEPENDS") continue;
             for (const json_reader& name : each["value"].items())
-                project.dependencies[entry["name"].text()].push_back(name.text());
+                dependencies.push_back(name.text());
         }
         if (!is_disabled) entries.push_back(entry);
     }

@@ -7,6 +7,7 @@
 #include <map>
 
 #include <models/replaying/files.hpp>
+#include <models/suites/program_search.hpp>
 #include <models/suites/runners/runner.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -16,9 +17,10 @@ namespace {
 
 /// The flags of a test program.
 struct go_flags {
-    word_list others;     ///< that each trial gets
-    std::string pattern;  ///< of `-test.run`
-    std::string shuffle;  ///< `on`, `off` or a seed
+    word_list others;        ///< that each trial gets
+    std::string pattern;     ///< of `-test.run`
+    std::string shuffle;     ///< `on`, `off` or a seed
+    word_list benchmarks{};  ///< the flag that selects them, if there is one
 };
 
 /// Splits a pattern as Go does: not within brackets or parentheses, or after a backslash.
@@ -59,6 +61,7 @@ go_flags read_go_flags(const word_list& arguments) {
         const bool takes_next = sign == std::string::npos && index + 1 < arguments.size();
         const std::string value = takes_next ? arguments[++index] : word.substr(sign + 1);
         if (name == "run" && !value.empty()) flags.pattern = value;
+        if (name == "bench") flags.benchmarks = {"-test.bench=" + value, "-test.benchtime=1x"};
         if (name == "shuffle") flags.shuffle = value;
     }
     return flags;
@@ -155,7 +158,8 @@ void add_go_tests(listed_test program, const std::string& executable, const word
             parts = std::move(parts) + patterns.at(each);
         const std::string pattern = parts.empty() ? flags.pattern : joined(parts, "|");
         return test_launch{word_list{executable, "-test.v", "-test.run=" + pattern} +
-                           go_order("-test.", selection.order) + flags.others};
+                           go_order("-test.", selection.order) + flags.others +
+                           (parts.empty() ? flags.benchmarks : word_list{})};
     };
     std::vector<listed_test> tests;
     for (const std::string& name : names) {
@@ -180,7 +184,8 @@ void add_go_tests(listed_test program, const std::string& executable, const word
                                        : 0,
                .shuffles = shuffles,
                .orders_max = INT32_MAX,
-               .overlap = test_overlap::paused});
+               .overlap = test_overlap::paused,
+               .checks_more = !flags.benchmarks.empty()});
 }
 
 }  // namespace
@@ -211,6 +216,7 @@ test_suite list_go_test(const word_list& command) {
                       .directory = directory},
                      file, program.arguments, suite);
     });
+    add_all_programs(suite, !has_option(command, "-p", "1"));
     return suite;
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
+#include <cstdlib>
 
 #include <models/suites/runners/runner.hpp>
 #include <partita/text/list.hpp>
@@ -50,6 +52,17 @@ std::string googletest_value(const word_list& command, const std::string& flag) 
     return value;
 }
 
+/// Each flag has a variable, which the user's flags override.
+word_list with_googletest_variables(word_list command) {
+    for (const std::string& name : words_in("filter repeat shuffle random_seed")) {
+        std::string variable = "GTEST_" + name;
+        for (char& each : variable) each = static_cast<char>(std::toupper(each));
+        if (const char* const value = std::getenv(variable.c_str()))
+            command.insert(command.begin() + 1, "--gtest_" + name + "=" + value);
+    }
+    return command;
+}
+
 test_group googletest_group(const word_list& command, const word_list& plain) {
     constexpr std::uint32_t seed_max = 99'999;
     const std::string shuffle = googletest_value(command, "--gtest_shuffle");
@@ -83,7 +96,8 @@ bool is_googletest_program(const word_list& command) {
            program_contains(command.front(), "MakeAndRegisterTestInfo");
 }
 
-test_suite list_googletest_program(const word_list& command) {
+test_suite list_googletest_program(const word_list& user) {
+    const word_list command = with_googletest_variables(user);
     // These would hide or change the reports.
     word_list plain = command;
     std::erase_if(plain, [](const std::string& it) {

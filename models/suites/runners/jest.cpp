@@ -7,6 +7,8 @@
 namespace partita::engine::suites {
 namespace {
 
+constexpr const char* jest_coverage_off = "--collectCoverage=false";
+
 /// Jest refuses --runInBand together with a number of workers.
 word_list without_workers(const word_list& command) {
     word_list words;
@@ -15,7 +17,7 @@ word_list without_workers(const word_list& command) {
         if (word == "--maxWorkers" || word == "-w") {
             ++index;
         } else if (!word.starts_with("--maxWorkers=") && !word.starts_with("-w=") && word != "-i" &&
-                   word != "--runInBand" && word != "--coverage") {
+                   word != "--runInBand") {
             words.push_back(word);
         }
     }
@@ -27,9 +29,8 @@ word_list with_jest_plugin(const word_list& command) {
     const auto path_of = [](const char* name) {
         return std::filesystem::absolute(put_plugin(name)).lexically_normal().string();
     };
-    // A single test cannot reach a threshold of coverage.
     return without_workers(command) +
-           word_list{"--runInBand", "--coverage=false", "--watchman=false",
+           word_list{"--runInBand", jest_coverage_off, "--watchman=false",
                      "--testRunner=" + path_of("partita_jest."),
                      "--testSequencer=" + path_of("partita_jest_files.")};
 }
@@ -54,6 +55,7 @@ test_suite list_jest(const word_list& command) {
     add_plugin_group(suite,
                      {.name = "jest",
                       .variables = variables,
+                      .coverage_off = jest_coverage_off,
                       .can_retry = true,
                       .order_options = jest_order,
                       .own_command_of = own_command_of},

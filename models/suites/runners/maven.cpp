@@ -6,6 +6,7 @@
 #include <map>
 
 #include <models/replaying/files.hpp>
+#include <models/suites/program_search.hpp>
 #include <models/suites/runners/listing.hpp>
 #include <models/suites/runners/plugin.hpp>
 #include <models/wording/failure.hpp>
@@ -81,7 +82,7 @@ std::string settings_for_plugin(const fs::path& module) {
             text.append(key).append("=").append(value).append("\n");
     }
     for (const auto& [key, value] : properties_in(module / "system")) {
-        if (key != "user.dir" && key != "jvm")
+        if (key != "user.dir" && key != "jvm" && key != "surefire.forkNumber")
             text.append("system.")
                 .append(key)
                 .append("=")
@@ -104,7 +105,22 @@ word_list surefire_order(std::uint32_t order) {
                        : "-Dsurefire.runOrder=alphabetical"};
 }
 
-void add_module(test_suite& suite, const word_list& command, const fs::path& module) {
+/// With `reuseForks=false`, each class has a JVM of its own.
+void add_classes(test_suite& suite, plugin_runner runner, const plugin_list& list) {
+    std::map<std::string, std::vector<plugin_test>> classes;
+    for (const plugin_test& each : list.tests)
+        classes[each.title.substr(0, each.title.find_first_of("#$"))].push_back(each);
+    runner.has_other_tests = true;
+    for (const auto& [name, tests] : classes) {
+        runner.group_name = name + ".*";
+        add_plugin_group(suite, runner, {.command = list.command, .paths = {}, .tests = tests});
+    }
+}
+
+/// A module has several executions of Surefire if they differ in their settings. `suffix` is empty
+/// for the first.
+void add_execution(test_suite& suite, const word_list& command, const fs::path& module,
+                   const std::string& suffix) {
     const std::string directory = project_path(lines_in(read_file(module / "directory")).at(0));
     const std::map<std::string, std::string> settings = properties_in(module / "settings");
     word_list class_path = class_path_in(settings);
@@ -116,7 +132,7 @@ void add_module(test_suite& suite, const word_list& command, const fs::path& mod
     const std::string main_class =
         has_jar("junit-platform-launcher") ? "PartitaPlatform" : "PartitaJUnit4";
     const fs::path own =
-        absolute(own_path("maven" / fs::path(directory).relative_path() / "settings"))
+        absolute(own_path("maven" / fs::path(directory).relative_path() / ("settings" + suffix)))
             .lexically_normal();
     put_own_file(own, settings_for_plugin(module), false);
     output_of({java_tool("javac"), "-proc:none", "-cp", joined(class_path, ":"), "-d",
@@ -140,14 +156,14 @@ void add_module(test_suite& suite, const word_list& command, const fs::path& mod
         return command + word_list{"-Dtest=" + joined(titles_of(tests), ",")} +
                surefire_order(own_order);
     };
-    add_plugin_group(suite,
-                     {.name = "maven",
-                      .can_retry = true,
-                      .own_command_of = own_command_of,
-                      .group_name = directory == "." ? "*" : directory + "::*",
-                      .directory = directory,
-                      .orders_max = 2},
-                     list);
+    const plugin_runner runner{.name = "maven",
+                               .can_retry = true,
+                               .own_command_of = own_command_of,
+                               .group_name = (directory == "." ? "*" : directory + "::*") + suffix,
+                               .directory = directory,
+                               .orders_max = 2};
+    if (settings.contains("forkTestSet")) return add_classes(suite, runner, list);
+    add_plugin_group(suite, runner, list);
 }
 
 }  // namespace
@@ -167,7 +183,7 @@ test_suite list_maven(const word_list& command) {
     // Surefire fails when the script ends, which must not keep Maven from the other modules.
     const std::string log =
         output_of(command + word_list{"--batch-mode", "--fail-never", "-Dmaven.test.failure.ignore",
-                                      "-DforkCount=1", "-DreuseForks", "-Djvm=" + keeper.string()},
+                                      "-DforkCount=1", "-Djvm=" + keeper.string()},
                   {work.variable()});
     std::string first_error;
     for (const std::string& each : lines_in(log)) {
@@ -180,9 +196,16 @@ test_suite list_maven(const word_list& command) {
     if (modules.empty() && !first_error.empty())
         throw failure("mvn could not build the tests: " + legible(first_error));
     if (modules.empty()) throw failure("mvn has started no tests; it must fork a JVM for them");
-    std::ranges::sort(modules, {}, [](const fs::path& it) { return read_file(it / "directory"); });
+    std::map<std::string, std::map<std::string, fs::path>> executions;  // by directory and settings
+    for (const fs::path& each : modules)
+        executions[read_file(each / "directory")].emplace(settings_for_plugin(each), each);
     test_suite suite;
-    for (const fs::path& each : modules) add_module(suite, command, each);
+    for (const auto& [directory, own] : executions) {
+        int count = 0;
+        for (const auto& [settings, module] : own)
+            add_execution(suite, command, module, ++count == 1 ? "" : "-" + std::to_string(count));
+    }
+    add_all_programs(suite, false);
     return suite;
 }
 

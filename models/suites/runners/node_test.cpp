@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <models/suites/program_search.hpp>
 #include <models/suites/runners/plugin.hpp>
 
 namespace partita::engine::suites {
@@ -56,7 +57,7 @@ test_suite list_node_test(const word_list& command) {
                           .group_name = file + "::*"},
                          each);
     }
-    if (lists.size() > 1) suite.notes = {"the files of node:test do not run at the same time"};
+    add_all_programs(suite, !has_option(command, "--test-concurrency", "1"));
     return suite;
 }
 

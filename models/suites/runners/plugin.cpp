@@ -2,8 +2,9 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
-#include <cstdlib>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -44,6 +45,7 @@ void add_line(const json_reader& root, std::vector<plugin_list>& lists) {
                          .tests = {},
                          .shuffles = number_at("shuffles") != 0,
                          .can_shuffle = number_at("can_shuffle") != 0,
+                         .checks_coverage = number_at("checks_coverage") != 0,
                          .order = static_cast<std::uint32_t>(number_at("order"))});
     }
     if (!root.has("tests")) return;
@@ -114,15 +116,6 @@ std::vector<plugin_list> lists_of(const word_list& command, const word_list& var
     return lists;
 }
 
-word_list user_variables(const word_list& names) {
-    word_list variables;
-    for (const std::string& each : names) {
-        if (const char* const value = std::getenv(each.c_str()))
-            variables.push_back(each + "=" + value);
-    }
-    return variables;
-}
-
 void add_plugin_group(test_suite& suite, const plugin_runner& runner, const plugin_list& list) {
     word_list command;
     for (const std::string& each : runner.variables) command.push_back(with_simulated_paths(each));
@@ -144,9 +137,19 @@ void add_plugin_group(test_suite& suite, const plugin_runner& runner, const plug
         test.name = test.reported_name = each.name;
         if (!each.variable.empty()) test.command.insert(test.command.begin(), each.variable);
     }
-    const auto launch_of = [command, options = runner.order_options](const test_selection& it) {
-        return test_launch{command + (options && it.order != 0 ? options(it.order) : word_list{}),
-                           selection_text(it)};
+    const bool shuffles = list.shuffles && list.can_shuffle;
+    const std::uint32_t own_order = shuffles ? 1 : list.order;
+    word_list all_names;
+    if (runner.has_other_tests)
+        std::ranges::transform(tests, std::back_inserter(all_names), &listed_test::name);
+    const auto launch_of = [command, own_order, all_names, options = runner.order_options,
+                            coverage_off = runner.coverage_off](const test_selection& it) {
+        word_list words = command + (options && it.order != 0 ? options(it.order) : word_list{});
+        if (it.names.empty() && it.order == own_order && !coverage_off.empty())
+            std::erase(words, coverage_off);
+        test_selection selection = it;
+        if (selection.names.empty()) selection.names = all_names;
+        return test_launch{words, selection_text(selection)};
     };
     const auto own_command_of = [by_name, own = runner.own_command_of](const test_selection& it,
                                                                        bool) {
@@ -156,14 +159,14 @@ void add_plugin_group(test_suite& suite, const plugin_runner& runner, const plug
         }
         return own(selected, it.order);
     };
-    const bool shuffles = list.shuffles && list.can_shuffle;
     add_group(suite, std::move(tests), whole,
               {.launch_of = launch_of,
                .own_command_of = own_command_of,
-               .own_order = shuffles ? 1 : list.order,
+               .own_order = own_order,
                .shuffles = shuffles,
                .orders_max = list.can_shuffle ? runner.orders_max : 0,
-               .can_retry = runner.can_retry});
+               .can_retry = runner.can_retry,
+               .checks_more = list.checks_coverage});
 }
 
 word_list titles_of(const std::vector<plugin_test>& tests) {

@@ -48,7 +48,8 @@ struct plugin_list {
     std::vector<plugin_test> tests;
     bool shuffles = false;  ///< see test_group
     bool can_shuffle = false;
-    std::uint32_t order = 0;  ///< that the user has fixed, or 0
+    bool checks_coverage = false;  ///< the user's command does, as far as the plug-in knows
+    std::uint32_t order = 0;       ///< that the user has fixed, or 0
 };
 
 /// Runs the command on the real computer. Returns one list for each line with a `command`.
@@ -56,13 +57,13 @@ struct plugin_list {
                                                 const word_list& variables,
                                                 const std::string& directory = ".");
 
-/// `NAME=value` for those of the variables that the user has set.
-[[nodiscard]] word_list user_variables(const word_list& names);
-
 /// What differs between the runners with a plug-in.
 struct plugin_runner {
     std::string name;
     word_list variables{};  ///< that each trial gets
+    /// The word of the command that switches coverage off, because a part of the tests cannot reach
+    /// a threshold. The whole command runs without it.
+    std::string coverage_off{};
     bool can_retry = false;
     /// The options for an order other than 0. Null: the plug-in orders the tests.
     std::function<word_list(std::uint32_t order)> order_options{};
@@ -70,6 +71,7 @@ struct plugin_runner {
     std::function<word_list(const std::vector<plugin_test>&, std::uint32_t order)> own_command_of;
     std::string group_name = "*";
     std::string directory{};
+    bool has_other_tests = false;       ///< the command also has tests that the list lacks
     std::uint32_t orders_max = 99'999;  ///< if the list can shuffle
 };
 /// Appends the tests of the list as one group.

@@ -10,6 +10,8 @@
 namespace partita::engine::suites {
 namespace {
 
+constexpr const char* pytest_coverage_off = "PARTITA_COVERAGE=off";
+
 /// Those that decide which tests there are, and what they import.
 word_list pytest_variables() {
     const char* const path = std::getenv("PYTHONPATH");
@@ -28,7 +30,10 @@ test_suite list_pytest(const word_list& command) {
     put_plugin("partita_pytest");
     word_list words = command;
     words.insert(std::ranges::find(words, "--"), {"-p", "partita_pytest"});
-    const plugin_list list = lists_of(words, pytest_variables()).front();
+    word_list variables = pytest_variables() + word_list{pytest_coverage_off};
+    const plugin_list list = lists_of(words, variables).front();
+    // Without it, the whole command shares its start with the tests.
+    if (!list.checks_coverage) variables.pop_back();
     word_list own = command;
     std::erase_if(own,
                   [&](const std::string& it) { return std::ranges::count(list.paths, it) != 0; });
@@ -37,7 +42,8 @@ test_suite list_pytest(const word_list& command) {
     test_suite suite;
     add_plugin_group(suite,
                      {.name = "pytest",
-                      .variables = pytest_variables(),
+                      .variables = variables,
+                      .coverage_off = pytest_coverage_off,
                       .can_retry = true,
                       .own_command_of = [own](const std::vector<plugin_test>& tests,
                                               std::uint32_t) { return own + titles_of(tests); }},

@@ -93,6 +93,21 @@ bool names_program(const word_list& command, const word_list& names) {
         [&](const std::string& it) { return std::ranges::count(names, file_name_of(it)) != 0; });
 }
 
+bool has_option(const word_list& command, const std::string& name, const std::string& value) {
+    const word_list apart{name, value};
+    return std::ranges::count(command, name + "=" + value) != 0 ||
+           std::search(command.begin(), command.end(), apart.begin(), apart.end()) != command.end();
+}
+
+word_list user_variables(const word_list& names) {
+    word_list variables;
+    for (const std::string& each : names) {
+        if (const char* const value = std::getenv(each.c_str()))
+            variables.push_back(each + "=" + value);
+    }
+    return variables;
+}
+
 std::string regex_for(const std::string& text) {
     std::string pattern;
     for (const char each : text) {
@@ -110,13 +125,13 @@ std::string regex_for_any(const word_list& names) {
 void add_group(test_suite& suite, std::vector<listed_test> tests, listed_test whole,
                test_group group) {
     whole.group = std::make_shared<const test_group>(std::move(group));
-    const bool has_several = tests.size() > 1;
+    const bool has_whole = tests.size() > 1 || whole.group->checks_more;
     for (listed_test& each : tests) {
         each.group = whole.group;
         if (each.member_name.empty()) each.member_name = each.reported_name;
         suite.tests.push_back(std::move(each));
     }
-    if (!has_several) return;
+    if (!has_whole) return;
     test_launch launch = whole.group->launch_of({.order = whole.group->own_order});
     whole.command = std::move(launch.command);
     whole.selection = std::move(launch.selection);

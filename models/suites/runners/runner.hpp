@@ -35,6 +35,9 @@ using word_list = std::vector<std::string>;
 /// Whether one of the first words has one of these file names. A runner may follow `npx`,
 /// `uv run` or `bundle exec`.
 [[nodiscard]] bool names_program(const word_list& command, const word_list& names);
+/// Whether the command has `NAME VALUE` or `NAME=VALUE`.
+[[nodiscard]] bool has_option(const word_list& command, const std::string& name,
+                              const std::string& value);
 /// A regular expression for exactly this text, in any of the usual dialects.
 [[nodiscard]] std::string regex_for(const std::string& text);
 /// `^(a|b)$`.
@@ -46,6 +49,8 @@ void add_group(test_suite&, std::vector<listed_test> tests, listed_test whole, t
 
 // ---- the real computer ----
 
+/// `NAME=value` for those of the variables that the user has set.
+[[nodiscard]] word_list user_variables(const word_list& names);
 /// As a shell finds it.
 [[nodiscard]] std::optional<std::filesystem::path> find_program(const std::string& name);
 /// Whether it is an executable of ELF that contains the text.

@@ -1,8 +1,10 @@
 // `cargo test`, and the programs that `rustc --test` builds.
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 
+#include <models/suites/program_search.hpp>
 #include <models/suites/runners/runner.hpp>
 #include <partita/text/list.hpp>
 
@@ -24,11 +26,12 @@ std::optional<reported_test> read_rust_report(std::string_view line) {
         name, line.ends_with(" ok") ? test_event::passes : test_event::passes_with_program};
 }
 
-bool has_one_test_thread(const word_list& arguments) {
-    const word_list apart{"--test-threads", "1"};
-    return std::ranges::count(arguments, "--test-threads=1") != 0 ||
-           std::search(arguments.begin(), arguments.end(), apart.begin(), apart.end()) !=
-               arguments.end();
+/// The option overrides the variable.
+bool has_one_test_thread(const word_list& arguments, const word_list& variables) {
+    const std::string option = "--test-threads";
+    if (std::ranges::none_of(arguments, [&](auto& it) { return it.starts_with(option); }))
+        return std::ranges::count(variables, std::string(rust_harness_mark) + "=1") != 0;
+    return has_option(arguments, option, "1");
 }
 
 /// `program` has the runner, the directory, the prefix of the names, and the variables and the
@@ -56,7 +59,7 @@ void add_rust_tests(listed_test program, const word_list& variables, const word_
                        word_list{"--exact", test.reported_name};
         test.body = "running 1 test";
     }
-    const bool is_serial = has_one_test_thread(arguments);
+    const bool is_serial = has_one_test_thread(arguments, variables);
     if (is_serial) flags.emplace_back("--test-threads=1");
     const auto launch_of = [start = program.command, arguments, flags](const test_selection& it) {
         return test_launch{
@@ -72,12 +75,21 @@ void add_rust_tests(listed_test program, const word_list& variables, const word_
                .overlap = is_serial ? test_overlap::none : test_overlap::all});
 }
 
+/// Whether the table `env` of cargo's configuration has set it, rather than the user, cargo itself,
+/// rustup or a shell.
+bool is_configured_variable(const std::string& name) {
+    const word_list prefixes = words_in("CARGO RUSTUP_ RUST_RECURSION SSL_CERT_ PARTITA_ LD_ PWD");
+    return std::getenv(name.c_str()) == nullptr &&
+           std::ranges::none_of(prefixes, [&](auto& it) { return name.starts_with(it); });
+}
+
 /// Those that tests commonly read. A program needs the libraries of Rust only if it names them.
 word_list cargo_variables(const kept_program& program) {
-    const word_list names = words_in("CARGO_MANIFEST_DIR CARGO_PKG_NAME CARGO_PKG_VERSION OUT_DIR");
+    const word_list names =
+        words_in("CARGO_MANIFEST_DIR CARGO_PKG_NAME CARGO_PKG_VERSION OUT_DIR RUST_TEST_THREADS");
     word_list variables;
     for (const auto& [name, value] : program.variables) {
-        if (std::ranges::count(names, name) != 0 ||
+        if (std::ranges::count(names, name) != 0 || is_configured_variable(name) ||
             (name == "LD_LIBRARY_PATH" && program_contains(program.original, "libstd-")))
             variables.push_back(std::string(name).append("=").append(value));
     }
@@ -142,6 +154,7 @@ test_suite list_cargo_test(const word_list& command) {
         whole.is_whole_program = true;
         suite.tests.push_back(std::move(whole));
     });
+    add_all_programs(suite, false);
     return suite;
 }
 
@@ -151,11 +164,12 @@ bool is_rust_program(const word_list& command) {
 
 test_suite list_rust_program(const word_list& command) {
     test_suite suite;
+    const word_list variables = user_variables({std::string(rust_harness_mark)});
     add_rust_tests({.runner = "rust " + file_name_of(command.front()),
                     .name = "",
-                    .command = {command.front()},
+                    .command = variables + word_list{command.front()},
                     .directory = "."},
-                   {}, {command.begin() + 1, command.end()}, command, suite);
+                   variables, {command.begin() + 1, command.end()}, command, suite);
     return suite;
 }
 

@@ -6,12 +6,13 @@
 namespace partita::engine::suites {
 namespace {
 
+constexpr const char* vitest_coverage_off = "--coverage.enabled=false";
+
 word_list with_vitest_plugin(const word_list& command) {
     put_plugin("partita_protocol");
     const std::string reporter =
         std::filesystem::absolute(put_plugin("partita_vitest")).lexically_normal();
-    // A single test cannot reach a threshold of coverage.
-    return command + word_list{"--run", "--no-file-parallelism", "--coverage.enabled=false",
+    return command + word_list{"--run", "--no-file-parallelism", vitest_coverage_off,
                                "--reporter=default", "--reporter=" + reporter};
 }
 
@@ -38,6 +39,7 @@ test_suite list_vitest(const word_list& command) {
     add_plugin_group(suite,
                      {.name = "vitest",
                       .variables = variables,
+                      .coverage_off = vitest_coverage_off,
                       .can_retry = true,
                       .order_options = vitest_order,
                       .own_command_of = own_command_of},

@@ -59,6 +59,10 @@ void apply_test_settings(const settings& parameters, program& target) {
         if (!parameters.is(each, "none")) target.selection = parameters.value(each);
     }
     target.has_work_time = parameters.is(work_time_parameter, "on");
+    if (!parameters.is(today_parameter, "none") &&
+        parameters.is(date_parameter, start_date_text(usual_start_date)))
+        target.clock_offset =
+            parse_start_date(parameters.value(today_parameter)).value() - usual_start_date;
 }
 
 result<void> check_cluster(const cluster_file& file, const settings& parameters) {
@@ -75,6 +79,12 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
     if (file.is_one_program() && parameters.is("command", "none"))
         return fail(error_code::bad_input,
                     "expected a program after --, as in: explore -- ./my_test");
+    if (file.is_one_program() && !parameters.is(today_parameter, "none")) {
+        const std::string& date = parameters.value(today_parameter);
+        if (date == today_word || !parse_start_date(date))
+            return fail(error_code::bad_input,
+                        "today: found " + shown(date) + ", expected a date such as 2030-01-31");
+    }
     const result<cluster_layout>& cluster = file.layout(parameters);
     if (!cluster) return tl::unexpected(cluster.error());
     if (file.is_one_program() && !parameters.is(directory_parameter, "none")) {
@@ -432,6 +442,7 @@ application single_program() {
          {std::string(test_parameter), "none", "the name of the test, which /run/partita/test has"},
          {std::string(selection_parameter), "none", "another text for that file"},
          {std::string(together_parameter), "none", "which other tests matter; only a label"},
+         {std::string(today_parameter), "none", "replaces the default of start-date"},
          {std::string(work_time_parameter),
           "off",
           "a long stretch of work takes time",

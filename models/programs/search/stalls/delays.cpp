@@ -199,20 +199,4 @@ shrink_outcome with_least_delay(const schedule& failing, const trial_report& rep
     return least;
 }
 
-bool is_chance_failure(const shrink_outcome& failure, runner& trials) {
-    // One lucky trial would excuse a timeout that is missed only sometimes.
-    constexpr std::int64_t factor_max = 24;
-    if (stall_count(failure.smallest) <= detail::measured_stalls_max) return false;
-    for (std::int64_t factor = factor_max; factor > 1; --factor) {
-        schedule longer = failure.smallest;
-        for (deviation& each : longer.deviations) {
-            if (!detail::is_stall_line(each)) continue;
-            each.arguments.back() =
-                to_text(factor * std::min(detail::stall_length(each), drawn_delay_max));
-        }
-        if (trials.run_one({&longer, {}, wanted::verdict}).verdict != verdict::holds) return false;
-    }
-    return true;
-}
-
 }  // namespace partita

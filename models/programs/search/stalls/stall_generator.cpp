@@ -139,9 +139,12 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     work_in_seed_ = 0;
     parameters.try_emplace("seed", seed);
     if (varies_start_) parameters.try_emplace(std::string(start_parameter), "fresh");
-    if (is_of_test_)
-        parameters.try_emplace(std::string(date_parameter),
-                               date_text(draw_start_date(usual_time_, random_)));
+    if (!is_of_test_) return;
+    const auto today = parameters.find(std::string(today_parameter));
+    const std::chrono::sys_seconds first =
+        today == parameters.end() ? usual_start_date : parse_date(today->second).value();
+    parameters.try_emplace(std::string(date_parameter),
+                           date_text(draw_start_date(first, usual_time_, random_)));
 }
 
 duration stall_generator::draw_length(duration scale) {

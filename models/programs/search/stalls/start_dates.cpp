@@ -7,7 +7,12 @@
 namespace partita::detail {
 namespace {
 
-constexpr std::chrono::year drawn_year{2024};
+std::chrono::sys_days leap_day_after(std::chrono::sys_seconds date) {
+    using namespace std::chrono;
+    year candidate = year_month_day(floor<days>(date)).year();
+    while (!candidate.is_leap() || sys_days(candidate / February / last) <= date) ++candidate;
+    return candidate / February / last;
+}
 
 /// The first moment of the next second, minute, hour, day, month or year.
 exact_date draw_boundary_after(exact_date date, random_source& random) {
@@ -21,7 +26,7 @@ exact_date draw_boundary_after(exact_date date, random_source& random) {
                                                ceil<hours>(date),
                                                ceil<days>(date),
                                                sys_days((day.year() / day.month() + months(1)) / 1),
-                                               sys_days((drawn_year + years(1)) / January / 1)};
+                                               sys_days((day.year() + years(1)) / January / 1)};
     return boundaries.at(random.below(boundaries.size()));
 }
 
@@ -32,11 +37,13 @@ std::chrono::microseconds draw_below(std::chrono::microseconds limit, random_sou
 
 }  // namespace
 
-exact_date draw_start_date(std::chrono::nanoseconds length, random_source& random) {
+exact_date draw_start_date(std::chrono::sys_seconds today, std::chrono::nanoseconds length,
+                           random_source& random) {
     using namespace std::chrono;
-    const sys_days first = drawn_year / January / 1;
-    const sys_days end = (drawn_year + years(1)) / January / 1;
-    const exact_date date = first + draw_below(end - first, random);
+    constexpr std::uint64_t draws_per_leap_day = 32;
+    if (random.chance(1, draws_per_leap_day))
+        return leap_day_after(today) + draw_below(days(1), random);
+    const exact_date date = today + draw_below(years(1), random);
     if (random.chance(1, 2)) return date;
     const exact_date boundary = draw_boundary_after(date, random);
     return boundary - draw_below(floor<microseconds>(length), random);

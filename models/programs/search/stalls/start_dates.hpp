@@ -6,9 +6,10 @@
 
 namespace partita::detail {
 
-/// A moment in the year 2024 at which a test starts that takes this long. That year is the first
-/// after the usual start, and has a 29 February. In half of all draws, a second, a minute, an hour,
-/// a day, a month or the year ends during the test.
-[[nodiscard]] exact_date draw_start_date(std::chrono::nanoseconds length, random_source&);
+/// A moment after `today` at which a test starts that takes this long. It lies within a year, or
+/// else on the next 29 February. In half of all draws, a second, a minute, an hour, a day, a month
+/// or the year ends during the test. An earlier date could precede the test's certificates.
+[[nodiscard]] exact_date draw_start_date(std::chrono::sys_seconds today,
+                                         std::chrono::nanoseconds length, random_source&);
 
 }  // namespace partita::detail

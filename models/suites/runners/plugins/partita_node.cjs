@@ -61,6 +61,11 @@ const hook = createHook({
 // With --test, this process only starts one for each file.
 if (!process.execArgv.includes("--test")) {
     hook.enable();
-    if (protocol.isListing)
-        process.on("exit", () => protocol.list({command: protocol.command, tests}));
+    if (protocol.isListing) {
+        process.on("exit", () => {
+            protocol.list({command: protocol.command, tests});
+            // A file that fails while it loads does so in its trial too.
+            process.exitCode = 0;
+        });
+    }
 }

@@ -67,13 +67,17 @@ const listed = (file, titles) => ({
     title: titles.join(" "),
 });
 
+const isListing = listFile !== undefined;
+const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+
 module.exports = {
-    isListing : listFile !== undefined, observes,
-    command : [process.execPath, ...process.execArgv, ...process.argv.slice(1)],
-            readSelection,
-            isFileSelected,
-            nameOf,
-            print,
-            list,
-            listed,
+    isListing,
+    observes,
+    command,
+    readSelection,
+    isFileSelected,
+    nameOf,
+    print,
+    list,
+    listed,
 };

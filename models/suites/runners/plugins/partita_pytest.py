@@ -19,6 +19,7 @@ import pytest
 LIST_FILE = os.environ.pop("PARTITA_LIST", "")
 SELECTED = os.environ.pop("PARTITA_TEST", "")
 FIXTURES = os.environ.pop("PARTITA_FIXTURES", "")
+COVERAGE = os.environ.pop("PARTITA_COVERAGE", "")
 SELECTION_FILE = "/run/partita/test"
 DIRECTORY = os.getcwd()
 OUTPUT = os.dup(1)  # pytest has not begun to capture it yet
@@ -27,7 +28,8 @@ NO_TESTS = 5  # an exit code
 
 names: Dict[str, str] = {}  # by the id of pytest, which depends on its root directory
 outcomes: Dict[str, List[str]] = {}  # of the phases of each test, by that id
-has_workers = False
+mixes_tests = False  # xdist gives any test to any worker
+has_fixed_seed = False  # of pytest-randomly
 is_single = False
 
 
@@ -51,13 +53,20 @@ def command() -> List[str]:
     return [sys.executable] + start + sys.argv[1:]
 
 
+def may_be_skipped(item: Any) -> bool:
+    """A condition in a string counts as true, because only pytest can evaluate it."""
+    return any(it.name == "skip" or (it.name == "xfail" and not it.kwargs.get("run", True))
+               or (it.name == "skipif" and any(it.args or [it.kwargs.get("condition", True)]))
+               for it in item.iter_markers())
+
+
 def session_fixtures(item: Any) -> str:
     """Those of the user that do not depend on a parameter, in the order of their set-up."""
     definitions = getattr(getattr(item, "_fixtureinfo", None), "name2fixturedefs", {})
     parameters = getattr(getattr(item, "callspec", None), "params", {})
     wanted = [name for name in getattr(item, "fixturenames", [])
               if name in definitions and definitions[name][-1].scope == "session"]
-    if any(it in parameters for it in wanted) or any(item.iter_markers("skip")):
+    if any(it in parameters for it in wanted) or may_be_skipped(item):
         return ""
     own = [it for it in wanted if not definitions[it][-1].func.__module__.startswith("_pytest")]
     # Two directories can define different fixtures with one name.
@@ -113,14 +122,22 @@ def exit_at_once(code: int) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
+def pytest_load_initial_conftests(early_config: Any) -> Iterator[None]:
+    """pytest-cov starts in this hook."""
+    if COVERAGE == "off" or SELECTED:
+        early_config.known_args_namespace.no_cov = True
+    yield
+
+
+@pytest.hookimpl(hookwrapper=True)
 def pytest_cmdline_main(config: Any) -> Any:
-    global has_workers
+    global mixes_tests, has_fixed_seed
+    has_fixed_seed = isinstance(getattr(config.option, "randomly_seed", None), int)
     if hasattr(config.option, "numprocesses"):  # of xdist
-        has_workers = bool(config.option.numprocesses)
+        keeps_files = config.option.dist in ("loadfile", "loadscope", "each")
+        mixes_tests = bool(config.option.numprocesses) and not keeps_files
         config.option.numprocesses = 0
         config.option.dist = "no"
-    if hasattr(config.option, "cov_fail_under"):  # which a single test cannot reach
-        config.option.cov_fail_under = 0
     if LIST_FILE:
         config.option.collectonly = True
     if SELECTED:
@@ -144,10 +161,11 @@ def pytest_collection_finish(session: Any) -> None:
     if not LIST_FILE:
         return
     option = session.config.option
-    shuffles = (has_workers or getattr(option, "randomly_reorganize", False)
-                or getattr(option, "random_order_enabled", False))
+    shuffles = (mixes_tests or getattr(option, "random_order_enabled", False)
+                or (getattr(option, "randomly_reorganize", False) and not has_fixed_seed))
     with open(LIST_FILE, "a", encoding="utf-8") as file:
         json.dump({"command": command(), "paths": session.config.args, "can_shuffle": 1,
+                   "checks_coverage": int(bool(getattr(option, "cov_source", None))),
                    "shuffles": int(bool(shuffles)),
                    "tests": [listed(it) for it in session.items]}, file)
 

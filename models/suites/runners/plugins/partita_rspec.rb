@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "English"
 require "json"
 require "rbconfig"
 
@@ -30,6 +31,18 @@ module Partita
       RSpec.world.example_groups.flat_map(&:descendant_filtered_examples)
     end
 
+    # SimpleCov checks its threshold in such a hook, and a part of the tests cannot reach that.
+    # The hook that is added last runs first.
+    def skip_exit_hooks
+      at_exit do
+        error = $ERROR_INFO
+        next unless error.nil? || error.is_a?(SystemExit)
+
+        [$stdout, $stderr].each(&:flush)
+        exit!(error ? error.status : 0)
+      end
+    end
+
     def write_list
       tests = examples.map { |it| { name: name_of(it), title: it.full_description.strip } }
       config = RSpec.configuration
@@ -39,6 +52,7 @@ module Partita
                 shuffles: is_random && !is_fixed ? 1 : 0,
                 order: is_random && is_fixed ? config.seed : 0 }
       File.write(LIST_FILE, "#{JSON.generate(entry)}\n", mode: "a")
+      skip_exit_hooks
     end
 
     def apply_selection
@@ -48,6 +62,7 @@ module Partita
       ENV["RSPEC_RETRY_RETRY_COUNT"] = "1" if retries == "0" # of rspec-retry
       return if names.empty?
 
+      skip_exit_hooks
       wanted = names.to_h { |it| [it, true] }
       RSpec.world.example_groups.flat_map(&:descendants).each do |group|
         group.filtered_examples.select! { |it| wanted.key?(name_of(it)) }

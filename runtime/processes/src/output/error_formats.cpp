@@ -14,8 +14,8 @@ constexpr std::size_t report_lines_max = 512;
 const std::vector<const error_format*>& all_error_formats() {
     static const std::vector<const error_format*> all = [] {
         std::vector<const error_format*> rows;
-        for (const auto language :
-             {python_formats(), node_and_java_formats(), go_and_rust_formats(), native_formats()}) {
+        for (const auto language : {python_formats(), node_and_java_formats(),
+                                    go_and_rust_formats(), ruby_formats(), native_formats()}) {
             for (const error_format& each : language) rows.push_back(&each);
         }
         return rows;

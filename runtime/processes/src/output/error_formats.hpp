@@ -49,6 +49,7 @@ struct error_format {
 [[nodiscard]] std::span<const error_format> python_formats();
 [[nodiscard]] std::span<const error_format> node_and_java_formats();
 [[nodiscard]] std::span<const error_format> go_and_rust_formats();
+[[nodiscard]] std::span<const error_format> ruby_formats();
 [[nodiscard]] std::span<const error_format> native_formats();
 
 struct error_report {

@@ -241,6 +241,40 @@ error_list read_jest(report_lines report) {
     return in_test(after(report.front(), jest_mark), std::move(errors));
 }
 
+//      FAIL  pay.test.js > shop > pays
+//     AssertionError: expected 3 to be 4
+//      ❯ pay.test.js:3:17
+//           3|   expect(total).toBe(4);
+//     ⎯⎯⎯[1/1]⎯
+
+constexpr std::string_view vitest_mark = " FAIL  ";
+constexpr std::string_view vitest_frame_mark = " \u276f ";
+
+std::optional<std::size_t> begins_vitest(std::string_view line, const line_context&) {
+    return here_if(line.starts_with(vitest_mark) && contains(line, " > "));
+}
+
+line_role continues_vitest(std::string_view line, report_lines) {
+    return line.starts_with("\u23af") ? line_role::last : line_role::inside;
+}
+
+/// Tests that fail with the same error share one report.
+error_list read_vitest(report_lines report) {
+    std::vector<std::string> lines;  // in the usual form of a stack
+    for (const std::string& line : report) {
+        if (line.starts_with(vitest_frame_mark)) {
+            const std::string_view frame = after(line, vitest_frame_mark);
+            const std::size_t blank = frame.rfind(' ');
+            const std::string_view place = frame.substr(blank + 1);
+            const std::string_view function = frame.substr(0, blank + 1);
+            lines.push_back(" at " + std::string(function) + "(" + std::string(place) + ")");
+        } else if (lines.empty() && !line.starts_with(vitest_mark)) {
+            lines.push_back(line);
+        }
+    }
+    return in_test(after(report.front(), " > "), read_stack(lines));
+}
+
 // ---- test runners of Java ----
 
 // JUnit 4: `1) pays(shop.TillTest)`, and a stack.
@@ -309,6 +343,7 @@ constexpr std::array node_and_java_rows{
     error_format{"node:test", report_weight::test, begins_spec, while_indented, read_spec},
     error_format{"mocha", report_weight::test, begins_mocha, while_indented, read_mocha},
     error_format{"jest", report_weight::test, begins_jest, while_indented, read_jest},
+    error_format{"vitest", report_weight::test, begins_vitest, continues_vitest, read_vitest},
     error_format{"junit 4", report_weight::test, begins_junit4, continues_junit4, read_junit4},
     error_format{"junit 5", report_weight::test, begins_junit5, while_indented, read_junit5},
     error_format{"surefire", report_weight::test, begins_surefire, continues_surefire,

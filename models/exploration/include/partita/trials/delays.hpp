@@ -75,11 +75,6 @@ struct delay_threshold {
 [[nodiscard]] std::optional<duration> sleep_relied_on(const schedule& failing, const traced_trial&,
                                                       runner&);
 
-/// Whether a result of with_least_delay() says nothing about the delay that the failure needs. In a
-/// program with many timers, every stall changes all that follows, so none can be removed. If the
-/// trial also holds with stalls that are many times as long, it misses no timeout.
-[[nodiscard]] bool is_chance_failure(const shrink_outcome&, runner&);
-
 /// The interval at which other threads wake in vain while one of the stalls lasts, as the threads
 /// of CPython do before they demand its lock. 0 if there is none. Runs a few trials.
 [[nodiscard]] duration time_slice_in(const application&, const schedule&, const traced_trial&);

@@ -17,6 +17,8 @@ inline constexpr std::string_view together_parameter = "together";
 inline constexpr std::string_view work_time_parameter = "work-time";
 /// Every application of programs has this one, but only the search of a test varies it.
 inline constexpr std::string_view date_parameter = "start-date";
+/// The date on which the test was searched. It starts then, unless date_parameter is set.
+inline constexpr std::string_view today_parameter = "today";
 
 /// `partita test` keeps its builds in this directory of the project.
 inline constexpr std::string_view suite_directory = ".partita";

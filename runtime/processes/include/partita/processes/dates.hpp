@@ -10,9 +10,6 @@
 /// The dates that simulated machines show.
 namespace partita {
 
-/// The start of a trial, unless program::clock_offset moves it: 2023-11-14 22:13:20 UTC.
-inline constexpr std::chrono::sys_seconds usual_start_date{std::chrono::seconds(1'700'000'000)};
-
 inline constexpr std::string_view today_word = "today";
 
 /// The next 23:00 UTC after the first call in this process. It lies ahead, so that a certificate

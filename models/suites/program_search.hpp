@@ -1,0 +1,18 @@
+#pragma once
+
+#include <models/suites/test_search.hpp>
+
+/// A command such as `go test ./...` starts several programs. Their tests share no memory, but they
+/// do share files and ports.
+namespace partita::engine {
+
+/// If the suite has several programs, appends an entry that runs all of them on one machine: one
+/// after the other, or some at once.
+void add_all_programs(test_suite&, bool at_once);
+
+/// Runs such an entry, and shrinks a failure to the programs that it needs. A program that fails
+/// by itself is left to its own entry.
+[[nodiscard]] test_findings run_all_programs(const listed_test&, const suite_context&,
+                                             const isolation_options&);
+
+}  // namespace partita::engine
