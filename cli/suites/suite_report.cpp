@@ -185,7 +185,8 @@ std::vector<std::string> untried_in(const suite_report& report) {
     for (std::size_t index = 0; index < tests.size(); ++index) {
         const listed_test& test = tests[index];
         const test_record& record = report.results.progress.records[index];
-        if (!test.group && tests.size() > 1) together.emplace("several tests in one process");
+        if (test.is_body_guessed && tests.size() > 1)
+            together.emplace("several tests in one process");
         if (!test.is_whole_group || !test.group->programs.empty()) continue;
         if (record.effort(search_kind::orders).trials == 0)
             together.emplace("other orders of tests");

@@ -134,6 +134,18 @@ class Cargo(RunnerCase):
                     trials=20)
         self.assertEqual(self.result["overlap_trials"], 0)
 
+    def test_examples_in_the_documentation_are_tests(self):
+        write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"', 'edition = "2021"')
+        examples = [("", ""), ("", "panic!();"), ("should_panic", "panic!();"),
+                    ("should_panic", ""), ("no_run", "panic!();"), ("compile_fail", "x")]
+        write("src/lib.rs", *(f"/// ```{mark}\n/// {code}\n/// ```" for mark, code in examples),
+              "pub fn pay() {}")
+        self.assert_statuses(self.search("--once", "--", "cargo", "test", "--offline", code=1), {
+            f"src/lib.rs - pay (line {line})": "stable" if line in (1, 7) else "always failing"
+            for line in (1, 4, 7, 10)})
+        write("src/lib.rs", "/// ```", "/// missing();", "/// ```", "pub fn pay() {}")
+        self.assertIn("could not build", self.text("test", "--", "cargo", "test", code=2))
+
 
 class GoogleTest(RunnerCase):
     def test_the_contract(self):

@@ -478,7 +478,8 @@ class GoogleTestAndCTest(SuiteCase):
         write("sub/CTestTestfile.cmake", "add_test(same /bin/false)", "add_test(slow /bin/sleep 2)",
               "set_tests_properties(slow PROPERTIES TIMEOUT 1)")
         self.assert_statuses(self.search("--once", "--", "ctest", code=1), {
-            "same": "stable", "same (2)": "always failing", "slow": "always failing"})
+            "same": "stable", "same (2)": "always failing", "slow": "always failing",
+            "*": "always failing"})
 
 
 if __name__ == "__main__":

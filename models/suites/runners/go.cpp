@@ -195,7 +195,6 @@ bool is_go_test(const word_list& command) {
 }
 
 test_suite list_go_test(const word_list& command) {
-    constexpr std::size_t program_bytes_max = std::size_t{4} << 30;
     // `-C` must be the first flag. Without -c, the go command would strip the lines of the source.
     const auto flags = command.begin() + (command.size() > 3 && command[2] == "-C" ? 4 : 2);
     const word_list build =

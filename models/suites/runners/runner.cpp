@@ -22,8 +22,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t program_bytes_max = std::size_t{4} << 30;
-
 /// Notes how it was called, and keeps the program, which it does not run.
 constexpr const char* keeper_script = R"sh(#!/bin/sh
 set -e

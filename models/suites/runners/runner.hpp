@@ -49,6 +49,8 @@ void add_group(test_suite&, std::vector<listed_test> tests, listed_test whole, t
 
 // ---- the real computer ----
 
+inline constexpr std::size_t program_bytes_max = std::size_t{4} << 30;
+
 /// `NAME=value` for those of the variables that the user has set.
 [[nodiscard]] word_list user_variables(const word_list& names);
 /// As a shell finds it.

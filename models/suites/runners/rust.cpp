@@ -6,6 +6,7 @@
 
 #include <models/suites/program_search.hpp>
 #include <models/suites/runners/runner.hpp>
+#include <models/suites/runners/rust_examples.hpp>
 #include <partita/text/list.hpp>
 
 namespace partita::engine::suites {
@@ -78,7 +79,8 @@ void add_rust_tests(listed_test program, const word_list& variables, const word_
 /// Whether the table `env` of cargo's configuration has set it, rather than the user, cargo itself,
 /// rustup or a shell.
 bool is_configured_variable(const std::string& name) {
-    const word_list prefixes = words_in("CARGO RUSTUP_ RUST_RECURSION SSL_CERT_ PARTITA_ LD_ PWD");
+    const word_list prefixes =
+        words_in("CARGO RUSTUP_ RUSTC_ RUSTDOC RUST_RECURSION SSL_CERT_ PARTITA_ LD_ PWD");
     return std::getenv(name.c_str()) == nullptr &&
            std::ranges::none_of(prefixes, [&](auto& it) { return name.starts_with(it); });
 }
@@ -120,17 +122,21 @@ bool is_cargo_test(const word_list& command) {
 }
 
 test_suite list_cargo_test(const word_list& command) {
-    // This keeps rustdoc from running the examples of the documentation on the real computer.
     const bool has_mark = std::ranges::count(command, "--") != 0;
     const word_list user = has_mark ? command : command + word_list{"--"};
     const word_list build = user + word_list{"--list"};
-    test_suite suite{.tests = {}, .notes = {"tests in the documentation are left out"}};
+    test_suite suite;
+    std::vector<listed_test> examples;
     std::set<std::string> names;
     const word_list variables{
         std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER=") + keeper_name,
         std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_MUSL_RUNNER=") + keeper_name};
-    with_kept_programs(build, variables, [&](const kept_program& program) {
-        if (!exists(program.original)) return;
+    with_kept_programs(build, variables + rustdoc_variables(), [&](const kept_program& program) {
+        const word_list own = cargo_variables(program);
+        word_list words;
+        for (const std::string& each : own) words.push_back(with_simulated_paths(each));
+        if (std::optional<listed_test> example = rust_example_of(program, words))
+            return examples.push_back(std::move(*example));
         const std::string directory = project_path(program.directory);
         const std::string file = program.original.filename();
         std::string name =
@@ -138,9 +144,6 @@ test_suite list_cargo_test(const word_list& command) {
                 .lexically_normal();
         // A library and its executable have one name.
         while (!names.insert(name).second) name += '+';
-        const word_list own = cargo_variables(program);
-        word_list words;
-        for (const std::string& each : own) words.push_back(with_simulated_paths(each));
         words.push_back(link_to(program.original, name));
         // A quiet program does not name the tests that it runs.
         word_list arguments = program.arguments;
@@ -155,6 +158,8 @@ test_suite list_cargo_test(const word_list& command) {
         suite.tests.push_back(std::move(whole));
     });
     add_all_programs(suite, false);
+    std::ranges::sort(examples, {}, &listed_test::name);
+    suite.tests.insert(suite.tests.end(), examples.begin(), examples.end());
     return suite;
 }
 

@@ -100,7 +100,8 @@ std::optional<duration> sleep_relied_on(const schedule& failing, const traced_tr
     constexpr duration sleep_min = std::chrono::microseconds(500);
     // A test that polls until a timeout also sleeps, but for a small part of that time.
     constexpr int time_per_sleep_max = 4;
-    constexpr int time_per_tolerance = 100;
+    // Event loops round their timers to milliseconds, so the end of a runner varies a little.
+    constexpr int time_per_tolerance = 12;
     if (delay_of(failing) < sleep_min) return std::nullopt;
     const detail::stall_cutter stalls(failing, trials);
     if (stalls.first >= stalls.last) return std::nullopt;
@@ -111,15 +112,17 @@ std::optional<duration> sleep_relied_on(const schedule& failing, const traced_tr
     const duration span = limit - stalls.first;
     if (span < sleep_min) return std::nullopt;
     const duration usual_end = detail::end_of_program(traced(stalls.cut_at(limit)));
+    const duration tolerance = span / time_per_tolerance;
     const auto ends_as_late = [&](duration earlier) {
         const outcome result = traced(stalls.cut_at(limit - earlier));
         return result.verdict == verdict::holds &&
-               usual_end - detail::end_of_program(result) <= span / time_per_tolerance;
+               usual_end - detail::end_of_program(result) <= tolerance;
     };
     const duration least = std::max(span / time_per_sleep_max, sleep_min);
     if (!ends_as_late(least)) return std::nullopt;
     return detail::rounded_sleep(
-        ends_as_late(span) ? span : detail::last_moment_with(least, span, ends_as_late));
+        ends_as_late(span) ? span
+                           : detail::last_moment_with(least, span, ends_as_late) - tolerance);
 }
 
 }  // namespace partita
