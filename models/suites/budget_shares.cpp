@@ -69,10 +69,9 @@ double budget_shares::weight_of(entry each) const {
 
 /// The search of a test first repeats the first run, and then surveys it.
 double budget_shares::seconds_min_of(entry each) const {
-    constexpr double survey_seconds = 0.5;
     constexpr double runs = 4;
-    if (tests_[each.first].is_whole_group) return 2 * survey_seconds;
-    return survey_seconds + runs * in_seconds(records_[each.first].first_time);
+    if (tests_[each.first].is_whole_group) return 2 * survey_seconds_;
+    return survey_seconds_ + runs * in_seconds(records_[each.first].first_time);
 }
 
 void budget_shares::enqueue(entry each) {
@@ -160,6 +159,12 @@ void budget_shares::give_back(const test_turn& turn) {
     const entry each{turn.test, turn.kind};
     const double before = taken_.extract(each).mapped();
     const double used = in_seconds(effort_of(each).time) - before;
+    // A turn that ends before its first fault is lost, so the next ones get more time.
+    constexpr double survey_seconds_max = 10;
+    constexpr double growth = 1.5;
+    if (turn.kind == search_kind::usual &&
+        records_[turn.test].status() == test_status::not_searched)
+        survey_seconds_ = std::min(growth * survey_seconds_, survey_seconds_max);
     leave(each, before);
     all_seconds_ += used;
     if (out_of_turn_.erase(each) != 0) light_seconds_ += used;

@@ -66,6 +66,7 @@ class budget_shares {
     std::set<entry> out_of_turn_;    // among those
     double all_seconds_ = 0;         // of the turns that have ended
     double light_seconds_ = 0;       // of those out of turn
+    double survey_seconds_ = 0.5;    // an estimate, which grows if it was too small
 };
 
 }  // namespace partita::engine

@@ -17,7 +17,7 @@ std::string write_schedule(const schedule& input) {
     const std::string text = to_text(with_host_names({{"n1", "program"}}, input));
     const std::string name = to_hex(mix_bits(name_hash(text))).substr(0, digits);
     const std::filesystem::path file = own_path(name + ".schedule");
-    write_file(file, text);
+    write_result(file, text);
     return file;
 }
 

@@ -36,8 +36,9 @@ struct task_result {
     std::vector<kept_failure> failures{};
     input_files stamps{};
     duration first_time{0};
+    std::vector<std::string> libraries{};  ///< that the first run has loaded
 };
-PARTITA_MESSAGE(task_result, findings, failures, stamps, first_time)
+PARTITA_MESSAGE(task_result, findings, failures, stamps, first_time, libraries)
 
 /// The budget and the number of jobs may differ when a command continues.
 std::string identity_of(const suite_limits& limits, const test_suite& suite) {
@@ -218,8 +219,12 @@ class suite_run {
             (suite_clock::now() - begin) /
             static_cast<std::int64_t>(std::max<std::uint64_t>(findings.trials, 1));
         input_files stamps = inputs.take_new_stamps();
-        std::erase_if(stamps, [](const auto& it) { return it.first.starts_with('/'); });
         task_result result = keep(std::move(findings), index);
+        for (const auto& [path, stamp] : stamps) {
+            if (path.ends_with(".so") || path.find(".so.") != std::string::npos)
+                result.libraries.push_back(path);
+        }
+        std::erase_if(stamps, [](const auto& it) { return it.first.starts_with('/'); });
         result.stamps = std::move(stamps);
         result.first_time = time;
         return result;
@@ -236,6 +241,7 @@ class suite_run {
             record.reported = std::move(result->findings.reported);
             record.first_time = result->first_time;
             record.stamps = std::move(result->stamps);
+            libraries_.insert(result->libraries.begin(), result->libraries.end());
         } else if (end.is_late && is_final) {
             give_up(tests_[index], record,
                     "it did not end within " +
@@ -282,9 +288,12 @@ class suite_run {
             if (!tests_[index].is_whole_group || records_[index].has_run) continue;
             wait_for_free_job();
             if (!may_start()) break;
+            // Its tests take at least as long again when they run alone.
+            const duration share =
+                std::max<duration>(time_left() / (limits_.runs_once ? 1 : 2), overtime_min);
             start_first_run(index,
                             runs_max * (first_time_max() + sizes[tests_[index].group.get()] * 1s),
-                            time_left() + overtime_min);
+                            share);
         }
         if (!limits_.runs_once) return;
         wait_until_at_most(0);
@@ -381,7 +390,8 @@ class suite_run {
         return search.search_overlaps(limits, candidates);
     }
 
-    [[nodiscard]] task_result search_turn(const test_turn& turn) {
+    /// `is_first`: see test_search_limits.
+    [[nodiscard]] task_result search_turn(const test_turn& turn, bool is_first) {
         const listed_test& test = tests_[turn.test];
         const test_record& record = records_[turn.test];
         isolation_options isolation = isolation_;
@@ -394,7 +404,7 @@ class suite_run {
             .keeps_going = limits_.keeps_going,
             .traits = record.traits,
             .ignores_body = turn.kind == search_kind::without_body,
-            .is_first = earlier == 0 && turn.kind == search_kind::usual};
+            .is_first = is_first};
         if (test.is_whole_group) return keep(search_group(turn, limits, isolation), turn.test);
         const listed_test form = searched_form_of(test, record.traits, tests_, context_);
         return keep(search_of(form, isolation).search(limits), turn.test);
@@ -422,6 +432,10 @@ class suite_run {
         if (program != test.command.end() && prepared_.size() < executables_max &&
             prepared_.insert(*program).second)
             listener_.prepare_executable(*program);
+        // A single search decodes only the libraries that it needs.
+        for (const std::string& each : std::exchange(libraries_, {})) {
+            if (tests_.size() > 1) listener_.prepare_executable(each);
+        }
     }
 
     [[nodiscard]] subject example_subject() const {
@@ -459,7 +473,10 @@ class suite_run {
             }
             prepare_executable(tests_[turn->test]);
             jobs += turn->jobs;
-            start([&] { return search_turn(*turn); },
+            // A repetition starts the runner again, so tests that share a start have only one.
+            const bool is_first = turn->kind == search_kind::usual &&
+                                  repeated_commands_.insert(tests_[turn->test].command).second;
+            start([&] { return search_turn(*turn, is_first); },
                   std::min(suite_clock::now() + 2 * turn->time + 4 * overtime_min,
                            end + overtime_min),
                   [&, own = *turn](const ended_task& it) {
@@ -486,6 +503,8 @@ class suite_run {
     std::map<std::string, std::size_t> indices_;       // by name
     std::map<const test_group*, std::size_t> wholes_;  // only looked up
     std::set<std::string> prepared_;
+    std::set<std::string> libraries_;
+    std::set<std::vector<std::string>> repeated_commands_;
 
     task_pool pool_;
 };

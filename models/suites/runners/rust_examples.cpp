@@ -1,6 +1,7 @@
 #include <models/suites/runners/rust_examples.hpp>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 
 #include <models/replaying/files.hpp>
@@ -39,11 +40,13 @@ exit 1
 )sh";
 
 /// rustdoc builds `src/lib.rs - pay (line 12)` in the directory `src_lib_rs_12_0`.
-bool is_directory_of_example(const std::string& directory, const std::string& name) {
+bool is_directory_of_example(std::string directory, const std::string& name) {
     std::string prefix =
         name.substr(0, name.find(" - ")) + "_" + between(name, "(line ", ")").value_or("") + "_";
-    const auto is_separator = [](char it) { return it == '/' || it == '\\' || it == '.'; };
-    std::ranges::replace_if(prefix, is_separator, '_');
+    // Versions differ in the characters that they replace.
+    const auto is_sign = [](char it) { return std::isalnum(static_cast<unsigned char>(it)) == 0; };
+    std::ranges::replace_if(prefix, is_sign, '_');
+    std::ranges::replace_if(directory, is_sign, '_');
     return directory.starts_with(prefix);
 }
 

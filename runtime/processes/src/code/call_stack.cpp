@@ -97,19 +97,36 @@ class debug_tables {
         return false;
     }
 
+    /// Appends the entries below `parent` that have the address, the innermost first. The functions
+    /// of libdw for this visit all entries of the unit, which takes long in an interpreter.
+    static bool add_scopes(Dwarf_Die& parent, std::uint64_t address, std::vector<Dwarf_Die>& scopes,
+                           int depth = 0) {
+        constexpr int depth_max = 512;
+        Dwarf_Die entry{};
+        if (depth == depth_max || dwarf_child(&parent, &entry) != 0) return false;
+        do {
+            const int tag = dwarf_tag(&entry);
+            const bool has_address = dwarf_haspc(&entry, address) == 1;
+            const bool has_functions =
+                tag == DW_TAG_namespace || tag == DW_TAG_structure_type || tag == DW_TAG_class_type;
+            if (!has_address && !has_functions) continue;
+            if (add_scopes(entry, address, scopes, depth + 1) || has_address) {
+                scopes.push_back(entry);
+                return true;
+            }
+        } while (dwarf_siblingof(&entry, &entry) == 0);
+        return false;
+    }
+
     /// The innermost line of the user's code into which the code at the address was inlined.
     static std::string inlining_line(Dwarf_Die& unit, std::uint64_t address) {
         Dwarf_Files* files = nullptr;
-        Dwarf_Die* raw = nullptr;
         std::size_t file_count = 0;
+        std::vector<Dwarf_Die> scopes;
         if (dwarf_getsrcfiles(&unit, &files, &file_count) != 0 ||
-            !has_user_source(files, file_count) || dwarf_getscopes(&unit, address, &raw) <= 0)
+            !has_user_source(files, file_count) || !add_scopes(unit, address, scopes))
             return {};
-        const allocated<Dwarf_Die> innermost(raw, std::free);
-        const int count = dwarf_getscopes_die(innermost.get(), &raw);
-        if (count <= 0) return {};
-        const allocated<Dwarf_Die> scopes(raw, std::free);
-        for (Dwarf_Die& each : std::span(raw, static_cast<std::size_t>(count))) {
+        for (Dwarf_Die& each : scopes) {
             Dwarf_Attribute attribute{};
             Dwarf_Word file = 0;
             Dwarf_Word line = 0;
