@@ -3,12 +3,15 @@
 #include <filesystem>
 #include <memory>
 
+#include <models/replaying/stored_secrets.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
+#include <partita/corpus/search_store.hpp>
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
+#include <cli/options/variables.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <models/replaying/files.hpp>
@@ -37,6 +40,7 @@ struct corpus_arguments {
     std::string id;
     std::string file;
     std::vector<std::string> files;
+    std::vector<std::string> variables;
     std::string out;
     corpus_filter filter;
     worker_options workers;
@@ -249,6 +253,57 @@ int merge_corpus(const session& invocation, const corpus_arguments& args) {
                   counted(added, "new counterexample") + "\n");
 }
 
+/// Throws failure if its project cannot be loaded, because its secrets are then not known.
+counterexample masked_entry(const session& invocation, stored_schedule read) {
+    const counterexample stored = read.finding.value();
+    return without_former_secrets(application_of(invocation, read), stored);
+}
+
+/// Returns the names of the files that it has written.
+std::vector<std::string> mask_files(const session& invocation, const corpus_arguments& args) {
+    std::vector<stored_schedule> all;
+    for (const std::string& path : args.files) {
+        for (const fs::path& each :
+             fs::is_directory(path) ? schedule_files_in(path) : std::vector<fs::path>{path})
+            all.push_back(read_schedule(each));
+    }
+    std::vector<std::string> written;
+    for (const stored_schedule& each : all) {
+        if (!each.finding) continue;
+        const counterexample entry = masked_entry(invocation, each);
+        if (entry == *each.finding) continue;
+        write_file(each.name, to_text(entry));
+        written.push_back(each.name);
+    }
+    return written;
+}
+
+std::vector<std::string> mask_corpus(const session& invocation, const corpus_arguments& args) {
+    std::vector<std::pair<std::string, counterexample>> changed;
+    for (const stored_schedule& each : read_schedules(args.corpus_file)) {
+        counterexample entry = masked_entry(invocation, each);
+        if (entry != each.finding) changed.emplace_back(each.name, std::move(entry));
+    }
+    corpus store = open_corpus(args, corpus::access::write);
+    std::vector<std::string> ids;
+    for (const auto& [former_id, entry] : changed) {
+        value_or_throw(store.replace(former_id, entry));
+        ids.push_back(entry.id);
+    }
+    // This writes what searches have learned again, and so masks it.
+    if (!value_or_throw(read_search_memories(args.corpus_file)).empty())
+        value_or_throw(add_search_memories(args.corpus_file, {}));
+    return ids;
+}
+
+int mask_entries(const session& invocation, const corpus_arguments& args) {
+    for (const std::string& each : args.variables) (void)assignment_for("secret:" + each);
+    const std::vector<std::string> changed =
+        args.files.empty() ? mask_corpus(invocation, args) : mask_files(invocation, args);
+    return finish(args, keyed<std::vector<std::string>>{{"masked", changed}},
+                  counted(changed.size(), "counterexample") + " rewritten\n");
+}
+
 void declare(declaration& parser, corpus_filter& filter) {
     parser.word({"--application", "NAME", "Only entries of this application"}, filter.application);
     parser.word({"--property", "NAME", "Only entries that violate this property"}, filter.property);
@@ -298,6 +353,13 @@ void add_corpus(declaration& parser, session& invocation) {
 
     command = add("merge", "Add all entries of another corpus", "other.db", merge_corpus);
     command.word({"FILE", "", "The other corpus", true}, args->file);
+
+    command = add("mask", "Remove the values of secrets that an earlier release has stored",
+                  "regressions", mask_entries);
+    command.words({"PATH", "", "Exported files or their directories, instead of the corpus"},
+                  args->files);
+    command.words({"--env", "NAME", "A variable whose value is a secret too; may be repeated"},
+                  args->variables);
 }
 
 }  // namespace partita::cli

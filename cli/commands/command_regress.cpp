@@ -311,7 +311,7 @@ int regress(const session& invocation, const regress_arguments& args) {
     const std::vector<regression> skipped = uses_programs
                                                 ? replay_all_in(invocation, args.programs, all)
                                                 : replay_all(invocation, all, args);
-    if (args.junit) write_file(*args.junit, junit_of(invocation, all, skipped, corpus_file));
+    if (args.junit) write_result(*args.junit, junit_of(invocation, all, skipped, corpus_file));
     if (args.json) {
         std::vector<regression_report> reports;
         reports.reserve(all.size());

@@ -6,6 +6,7 @@
 #include <models/replaying/files.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/secrets.hpp>
 
 namespace partita::cli {
 namespace {
@@ -33,7 +34,7 @@ trial_log::trial_log(std::string path) : path_(std::move(path)) {
 
 void trial_log::add(const searched_trial& trial) {
     const std::chrono::duration<double> time = std::chrono::steady_clock::now() - start_;
-    file_ << as_json(logged_trial{trial, time.count()}) << '\n' << std::flush;
+    file_ << masked(as_json(logged_trial{trial, time.count()})) << '\n' << std::flush;
     if (!file_) throw failure(escaped(path_) + ": cannot be written");
 }
 

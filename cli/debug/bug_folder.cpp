@@ -15,6 +15,7 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/secrets.hpp>
 
 namespace partita::cli {
 namespace {
@@ -274,7 +275,7 @@ std::string export_bug_folder(const exported_trial& trial, const folder_path& di
     } else {
         facts.no_reproduction = plan.error();
     }
-    for (const auto& [name, text] : folder_texts(facts)) folder.add(name, text);
+    for (const auto& [name, text] : folder_texts(facts)) folder.add(name, masked(text));
     folder.deliver(directory);
     return directory.string() + " has the files of " + host_name(trial.app.host_names, id) +
            " after event " + std::to_string(next->incident.event) +

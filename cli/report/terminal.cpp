@@ -9,6 +9,7 @@
 
 #include <cli/report/failure.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/secrets.hpp>
 
 namespace partita::cli {
 namespace {
@@ -20,11 +21,12 @@ constexpr std::array<std::string_view, 2> table_colours{"\x1b[31m", "\x1b[0m"};
 
 }  // namespace
 
-void print(const std::string& text) { std::cout << legible_lines(text); }
+void print(const std::string& text) { std::cout << legible_lines(masked(text)); }
 
 void print_with_table(const std::string& text) {
     if (!output_on_terminal()) return print(text);
-    std::string_view rest = text;
+    const std::string safe = masked(text);
+    std::string_view rest = safe;
     for (std::size_t escape = rest.find('\x1b'); escape != rest.npos; escape = rest.find('\x1b')) {
         std::size_t colour_size = 0;
         for (const std::string_view colour : table_colours) {
@@ -43,7 +45,7 @@ void finish_output() {
 }
 
 void complain(const std::string& line) {
-    const std::string whole = legible_lines(line) + "\n";
+    const std::string whole = legible_lines(masked(line)) + "\n";
     // A write error on standard error cannot be reported.
     [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, whole.data(), whole.size());
 }

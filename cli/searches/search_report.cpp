@@ -36,8 +36,8 @@ std::optional<std::string> saved_replay(const session& invocation, const excused
         std::string& path = example.application.parameters[(*app)->file_parameter];
         path = path_from(directory, path);
     }
-    write_file(file, to_text(target != nullptr ? with_host_names(target->app.host_names, example)
-                                               : example));
+    write_result(file, to_text(target != nullptr ? with_host_names(target->app.host_names, example)
+                                                 : example));
 
     std::vector<std::string> words{invocation.program, "run", as_operand(file)};
     if (target != nullptr && target->property)
@@ -168,7 +168,8 @@ std::vector<junit_case> search_report::test_cases() const {
 
 int search_report::finish(const std::string& command) const {
     store.warn_if_unsaved();
-    if (options.junit) write_file(*options.junit, junit_report(test_cases(), "partita " + command));
+    if (options.junit)
+        write_result(*options.junit, junit_report(test_cases(), "partita " + command));
     if (options.html) write_first_page(*this);
     return exit_code_of(end);
 }

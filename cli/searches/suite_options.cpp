@@ -52,8 +52,8 @@ void declare(declaration& command, suite_options& options) {
                   "With --list: runs one test, whose name replaces {} or else comes last"},
                  options.run);
     command.words({"--env", "NAME[=VALUE]",
-                   "A variable for the tests, by default with your value; schedules store it; may "
-                   "be repeated"},
+                   "A variable for the tests, by default with your value; schedules store it, "
+                   "unless you write secret:NAME; may be repeated"},
                   options.variables);
     command.words({"--set", "NAME=VALUE", "A parameter of each test's machine; may be repeated"},
                   options.set);

@@ -17,6 +17,7 @@
 #include <partita/text/hash.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/secrets.hpp>
 #include <partita/trials/host_names.hpp>
 #include <why_page.hpp>
 
@@ -154,7 +155,7 @@ std::string environment_value(const char* name) {
 /// GitHub discards a summary of more than 1 MiB.
 void append_summary(const std::string& file, const std::string& text) {
     std::ofstream summary(file, std::ios::app | std::ios::ate);
-    if (summary.tellp() + std::ssize(text) < 1'000'000) summary << text << std::flush;
+    if (summary.tellp() + std::ssize(text) < 1'000'000) summary << masked(text) << std::flush;
     if (!summary) complain("warning: " + file + ": cannot be written");
 }
 
@@ -207,8 +208,8 @@ void write_page(const std::string& file, const diagnosis& why) {
     data.raw("files", as_json(file_pictures(why.disks, why.subject.app.host_names)));
     data.raw("threads", as_json(why.threads));
     data.raw("runs", runs_data(why)).raw("exports", exports_data(why));
-    write_file(file,
-               joined(why_page_head, "") + for_script(data.done()) + joined(why_page_tail, ""));
+    write_file(file, joined(why_page_head, "") + for_script(masked(data.done())) +
+                         joined(why_page_tail, ""));
 }
 
 std::string publish_page(const std::string& test, why_subject subject,

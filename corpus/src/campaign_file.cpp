@@ -8,6 +8,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/secrets.hpp>
 
 #include "memory_rows.hpp"
 #include "opening.hpp"
@@ -84,14 +85,14 @@ void insert_all(const store::database& file, const campaign_results& results) {
     for (const campaign_unit& unit : results.units) {
         insert("campaign_units VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
                {unit.number, unit.command, unit.trials, unit.failing, unit.inconclusive,
-                to_hex(unit.digest), to_text(unit.end), unit.note});
+                to_hex(unit.digest), to_text(unit.end), masked(unit.note)});
         for (const std::string& id : unit.found)
             insert("campaign_found VALUES (?, ?)", {unit.number, id});
         if (!unit.excuses.entries.empty()) file.execute(excuse_rows);
         for (const excused_trials& each : unit.excuses.entries) {
             insert("campaign_excuses VALUES (?, ?, ?, ?, ?)",
-                   {unit.number, to_text(each.id), joined(each.subjects, "\n"), each.trials,
-                    to_json(each.example)});
+                   {unit.number, to_text(each.id), masked(joined(each.subjects, "\n")), each.trials,
+                    masked(to_json(each.example))});
         }
     }
     for (const counterexample& finding : results.found) {

@@ -92,6 +92,18 @@ result<void> corpus::remove(std::string_view id) {
     return connection_->change_row("DELETE FROM counterexamples WHERE id = ?1", {id}, true);
 }
 
+result<void> corpus::replace(std::string_view id, const counterexample& finding) {
+    return detail::as_result([&] {
+        const store::database& file = connection_->file;
+        store::check_storable(finding, file);
+        connection_->check_writable();
+        const store::transaction change(file, store::lock_mode::immediate);
+        file.change("DELETE FROM counterexamples WHERE id = ?1", {id});
+        if (!store::find_row(file, finding.id)) store::put_row(file, finding);
+        change.commit();
+    });
+}
+
 result<void> corpus::set_status(std::string_view id, counterexample_status status) {
     return connection_->change_row("UPDATE counterexamples SET status = ?2 WHERE id = ?1",
                                    {id, to_text(status)});

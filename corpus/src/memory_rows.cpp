@@ -5,6 +5,7 @@
 
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/secrets.hpp>
 
 namespace partita::detail::store {
 namespace {
@@ -102,15 +103,18 @@ void write_memories(const database& file, const search_memories& memories) {
     };
     std::uint64_t search = 0;
     for (const auto& [system, memory] : memories) {
-        insert("searches VALUES (?, ?, ?)", {++search, system, memory.trials});
-        for (const auto& [point, turns] : memory.tried_points)
-            insert("search_points VALUES (?, ?, ?)", {search, point, std::uint64_t{turns}});
+        insert("searches VALUES (?, ?, ?)", {++search, masked(system), memory.trials});
+        // A point that was read with a mark may have been tried again with the value.
+        std::map<std::string, std::uint64_t> points;
+        for (const auto& [point, turns] : memory.tried_points) points[masked(point)] = turns;
+        for (const auto& [point, turns] : points)
+            insert("search_points VALUES (?, ?, ?)", {search, point, turns});
         for (const std::uint64_t sign : memory.signs)
             insert("search_signs VALUES (?, ?)", {search, to_hex(sign)});
         for (const auto& [digest, origin] : memory.origins) {
             insert("search_trials VALUES (?, ?, ?, ?, ?, ?)",
                    {search, to_hex(digest), to_hex(origin.sign), std::uint64_t{origin.extensions},
-                    std::uint64_t{origin.is_spent ? 1U : 0U}, to_json(origin.schedule)});
+                    std::uint64_t{origin.is_spent ? 1U : 0U}, masked(to_json(origin.schedule))});
         }
     }
 }

@@ -159,6 +159,8 @@ void configure(const database& file, const open_request& request) {
     set_option(file, SQLITE_DBCONFIG_ENABLE_VIEW, false);
     file.execute("PRAGMA trusted_schema = OFF; PRAGMA cell_size_check = ON");
     file.execute("PRAGMA foreign_keys = ON; PRAGMA synchronous = EXTRA");
+    // An entry that is removed may have had a secret.
+    file.execute("PRAGMA secure_delete = ON");
     file.execute(request.write ? "PRAGMA query_only = OFF" : "PRAGMA query_only = ON");
 }
 

@@ -9,6 +9,7 @@
 #include <models/replaying/lost_checks.hpp>
 #include <models/replaying/schedule_source.hpp>
 #include <models/replaying/stored_inputs.hpp>
+#include <models/replaying/stored_secrets.hpp>
 #include <models/replaying/version.hpp>
 #include <models/wording/failure.hpp>
 #include <models/wording/outcome_text.hpp>
@@ -57,11 +58,11 @@ counterexample counterexample_of(const application& app, schedule input, const t
     count_assertions(assertions, report);
     store_assertion(app, assertions, finding);
     if (problem.failure) store_assertion_text(app, *problem.failure, finding);
-    if (app.former_defaults.empty()) return finding;
+    if (app.former_defaults.empty()) return without_secrets(app, finding);
     const settings parameters = value_or_throw(settings_of(app, finding.schedule.application));
     for (const auto& [name, former] : app.former_defaults)
         finding.inputs[name] = parameters.value(name);
-    return finding;
+    return without_secrets(app, finding);
 }
 
 traced_trial traced_in(process_runner& trials) {

@@ -11,6 +11,7 @@
 #include <system_error>
 
 #include <models/wording/failure.hpp>
+#include <partita/text/secrets.hpp>
 
 namespace partita::engine {
 namespace {
@@ -137,6 +138,8 @@ void write_file(const fs::path& file, std::string_view bytes) {
     temporary.write(bytes);
     temporary.commit();
 }
+
+void write_result(const fs::path& file, std::string_view text) { write_file(file, masked(text)); }
 
 void check_writable(const fs::path& file, std::string_view prefix) {
     std::error_code status;

@@ -29,6 +29,8 @@ namespace partita::engine {
 
 /// Writes a file atomically by renaming a temporary file next to it. Throws failure.
 void write_file(const std::filesystem::path&, std::string_view bytes);
+/// The same for a text that may have secrets, such as the output of programs. Masks them.
+void write_result(const std::filesystem::path&, std::string_view text);
 /// Throws failure if write_file() could not create the file. Call it before long work. To protect
 /// inputs, also fails if the file has content that does not begin with `prefix`.
 void check_writable(const std::filesystem::path&, std::string_view prefix = "");

@@ -9,6 +9,7 @@
 
 #include <models/replaying/search_origin.hpp>
 #include <models/replaying/stored_inputs.hpp>
+#include <models/replaying/stored_secrets.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
@@ -80,7 +81,9 @@ std::vector<std::string> former_parts(const catalog& systems, const application&
     if (finding.inputs.contains(parts_input)) return stored_parts(finding);
     const std::string text = stored_input(finding, app.file_parameter.c_str());
     const auto blank = find_application(systems, app.name);
-    if (!app.file || text.empty() || text == app.file->text || !blank || !(*blank)->load) return {};
+    if (!app.file || text.empty() || is_same_description(*app.file, text) || !blank ||
+        !(*blank)->load)
+        return {};
     const result<application> former =
         (*blank)->load({.path = app.file->path, .text = text, .tolerates_mistakes = true});
     return former ? checked_parts(*former, finding, input) : std::vector<std::string>{};

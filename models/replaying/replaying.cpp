@@ -10,6 +10,7 @@
 #include <models/replaying/search_origin.hpp>
 #include <models/replaying/site_check.hpp>
 #include <models/replaying/stored_inputs.hpp>
+#include <models/replaying/stored_secrets.hpp>
 #include <models/wording/failure.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/runtime/node.hpp>
@@ -206,7 +207,7 @@ std::optional<std::string> broken_admin_command(const application& app,
         std::ranges::find(report.excuses, excuse::admin_failure, &granted_excuse::id);
     const auto stored = finding.inputs.find(app.file_parameter);
     if (failure == report.excuses.end() || stored == finding.inputs.end() || !app.file ||
-        stored->second == app.file->text)
+        is_same_description(*app.file, stored->second))
         return std::nullopt;
     return "the command of " + failure->subject + " fails, and " + app.file->path + " has changed";
 }

@@ -12,6 +12,7 @@
 #include <models/replaying/files.hpp>
 #include <models/replaying/site_check.hpp>
 #include <models/replaying/stored_inputs.hpp>
+#include <models/replaying/stored_secrets.hpp>
 #include <models/wording/failure.hpp>
 
 namespace partita::engine {
@@ -124,7 +125,7 @@ result<const application*> load_for(const catalog& systems, stored_schedule& rea
         return fail(error_code::not_found, subject + " is missing" + hint);
     const auto app = read.finding ? load_with_mistakes(systems, blank, parameters[key])
                                   : load_application(systems, blank, parameters[key]);
-    if (app && text != nullptr && *text != (*app)->file->text)
+    if (app && text != nullptr && !is_same_description(*(*app)->file, *text))
         read.notices.push_back(subject + " has changed" + hint);
     return app;
 }
@@ -213,6 +214,7 @@ result<void> resolve(const catalog& systems, stored_schedule& read,
     if (app && (*app)->load) app = load_for(systems, read, **app, file);
     if (!app) return tl::unexpected(app.error());
     read.app = *app;
+    restore_secrets(*read.app, read);
     read.schedule = with_node_ids(read.app->host_names, std::move(read.schedule));
     fix_date(*read.app, read.schedule);
     if (read.story) {
@@ -255,8 +257,9 @@ std::optional<stored_schedule> moved_to(const catalog& systems, stored_schedule 
     std::string& path = read.schedule.application.parameters[key];
     path = path_from(directory, path);
     read.directory = directory;
-    if (read.finding) read.finding = with_schedule(*read.finding, read.schedule);
-    read.text = to_text(effective_schedule(*read.app, read));
+    if (read.finding)
+        read.finding = without_secrets(*read.app, with_schedule(*read.finding, read.schedule));
+    read.text = masked(to_text(effective_schedule(*read.app, read)));
     return read;
 }
 

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include <models/replaying/input_files.hpp>
+#include <models/replaying/stored_secrets.hpp>
 #include <models/wording/failure.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -219,7 +220,8 @@ void fix_date(const application& app, schedule& input) {
 bool has_same_files(const application& app, const counterexample& finding) {
     return finding.inputs.contains(files_input) && changed_file(app, finding).empty() &&
            changed_image(finding, images_of(app, finding.schedule)).empty() &&
-           (!app.file || stored_input(finding, app.file_parameter.c_str()) == app.file->text);
+           (!app.file ||
+            is_same_description(*app.file, stored_input(finding, app.file_parameter.c_str())));
 }
 
 std::vector<std::string> suite_files_of(const counterexample& finding) {

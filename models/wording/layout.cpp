@@ -5,6 +5,7 @@
 #include <locale>
 
 #include <partita/text/legible.hpp>
+#include <partita/text/secrets.hpp>
 
 namespace partita::engine {
 
@@ -22,7 +23,8 @@ std::string with_decimals(double value, int decimals) {
 
 std::string wrapped(std::string_view text, std::size_t indent) {
     constexpr std::size_t columns = 80;
-    const std::string printed = legible_lines(text);  // escapes take columns too
+    // Escapes take columns too, and a line break would hide a secret from its mask.
+    const std::string printed = legible_lines(masked(text));
     text = printed;
     std::string lines;
     std::size_t column = 0;

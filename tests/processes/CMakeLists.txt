@@ -74,7 +74,7 @@ foreach(name assertions certificates cluster debugger disks failures faults inpu
              regressions sanitizers searches services sockets tested threads tree)
     partita_add_process_tests(${name})
 endforeach()
-foreach(name compose containers deployments images lifecycle podman volumes)
+foreach(name compose containers deployments images lifecycle podman secrets volumes)
     partita_add_process_tests(${name})
 endforeach()
 partita_add_process_tests(coverage)

@@ -114,8 +114,8 @@ class Files(ComposeCase):
     def files_of(self, target):
         pathlib.Path("calls").unlink(missing_ok=True)
         self.partita("doctor", "--keys", target)
-        return [os.path.basename(it) for it in pathlib.Path("calls").read_text().split()
-                if "/" in it]
+        first_call = pathlib.Path("calls").read_text().splitlines()[0]
+        return [os.path.basename(it) for it in first_call.split() if "/" in it]
 
     def test_new_writes_an_override_that_is_added_after_that_of_the_team(self):
         self.install_compose()

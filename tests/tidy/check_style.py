@@ -99,7 +99,7 @@ SEAM_HEADERS = ("models/trials/include/partita/trials/application.hpp",
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
            "runtime/images/", "models/programs/compose/src/compose_file.cpp",
-           "runtime/processes/src/machine/guest_process.cpp",
+           "text/src/secret_variables.cpp", "runtime/processes/src/machine/guest_process.cpp",
            "runtime/processes/src/machine/launch.cpp",
            "runtime/processes/src/machine/cycle_counter.cpp",
            "runtime/processes/src/machine/surroundings.cpp",

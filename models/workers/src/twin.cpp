@@ -25,7 +25,7 @@
 extern char** environ;
 
 namespace partita {
-PARTITA_MESSAGE(application_file, path, text, tolerates_mistakes)
+PARTITA_MESSAGE(application_file, path, text, tolerates_mistakes, secrets)
 }  // namespace partita
 
 namespace partita::engine {
@@ -42,6 +42,7 @@ struct twin_question {
     /// If it is the only one. A trial ends when its verdict is known, so this affects the trace.
     std::optional<std::string> property{};
     std::int64_t watchdog_ms = 0;
+    secret_values variables{};  ///< for the marks in the schedule
 };
 struct twin_answer {
     std::uint64_t trace_hash = 0;
@@ -51,7 +52,7 @@ struct twin_answer {
     bool is_timed_out = false;  ///< so that the hashes say nothing
 };
 
-PARTITA_MESSAGE(twin_question, schedule, event, file, property, watchdog_ms)
+PARTITA_MESSAGE(twin_question, schedule, event, file, property, watchdog_ms, variables)
 PARTITA_MESSAGE(twin_answer, trace_hash, output_hash, lines, line, is_timed_out)
 
 bool can_start_twin = false;
@@ -71,6 +72,8 @@ bool are_process_arguments(int argc, char** argv) {
 
 twin_question question_about(const application& app, const schedule& trial, std::uint64_t event) {
     twin_question question{trial, event, app.file};
+    for (const auto& [name, value] : trial.application.parameters)
+        add_marked_variables(value, question.variables);
     if (app.properties.size() == 1 && !app.properties.front().usual)
         question.property = app.properties.front().name;
     return question;
@@ -274,6 +277,8 @@ bool serve_as_twin(int argc, char** argv, const std::vector<application>& applic
     while (parent.read_more(frames.incoming())) {
         while (const auto frame = frames.next()) {
             const auto request = frame_reader(*frame).take<twin_question>();
+            for (const auto& [name, value] : request.variables)
+                ::setenv(name.c_str(), value.c_str(), 1);
             const auto app = std::ranges::find(applications, request.schedule.application.name,
                                                &application::name);
             if (app == applications.end()) return true;

@@ -47,6 +47,8 @@ class corpus {
     [[nodiscard]] result<counterexample> find(std::string_view prefix) const;
     /// Removes the entry with this full id, or returns not_found.
     [[nodiscard]] result<void> remove(std::string_view id);
+    /// Removes the entry with this full id if it exists, and adds the other, in one transaction.
+    [[nodiscard]] result<void> replace(std::string_view id, const counterexample&);
     /// Sets the status of the entry with this full id, or returns not_found.
     [[nodiscard]] result<void> set_status(std::string_view id, counterexample_status);
     /// Likewise for the trace hash, which may differ between builds for the same failure.

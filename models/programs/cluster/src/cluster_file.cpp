@@ -26,9 +26,14 @@ result<std::vector<cluster_line>> lines_of_one_program(const std::string& comman
     if (!lines) return tl::unexpected(lines.error());
     if (lines->size() != 1)
         return fail(error_code::bad_input, "command: expected a program and its arguments");
-    return std::vector<cluster_line>{{1, find_keyword("client"), "program", lines->front().words},
-                                     {2, find_keyword("faulty"), "", {"program"}},
-                                     {3, find_keyword("faults"), "", {"stall"}}};
+    secret_values secrets;
+    if (const std::optional<std::string> missing = add_marked_variables(command, secrets))
+        return fail(error_code::bad_input, "command: " + unset_secret_text(*missing));
+    std::vector<cluster_line> all{{1, find_keyword("client"), "program", lines->front().words},
+                                  {2, find_keyword("faulty"), "", {"program"}},
+                                  {3, find_keyword("faults"), "", {"stall"}}};
+    unmask_words(all, secrets);
+    return all;
 }
 
 /// A parameter has its value in the lines after its declaration.
@@ -51,6 +56,7 @@ result<std::shared_ptr<const cluster_file>> cluster_file::parse(
     const application_file& source, const std::vector<parameter>& reserved) {
     auto lines = read_cluster_lines(source.text, source.path);
     if (!lines) return tl::unexpected(lines.error());
+    unmask_words(*lines, source.secrets);
     auto defaults = build_defaults(*lines, source.path);
     if (!defaults) return tl::unexpected(defaults.error());
     if (!source.tolerates_mistakes) {

@@ -116,6 +116,20 @@ result<std::vector<cluster_line>> read_cluster_lines(std::string_view text,
     return lines;
 }
 
+void unmask_words(std::vector<cluster_line>& lines, const secret_values& values) {
+    for (cluster_line& line : lines) {
+        for (std::string& each : line.words) each = unmasked(each, values);
+        for (spelled_word& each : line.spelled) {
+            each.text = unmasked(each.text, values);
+            each.spelling = unmasked(each.spelling, values);
+        }
+    }
+}
+
+std::string unset_secret_text(const std::string& name) {
+    return "found " + mark_of(name) + ", but the variable " + name + " is not set";
+}
+
 tl::unexpected<error> fail_at_line(const std::string& path, std::size_t line,
                                    const std::string& message) {
     if (compose::has_compose_name(path)) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <partita/text/result.hpp>
+#include <partita/text/secrets.hpp>
 #include <partita/text/shell_words.hpp>
 
 /// The syntax that all lines of a cluster file share: `KEYWORD [NAME]: WORDS`.
@@ -27,6 +28,11 @@ struct cluster_line {
 /// Returns the lines after `app processes`, each in the form that its row allows.
 [[nodiscard]] result<std::vector<cluster_line>> read_cluster_lines(std::string_view text,
                                                                    const std::string& path);
+
+/// Replaces the marks of secrets. A value is never split into words, or read as syntax.
+void unmask_words(std::vector<cluster_line>&, const secret_values&);
+/// The error for a mark without a value.
+[[nodiscard]] std::string unset_secret_text(const std::string& name);
 
 /// `PATH:LINE: message`, or only the message if there is no file.
 [[nodiscard]] tl::unexpected<error> fail_at_line(const std::string& path, std::size_t line,

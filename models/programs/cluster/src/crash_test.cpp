@@ -16,6 +16,7 @@
 #include <partita/trials/run.hpp>
 
 #include "cluster_control.hpp"
+#include "cluster_lines.hpp"
 #include "crash_actor.hpp"
 #include "disk_errors.hpp"
 #include "loop_pauses.hpp"
@@ -55,6 +56,11 @@ result<word_list> command_words(std::string line) {
 
 std::string setup_in(const settings& parameters) { return parameters.value("setup"); }
 
+/// The parameters that may have marks of secrets.
+std::string marked_text_of(const settings& parameters) {
+    return parameters.value("command") + " " + parameters.value("env");
+}
+
 /// Requires: the settings are valid, except for the existence of the program.
 program crash_program(const settings& parameters) {
     program target{.command = command_words(parameters.value("command")).value(),
@@ -64,6 +70,11 @@ program crash_program(const settings& parameters) {
                    .has_crash_points = true};
     if (!parameters.is("env", no_value))
         target.environment = command_words(parameters.value("env")).value();
+    secret_values secrets;
+    add_marked_variables(marked_text_of(parameters), secrets);
+    for (word_list* const words : {&target.command, &target.environment}) {
+        for (std::string& each : *words) each = unmasked(each, secrets);
+    }
     target.user = parameters.value("user");
     target.search_path = directories_for(
         {target.command, {setup_in(parameters)}, {parameters.value("check")}}, target.directory);
@@ -90,6 +101,9 @@ result<void> check_crash_settings(const settings& parameters) {
         return fail(error_code::bad_input,
                     "expected a command and a check, as in: crash-test --check ./verify -- ./save");
     }
+    secret_values secrets;
+    if (const auto missing = add_marked_variables(marked_text_of(parameters), secrets))
+        return fail(error_code::bad_input, "env: " + unset_secret_text(*missing));
     const auto variables = command_words(parameters.value("env"));
     const auto is_assignment = [](const std::string& it) {
         return it.find('=') != std::string::npos && it.front() != '=';

@@ -403,7 +403,19 @@ application runnable_cluster(const shared_file& file) {
     return app;
 }
 
-result<application> load_file(const application_file& source) {
+/// A Compose project has values of its own. Any other mark stands for a variable.
+result<void> add_secrets(application_file& file) {
+    if (file.secrets.empty() && compose::is_compose_file(file.path)) {
+        if (const auto& project = compose::translate_file(file.path))
+            file.secrets = project->secrets;
+    }
+    const std::optional<std::string> missing = add_marked_variables(file.text, file.secrets);
+    if (!missing) return {};
+    return fail(error_code::bad_input, file.path + ": " + unset_secret_text(*missing));
+}
+
+result<application> load_file(application_file source) {
+    if (const auto status = add_secrets(source); !status) return tl::unexpected(status.error());
     const application blank = process_cluster();
     std::vector<parameter> reserved = common_parameters(blank);
     reserved.insert(reserved.end(), blank.parameters.begin(), blank.parameters.end());

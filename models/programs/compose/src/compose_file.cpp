@@ -26,6 +26,8 @@ using argument_list = std::vector<std::string>;
 constexpr std::array usual_names{"compose.yaml", "compose.yml", "docker-compose.yml",
                                  "docker-compose.yaml"};
 constexpr std::string_view own_suffix = ".partita";
+constexpr std::string_view name_letters =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
 
 /// Empty unless it is a readable text of at most 16 MiB.
 std::string text_in(const fs::path& file) {
@@ -120,6 +122,61 @@ std::optional<std::string> variable_of_process(const std::string& name) {
     return value != nullptr ? std::optional<std::string>(value) : std::nullopt;
 }
 
+/// Reads lines `NAME=VALUE`. Compose prints a value with line breaks as it is, so a line that is no
+/// assignment continues the last one.
+secret_values assignments_in_lines(const std::string& text) {
+    secret_values values;
+    std::string* last = nullptr;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+        const std::size_t sign = line.find_first_not_of(name_letters);
+        if (sign != 0 && sign != std::string::npos && line[sign] == '=') {
+            last = &(values[line.substr(0, sign)] = line.substr(sign + 1));
+        } else if (last != nullptr) {
+            *last += "\n" + line;
+        }
+    }
+    return values;
+}
+
+/// Those of the file `.env`, as far as one line has each. Only Compose knows all of its syntax.
+secret_values variables_next_to(const fs::path& file) {
+    secret_values values;
+    std::istringstream lines(text_in(file.parent_path() / ".env"));
+    for (std::string line; std::getline(lines, line);) {
+        line.erase(line.find_last_not_of(" \t\r") + 1);
+        if (line.starts_with("export ")) line.erase(0, line.find(' ') + 1);
+        for (auto [name, value] : assignments_in_lines(line)) {
+            const bool is_quoted = value.size() > 1 && value.front() == value.back() &&
+                                   (value.front() == '"' || value.front() == '\'');
+            values[name] =
+                is_quoted ? value.substr(1, value.size() - 2) : value.substr(0, value.find(" #"));
+        }
+    }
+    return values;
+}
+
+/// Those that the text names after a dollar sign. The paths of this computer are no secrets.
+secret_values variables_named_in(const std::string& text, const secret_values& all) {
+    secret_values values;
+    for (auto sign = text.find('$'); sign != text.npos; sign = text.find('$', sign + 1)) {
+        // Two signs are one for the service's own shell.
+        if (text.compare(sign, 2, "$$") == 0) {
+            ++sign;
+            continue;
+        }
+        const std::size_t begin = sign + (text.compare(sign, 2, "${") == 0 ? 2 : 1);
+        const std::string name =
+            text.substr(begin, text.find_first_not_of(name_letters, begin) - begin);
+        const std::optional<std::string> value =
+            all.contains(name) ? all.at(name) : variable_of_process(name);
+        std::error_code ignored;
+        if (value && !(value->starts_with('/') && fs::exists(*value, ignored)))
+            values[name] = *value;
+    }
+    return values;
+}
+
 result<translation> translate_yaml(const std::string& path, const fs::path& file) {
     std::optional<argument_list> words = compose_program();
     if (!words) {
@@ -129,7 +186,10 @@ result<translation> translate_yaml(const std::string& path, const fs::path& file
                         "install `docker-compose` from conda-forge or Docker's releases, or pass "
                         "the result of `docker compose config --format json` as a file");
     }
+    surroundings around{file.parent_path()};
+    secret_values of_file = variables_next_to(file);
     for (const fs::path& each : project_files(file)) {
+        around.source_text += text_in(each) + "\n";
         if (const auto mistake = misplaced_key_in(each))
             return fail(error_code::bad_input, *mistake);
         words->insert(words->end(), {"--file", each});
@@ -140,23 +200,30 @@ result<translation> translate_yaml(const std::string& path, const fs::path& file
         return images::run_tool(all).value_or(images::tool_result{});
     };
     const images::tool_result whole = ask({"--profile", "*", "config", "--format", "json"});
-    if (!whole.has_succeeded)
+    // Older versions lack this option.
+    for (auto& [name, value] : assignments_in_lines(ask({"config", "--environment"}).output)) {
+        if (!variable_of_process(name)) of_file[name] = std::move(value);
+    }
+    std::erase_if(of_file, [](const auto& it) {
+        return it.first.starts_with("COMPOSE_") || variable_of_process(it.first);
+    });
+    // This has the files that others include.
+    const std::string all_text =
+        around.source_text + ask({"--profile", "*", "config", "--no-interpolate"}).output;
+    around.variables = variables_named_in(all_text, of_file);
+    around.variables.insert(of_file.begin(), of_file.end());
+    if (!whole.has_succeeded) {
+        // Compose may quote a value.
+        for (const auto& [name, value] : around.variables)
+            remember_secret(name, value, around.source_text);
         return fail(error_code::bad_input, path + ": Compose refuses it: " + whole.complaint());
-    surroundings around{file.parent_path()};
+    }
     if (whole.output.find("\"profiles\"") != std::string::npos) {
         for (std::string& each : words_in(ask({"config", "--services"}).output))
             around.active_services.insert(std::move(each));
     }
-    // Compose also has the variables of the file .env.
     around.variable = [&](const std::string& name) {
-        std::optional<std::string> value = variable_of_process(name);
-        // `active_services` has the effect of this one.
-        if (name == "COMPOSE_PROFILES") return value;
-        std::istringstream lines(value ? "" : ask({"config", "--environment"}).output);
-        for (std::string line; !value && std::getline(lines, line);) {
-            if (line.starts_with(name + "=")) value = line.substr(name.size() + 1);
-        }
-        return value;
+        return of_file.contains(name) ? of_file.at(name) : variable_of_process(name);
     };
     return translate(whole.output, path, around);
 }
@@ -194,7 +261,10 @@ const result<translation>& translate_file(const std::string& path) {
     const std::string text = text_in(file);
     return translations
         .emplace(file, is_json(text) && !lower_case(path).ends_with("ml")
-                           ? translate(text, path, {file.parent_path(), {}, variable_of_process})
+                           ? translate(text, path,
+                                       {.directory = file.parent_path(),
+                                        .variable = variable_of_process,
+                                        .variables = variables_next_to(file)})
                            : translate_yaml(path, file))
         .first->second;
 }

@@ -7,6 +7,7 @@
 #include <partita/text/quote.hpp>
 
 #include "project.hpp"
+#include "project_secrets.hpp"
 
 namespace partita::compose {
 namespace {
@@ -80,8 +81,8 @@ void add_granted_files(machine_lines& lines, const json_reader& value, const std
         std::optional<std::string> content;
         const std::string variable = definition ? text_at(*definition, "environment") : "";
         if (definition && member(*definition, "content")) content = text_at(*definition, "content");
-        if (!content && !variable.empty() && lines.project.around.variable)
-            content = lines.project.around.variable(variable);
+        if (!content && lines.project.result.secrets.contains(variable))
+            content = mark_of(variable);
         if (!content) {
             lines.report(
                 treatment::refused, key,
@@ -128,9 +129,9 @@ void report_build_keys(machine_lines& lines, const json_reader& build) {
 }
 
 /// Returns nothing if only Compose can run this build, and then names the key in `obstacle`.
-std::optional<word_list> build_words(const json_reader& build,
-                                     const std::filesystem::path& directory,
+std::optional<word_list> build_words(const project& whole, const json_reader& build,
                                      std::string& obstacle) {
+    const std::filesystem::path& directory = whole.around.directory;
     const auto local = [&](const std::string& path) {
         const bool is_remote = path.find("://") != std::string::npos || path.starts_with("git@");
         return is_remote ? path : portable_path(path, directory);
@@ -151,7 +152,8 @@ std::optional<word_list> build_words(const json_reader& build,
     }
     for (const auto& [name, value] : members_of(member(build, "args"))) {
         if (!value.is_null())
-            words.push_back("--build-arg=" + std::string(name) + "=" + text_of(value));
+            words.push_back("--build-arg=" + std::string(name) + "=" +
+                            hidden_value(whole, name, text_of(value)));
     }
     for (const auto& [name, value] : members_of(member(build, "additional_contexts"))) {
         if (text_of(value).starts_with("service:")) obstacle = "additional_contexts";
@@ -228,8 +230,7 @@ void add_image(machine_lines& lines) {
     }
     if (!image.empty()) lines.add("image", {image});
     std::string obstacle;
-    const auto words =
-        build ? build_words(*build, lines.project.around.directory, obstacle) : std::nullopt;
+    const auto words = build ? build_words(lines.project, *build, obstacle) : std::nullopt;
     if (words) lines.add("build", *words);
     if (words) report_build_keys(lines, *build);
     if (!build && image.empty())

@@ -14,6 +14,8 @@
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
+#include "project_secrets.hpp"
+
 namespace partita::compose {
 namespace {
 
@@ -177,10 +179,11 @@ std::string own_lines(const project& whole, const std::string& label, const json
                                  elements_of(part).size() == 1 &&
                                  (label != "env" || !is_machine(whole, name) ||
                                   texts_of(part).front().find('=') == std::string::npos);
-        lines += is_variable
-                     ? label + ": " +
-                           one_line_of({std::string(name) + "=" + texts_of(part).front()}) + "\n"
-                     : own_lines(whole, label + " " + std::string(name), part);
+        lines += is_variable ? label + ": " +
+                                   one_line_of({std::string(name) + "=" +
+                                                whole.hidden(texts_of(part).front())}) +
+                                   "\n"
+                             : own_lines(whole, label + " " + std::string(name), part);
     }
     for (const json_reader& each :
          is_object(value) ? std::vector<json_reader>{} : elements_of(value)) {
@@ -191,7 +194,7 @@ std::string own_lines(const project& whole, const std::string& label, const json
         std::string text = text_of(each);
         if (std::holds_alternative<bool>(each.value().is)) text = text == "true" ? "on" : "off";
         text.erase(text.find_last_not_of(" \n") + 1);
-        const std::string line = label + ": " + text;
+        const std::string line = label + ": " + whole.masks.masked(text, true);
         if (line.find_first_of("\r\n") != std::string::npos || line.ends_with('\\'))
             each.expected("one line of a cluster file");
         lines += line + "\n";
@@ -203,7 +206,7 @@ std::string own_lines(const project& whole, const std::string& label, const json
 std::string own_key_lines(const project& whole, bool are_parameters) {
     std::string lines;
     for (const auto& [key, value] : members_of(whole.own_key)) {
-        if ((key == "param") == are_parameters && !is_list_of_names(key, value))
+        if ((key == "param") == are_parameters && key != "secret" && !is_list_of_names(key, value))
             lines += own_lines(whole, std::string(key), value);
     }
     for (const std::string key : {"spare", "faulty"}) {
@@ -225,6 +228,7 @@ std::string subject_of(const key_finding& finding) {
 
 translation translate_project(project whole) {
     whole.own_key = member(whole.root, "x-partita");
+    collect_secrets(whole);
     select_services(whole);
     assign_roles(whole);
     for (auto& [name, each] : whole.services) name_machines(whole, each);
@@ -262,6 +266,8 @@ translation translate_project(project whole) {
 }
 
 }  // namespace
+
+std::string project::hidden(const std::string& word) const { return masks.masked(word); }
 
 void project::report(treatment kind, const std::string& key, const std::string& reason,
                      const std::string& service_name) {

@@ -33,7 +33,11 @@ struct project {
     std::optional<json_reader> own_key{};  ///< x-partita
     std::map<std::string, service> services{};
     translation result{};
+    /// Of its own secrets, so that its text does not depend on other projects.
+    secret_masks masks{};
 
+    /// The word for a line, with marks in place of secrets.
+    [[nodiscard]] std::string hidden(const std::string& word) const;
     /// Findings that differ only in their service are joined.
     void report(treatment, const std::string& key, const std::string& reason,
                 const std::string& service_name);

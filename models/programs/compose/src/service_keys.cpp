@@ -9,6 +9,7 @@
 #include <partita/text/shell_words.hpp>
 
 #include "project.hpp"
+#include "project_secrets.hpp"
 
 namespace partita::compose {
 namespace {
@@ -28,6 +29,7 @@ void add_main_line(machine_lines& lines) {
     constexpr std::array keywords{"node", "task", "client", "final", "adapter"};
     const auto value = member(lines.service.keys, "command");
     word_list words = value ? command_in(*value) : word_list{};
+    for (std::string& each : words) each = lines.project.hidden(each);
     std::string text = one_line_of(words);
     // Outside quotes, a cluster file would take `mode=fast` for a variable.
     if (!words.empty() && words.front().find('=') != std::string::npos &&
@@ -42,17 +44,18 @@ void add_entrypoint(machine_lines& lines, const json_reader& value) {
 }
 
 /// A variable without a value is one that Compose has not found, and does not set.
-word_list assignments_in(const json_reader& value) {
+word_list assignments_in(const project& whole, const json_reader& value) {
     if (!is_object(value)) return texts_of(value);
     word_list words;
     for (const auto& [name, content] : value.members()) {
-        if (!content.is_null()) words.push_back(std::string(name) + "=" + text_of(content));
+        if (!content.is_null())
+            words.push_back(std::string(name) + "=" + hidden_value(whole, name, text_of(content)));
     }
     return words;
 }
 
 void add_environment(machine_lines& lines, const json_reader& value) {
-    for (const std::string& each : assignments_in(value)) lines.add("env", {each});
+    for (const std::string& each : assignments_in(lines.project, value)) lines.add("env", {each});
 }
 
 void add_user(machine_lines& lines, const json_reader& value) {
@@ -215,7 +218,8 @@ void add_hooks(machine_lines& lines, const json_reader& value) {
         if (member(each, "user")) words.insert(words.begin(), "--user=" + text_at(each, "user"));
         const auto variables = member(each, "environment");
         for (const word_list& part :
-             {variables ? assignments_in(*variables) : word_list{}, command_in(each["command"])})
+             {variables ? assignments_in(lines.project, *variables) : word_list{},
+              command_in(each["command"])})
             words.insert(words.end(), part.begin(), part.end());
         lines.add("post-start", words);
     }
@@ -254,7 +258,7 @@ void check_network_mode(machine_lines& lines, const json_reader& value) {
 }
 
 void add_extra_hosts(machine_lines& lines, const json_reader& value) {
-    for (std::string each : assignments_in(value)) {
+    for (std::string each : assignments_in(lines.project, value)) {
         if (const std::size_t end = each.find_first_of("=:"); end != std::string::npos)
             each[end] = '=';
         std::erase_if(each, [](char it) { return it == '[' || it == ']'; });
@@ -430,7 +434,9 @@ void apply_key(machine_lines& lines, const std::string& key, const json_reader& 
 }  // namespace
 
 void machine_lines::add(std::string_view keyword, const word_list& words) {
-    add_spelled(keyword, one_line_of(words));
+    word_list hidden;
+    for (const std::string& each : words) hidden.push_back(project.hidden(each));
+    add_spelled(keyword, one_line_of(hidden));
 }
 
 void machine_lines::add_spelled(std::string_view keyword, const std::string& words) {

@@ -17,6 +17,7 @@
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/program_failure.hpp>
 #include <partita/text/result.hpp>
+#include <partita/trials/application_file.hpp>
 #include <partita/trials/arguments.hpp>
 #include <partita/trials/history.hpp>
 
@@ -306,15 +307,6 @@ struct trial_bounds {
 struct declared_faults {
     std::string kinds;                       ///< in the syntax of `--kinds`; empty: the usual ones
     std::optional<std::uint32_t> tolerance;  ///< how many nodes may be faulty at once
-};
-
-/// A file that describes an application, such as a cluster file.
-struct application_file {
-    std::string path;
-    std::string text;  ///< UTF-8
-    /// Lines that are refused only as likely mistakes get the meaning that they had before that, so
-    /// that a stored counterexample still replays.
-    bool tolerates_mistakes = false;
 };
 
 /// A command as Jepsen's checkers expect it. The values are EDN.

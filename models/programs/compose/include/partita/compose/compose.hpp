@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <partita/text/result.hpp>
+#include <partita/text/secrets.hpp>
 
 /// Maps the result of `docker compose config` to a cluster file; see docs/compose.md.
 namespace partita::compose {
@@ -36,6 +37,9 @@ struct translation {
     std::vector<std::string> services;  ///< those that run
     std::vector<std::string> left_out;  ///< because of their profiles, or of `skip`
 
+    /// The values of variables and secrets. The text has marks in their place.
+    secret_values secrets{};
+
     /// The first refusal with its remedy, if there is one.
     [[nodiscard]] std::optional<std::string> refusal() const;
 };
@@ -47,6 +51,10 @@ struct surroundings {
     std::set<std::string> active_services{};
     /// For secrets. Returns nothing if the variable is not set.
     std::function<std::optional<std::string>(const std::string&)> variable{};
+    /// The files that the user has written, without the values of variables. Empty for JSON.
+    std::string source_text{};
+    /// Those that the files name, and all of the file `.env`.
+    secret_values variables{};
 };
 
 /// `source` names the input in errors.

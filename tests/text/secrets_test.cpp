@@ -1,0 +1,75 @@
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include <partita/text/secrets.hpp>
+
+namespace partita::secrets_test {
+namespace {
+
+std::string masked_with(const std::string& value, const std::string& text) {
+    secret_masks masks;
+    EXPECT_TRUE(masks.add("KEY", value, "shop_database"));
+    const std::string result = masks.masked(text);
+    EXPECT_EQ(masks.masked(result), result);
+    EXPECT_EQ(unmasked(result, {{"KEY", value}}), text);
+    return result;
+}
+
+TEST(secrets, a_value_is_masked_wherever_it_stands) {
+    EXPECT_EQ(masked_with("Xk29fjqpZ", "password=BXk29fjqpZ&a Xk29fjqpZ"),
+              "password=B{secret:KEY}&a {secret:KEY}");
+}
+
+TEST(secrets, a_short_value_is_masked_only_as_a_word) {
+    EXPECT_EQ(masked_with("f3a9", R"(id 0f3a9c, key f3a9, "\nf3a9")"),
+              R"(id 0f3a9c, key {secret:KEY}, "\n{secret:KEY}")");
+}
+
+TEST(secrets, a_value_that_was_cut_is_masked) {
+    EXPECT_EQ(masked_with("Xk29fjqpZ81mmQ7a", "Xk29fjqpZ... | 81mmQ7a, Z81mmQ7a"),
+              "{secret:KEY:0:9}... | 81mmQ7a, {secret:KEY:8:8}");
+}
+
+TEST(secrets, escaped_and_encoded_forms_are_masked) {
+    const std::string value = R"(a"b&c d<e#f)";
+    EXPECT_EQ(masked_with(value, R"("a\"b&c d<e#f")"), R"("{secret:KEY~json}")");
+    EXPECT_EQ(masked_with(value, "a&quot;b&amp;c d&lt;e#f"), "{secret:KEY~xml}");
+    EXPECT_EQ(masked_with(value, "?a%22b%26c%20d%3Ce%23f"), "?{secret:KEY~url}");
+    // The users are al, bob and anna.
+    EXPECT_EQ(masked_with("Xk29fjqpZ", "Basic YWw6WGsyOWZqcXBa"), "Basic YWw6{secret:KEY~base64}");
+    EXPECT_EQ(masked_with("Xk29fjqpZ", "Ym9iOlhrMjlmanFwWg=="), "Ym9iOl{secret:KEY~base64-1}g==");
+    EXPECT_EQ(masked_with("Xk29fjqpZ", "YW5uYTpYazI5ZmpxcFo="), "YW5uYTp{secret:KEY~base64-2}o=");
+}
+
+TEST(secrets, the_password_of_an_address_and_the_lines_of_a_key_are_masked) {
+    EXPECT_EQ(masked_with("postgres://al:Zq81@db/shop", "auth Zq81"), "auth {secret:KEY~password}");
+    EXPECT_EQ(masked_with("BEGIN\nMIIEvQIBADAN\nEND", "1: MIIEvQIBADAN"), "1: {secret:KEY:6:12}");
+}
+
+TEST(secrets, a_line_keeps_its_words_on_request) {
+    secret_masks masks;
+    ASSERT_TRUE(masks.add("KEY", "--user Xk29fjqpZ", ""));
+    EXPECT_EQ(masks.masked("curl --user Xk29fjqpZ"), "curl {secret:KEY}");
+    EXPECT_TRUE(masks.masked("curl --user Xk29fjqpZ", true).ends_with(" {secret:KEY:7:9}"));
+}
+
+TEST(secrets, a_value_that_would_garble_results_is_not_masked) {
+    secret_masks masks;
+    for (const char* const each :
+         {"on", "8000", "10.0.0.1", "/var/lib", "violated", "shop_database"})
+        EXPECT_FALSE(masks.add("KEY", each, "image: shop_database")) << each;
+    ASSERT_TRUE(masks.add("KEY", "my_application_7", ""));
+    EXPECT_EQ(masks.masked(R"({"application": 1})"), R"({"application": 1})");
+}
+
+TEST(secrets, only_a_whole_mark_with_a_value_is_replaced) {
+    const std::string text =
+        "{secret:} {secret:A B} {secret:B} {secret:A~rot} {secret:A:1} {secret:A";
+    EXPECT_EQ(unmasked(text, {{"A", "x"}}), text);
+    EXPECT_EQ(marked_names(text + "}"), (std::vector<std::string>{"A", "B"}));
+    EXPECT_EQ(unmasked("{secret:A:9:9}.{secret:A}", {{"A", "{secret:A}"}}), "}.{secret:A}");
+}
+
+}  // namespace
+}  // namespace partita::secrets_test
