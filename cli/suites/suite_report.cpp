@@ -187,7 +187,11 @@ std::vector<std::string> untried_in(const suite_report& report) {
         const test_record& record = report.results.progress.records[index];
         if (test.is_body_guessed && tests.size() > 1)
             together.emplace("several tests in one process");
-        if (!test.is_whole_group || !test.group->programs.empty()) continue;
+        if (!test.is_whole_group) continue;
+        if (!test.group->programs.empty()) {
+            if (test.group->shuffles) together.emplace("other ways in which the programs overlap");
+            continue;
+        }
         if (record.effort(search_kind::orders).trials == 0)
             together.emplace("other orders of tests");
         const search_effort& overlaps = record.effort(search_kind::overlaps);

@@ -261,12 +261,15 @@ test_failure test_search::measured_again(const subject& target,
 }
 
 void test_search::replay(test_findings& findings) const {
+    // The search of the test follows, and the other tests need time too.
+    constexpr std::size_t neighbours_max = 48;
     if (stored_.empty()) return;
     const subject target = context_.subject_of(test_, defaults_for(findings.traits));
     const std::vector<stored_schedule> entries = present_entries(target);
     for (std::size_t index = 0; index < entries.size(); ++index) {
         const counterexample& each = stored_[index];
-        const replayed result = replay_stored(context_.systems, entries[index], isolation_);
+        const replayed result =
+            replay_stored(context_.systems, entries[index], isolation_, neighbours_max);
         findings.excuses.add(result.excuses);
         const replay_outcome& outcome = result.outcome;
         findings.trials += 1 + outcome.neighbours;

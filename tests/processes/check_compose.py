@@ -181,6 +181,37 @@ class Searches(ComposeCase):
         self.partita("explore", store("sync"), "--trials=100", "--no-save")
         self.partita("regress")
 
+    def excuses_in(self, *words, code=0):
+        report = self.report("explore", *words, "--kinds=kill", "--trials=10", "--seed=1",
+                             "--no-save", code=code)
+        return {it["name"]: it["sentence"] for it in report["excuses"]}
+
+    def test_a_restart_without_a_policy_is_an_excuse(self):
+        service = {"image": self.image(), "command": ["httpd", "-f"]}
+        project = self.project({"web": service, "api": {**service, "restart": "always"}})
+        self.assertIn("restarted web without", self.excuses_in(project)["operator-restart"])
+        self.assertIn("web has no restart policy", self.text(
+            "explore", project, "--kinds=kill", "--set=no-excuse=operator-restart", code=1))
+
+    def test_a_service_that_has_ended_is_named(self):
+        image = self.image()
+        services = {"web": {"image": image, "command": ["httpd", "-f"], "restart": "always"},
+                    "worker": {"image": image, "command": ["true"], "restart": "on-failure"}}
+        project = self.project(services)
+        self.assertIn("worker exited with 0", self.excuses_in(project)["finished-service"])
+        self.assertIn("but worker has exited", self.text("doctor", project))
+        self.partita("run", project, "--set=no-excuse=finished-service", code=4)
+        project = self.project(services, **{"x-partita": {"task": "worker"}})
+        self.assertNotIn("finished-service", self.excuses_in(project))
+
+    def test_an_image_that_is_older_than_its_files_has_a_note(self):
+        project = self.project({"web": {"image": self.image(), "build": {"context": "web"},
+                                        "command": ["httpd", "-f"]}})
+        write("web/start.sh", "exit 1")
+        self.assertIn("is older than web/start.sh", self.text("explore", project, "--trials=3"))
+        os.utime("web/start.sh", (0, 0))
+        self.assertNotIn("is older", self.text("explore", project, "--trials=3"))
+
     def test_words_reach_the_program_as_compose_has_them(self):
         words = ["mode=fast", "two\nlines", "it's", "$$HOME $${A}", "#", "\\", "a:", "",
                  "\x1b\u00e9"]

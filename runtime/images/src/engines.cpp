@@ -1,5 +1,7 @@
 #include "engines.hpp"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <fstream>
 #include <map>
@@ -147,9 +149,7 @@ std::filesystem::path build_file(const word_list& words, const std::filesystem::
     return exists(other) ? other : directory / words.front() / "Dockerfile";
 }
 
-/// Large files count by their size and time, so that a context of any size is read quickly.
-void add_context(const std::filesystem::path& context, sha256& hash) {
-    constexpr std::uintmax_t read_bytes_max = 1 << 20;
+std::set<std::filesystem::path> files_of_context(const std::filesystem::path& context) {
     constexpr auto options = std::filesystem::directory_options::skip_permission_denied;
     std::set<std::filesystem::path> files;
     const auto cache = cache_directory();
@@ -164,7 +164,13 @@ void add_context(const std::filesystem::path& context, sha256& hash) {
             files.insert(it->path());
         }
     }
-    for (const std::filesystem::path& each : files) {
+    return files;
+}
+
+/// Large files count by their size and time, so that a context of any size is read quickly.
+void add_context(const std::filesystem::path& context, sha256& hash) {
+    constexpr std::uintmax_t read_bytes_max = 1 << 20;
+    for (const std::filesystem::path& each : files_of_context(context)) {
         const std::filesystem::file_status status = symlink_status(each);
         const bool is_executable = (status.permissions() & std::filesystem::perms::owner_exec) !=
                                    std::filesystem::perms::none;
@@ -302,6 +308,28 @@ shared_image pulled_image(const std::string& name) {
     }
     refuse(complaint.empty() ? std::string("no tool can get it: ") + no_engine + ", or skopeo"
                              : complaint);
+}
+
+std::optional<std::string> newer_file_of_build(const image& named, const image_source& source,
+                                               const std::string& directory) {
+    if (source.reference.empty() || source.build.empty()) return std::nullopt;
+    const std::filesystem::path context = std::filesystem::path(directory) / source.build.front();
+    std::optional<std::string> newest;
+    std::time_t time = std::chrono::system_clock::to_time_t(named.date);
+    try {
+        for (const std::filesystem::path& each : files_of_context(context)) {
+            struct stat status {};
+            if (::lstat(each.c_str(), &status) != 0 || S_ISDIR(status.st_mode) ||
+                status.st_mtime <= time)
+                continue;
+            time = status.st_mtime;
+            newest =
+                each.lexically_relative(directory.empty() ? "." : directory).lexically_normal();
+        }
+    } catch (const std::filesystem::filesystem_error&) {
+        // The context is remote or missing, and the image needs none.
+    }
+    return newest;
 }
 
 image_build::image_build(word_list words, std::filesystem::path directory)

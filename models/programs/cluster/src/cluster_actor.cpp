@@ -12,6 +12,7 @@
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
+#include "cluster_timers.hpp"
 #include "command_group.hpp"
 #include "containers/declared_ports.hpp"
 #include "containers/restart_timing.hpp"
@@ -23,22 +24,6 @@
 
 namespace partita::detail {
 namespace {
-
-constexpr std::chrono::seconds probe_time_max{10};
-// The pause between probes grows, because each of them starts a program.
-constexpr std::chrono::milliseconds probe_pause_min{100};
-constexpr std::chrono::milliseconds probe_pause_max{1'000};
-// From an exit at a disk error to the next start, and between the looks at a disk that still fails.
-constexpr std::chrono::seconds restart_pause{1};
-
-struct restart_timeout {};
-PARTITA_MESSAGE(restart_timeout)
-struct policy_timeout {};
-PARTITA_MESSAGE(policy_timeout)
-struct job_timeout {};
-PARTITA_MESSAGE(job_timeout)
-struct probe_timeout {};
-PARTITA_MESSAGE(probe_timeout)
 
 /// Whether a history could have this line.
 bool is_history_event(std::string_view line) {
@@ -469,9 +454,10 @@ class cluster_actor final : public operated_actor {
         const bool is_excused =
             end_run(end) && ((end.status == 0 && !is_server) || grant(excuse::disk_exit));
         const bool may_be_job = end.status == 0 && host().may_finish() && !is_listening_;
-        const bool has_finished =
-            host().is_task ? end.status == 0
-                           : may_be_job && options_.waits_for_setup && !resources_.has_ended_setup;
+        const bool has_finished = host().is_task ? end.status == 0
+                                                 : may_be_job && options_.waits_for_setup &&
+                                                       !resources_.has_ended_setup &&
+                                                       grant(excuse::finished_service);
         const std::optional<duration> pause = has_finished || has_crashed(end)
                                                   ? std::nullopt
                                                   : timing_.on_exit(self.now(), end.status);
@@ -505,6 +491,7 @@ class cluster_actor final : public operated_actor {
         const bool is_failure =
             has_crashed(end) && !(follows_disk_error && grant(excuse::disk_exit));
         self.note(program_killed{end.description});
+        was_ended_by_fault_ = !state().is_held;
         if (is_failure || host().is_faulty) note_exit(self, end, is_failure);
         if (server_) server_->on_end(self, adapter_server::program, end);
     }
@@ -536,6 +523,10 @@ class cluster_actor final : public operated_actor {
 
     /// Also precedes the first start of a server.
     void on_restart(context& self) override {
+        // Docker leaves such a container stopped, until an operator starts it.
+        if (std::exchange(was_ended_by_fault_, false) && host().lacks_restart_policy() &&
+            !grant(excuse::operator_restart))
+            self.note(program_exit{true, host().address.name + " has no restart policy"});
         select_command();
         self.note(program_start{host().address.name});
         if (host().is_task) self.note(setup_start{shell_line(host().program.command)});
@@ -573,7 +564,8 @@ class cluster_actor final : public operated_actor {
     bool has_run_finals_ = false;
     bool has_forbidden_line_ = false;
     bool is_impaired_ = false;
-    bool has_lost_child_ = false;  // by a fault, in this run
+    bool has_lost_child_ = false;                         // by a fault, in this run
+    bool was_ended_by_fault_ = !options_.is_first_start;  // a kill or a power loss
     bool is_booted_ = false;
     bool is_listening_ = false;
     bool is_requested_ = false;  // start_client has arrived

@@ -105,6 +105,10 @@ struct cluster_host {
         return is_task || (restart && restart->when != restart_policy::condition::always &&
                            probes.empty() && !has_ports);
     }
+    /// A server without the line `restart` is no container, so its supervisor is not known.
+    [[nodiscard]] bool lacks_restart_policy() const {
+        return restart && restart->when == restart_policy::condition::never && !is_task;
+    }
     /// Whether start_final_clients starts them, rather than start_client.
     [[nodiscard]] bool has_final_jobs() const { return is_group || !final_clients.empty(); }
     [[nodiscard]] bool has_final_clients() const {

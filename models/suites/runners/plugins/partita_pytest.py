@@ -10,6 +10,7 @@ import gc
 import hashlib
 import json
 import os
+import random
 import re
 import sys
 from typing import Any, Dict, Iterator, List
@@ -24,6 +25,7 @@ SELECTION_FILE = "/run/partita/test"
 DIRECTORY = os.getcwd()
 OUTPUT = os.dup(1)  # pytest has not begun to capture it yet
 RETRYING_PLUGINS = ("rerunfailures", "flaky", "flaky.runner", "pytest-retry")
+FIRST_RANDOM_STATE = random.getstate()
 NO_TESTS = 5  # an exit code
 
 names: Dict[str, str] = {}  # by the id of pytest, which depends on its root directory
@@ -184,6 +186,10 @@ def pytest_runtestloop(session: Any) -> Iterator[None]:
 @pytest.hookimpl(hookwrapper=True, trylast=True)
 def pytest_runtest_call() -> Iterator[None]:
     print_line("the body begins")
+    # Trials differ in their random bytes from here on. Nothing has seeded or used this generator,
+    # so it might as well have been seeded now, and another seed needs no new start of Python.
+    if not SELECTED and random.getstate() == FIRST_RANDOM_STATE:
+        random.seed()
     yield
 
 

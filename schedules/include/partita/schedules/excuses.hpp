@@ -26,6 +26,8 @@ enum class excuse : std::uint8_t {
     setup_sync,
     child_loss,
     policy_exit,
+    operator_restart,
+    finished_service,
     child_crash,
     ended_children,
     command_exit,

@@ -232,7 +232,8 @@ result<void> check_placeholders(const cluster_line& line, const workloads::opera
     for (const workloads::argument& each : definition.arguments) {
         if (uses_placeholder(line.words, each.name)) continue;
         return refuse_workload("expected " + placeholder(each.name) + " in the command of `" +
-                               definition.usage() + "`");
+                               definition.usage() + "`; in a Compose file, write $" +
+                               placeholder(each.name));
     }
     return {};
 }
