@@ -1,96 +1,29 @@
 #include <models/suites/program_search.hpp>
 
-#include <algorithm>
-#include <filesystem>
-#include <map>
-#include <memory>
+#include <string>
+#include <vector>
 
 #include <models/suites/group_search.hpp>
-#include <models/suites/runners/runner.hpp>
-#include <partita/text/shell_words.hpp>
 
 namespace partita::engine {
-namespace {
-
-using suites::word_list;
-
-/// Its first argument is how many commands run at once, and the others are the commands.
-constexpr const char* programs_script =
-    "most=$1 status=0; shift; "
-    "finish() { for job in $jobs; do wait $job || status=1; done; jobs= count=0; }; "
-    "finish; for each; do sh -c \"$each\" & jobs=\"$jobs $!\" count=$((count + 1)); "
-    "[ $count -lt $most ] || finish; done; finish; exit $status";
-
-/// A command of the shell that starts in the directory of the project.
-std::string shell_command_of(const listed_test& program, word_list words) {
-    const auto executable = std::ranges::find_if(words, [](const std::string& it) {
-        return it.find('=') == std::string::npos || it.find('/') < it.find('=');
-    });
-    if (executable->find('/') != std::string::npos)
-        *executable =
-            suites::with_simulated_paths(std::filesystem::absolute(*executable).lexically_normal());
-    const std::string directory = program.directory.empty() ? "." : program.directory;
-    return one_line_of({"cd", "--", directory}) + " && exec env " + one_line_of(words);
-}
-
-/// The name of its directory, file or executable.
-std::string program_name_of(const listed_test& test) {
-    const std::size_t end = test.name.find("::");
-    if (end != std::string::npos) return test.name.substr(0, end);
-    return test.group ? test.directory : test.name;
-}
-
-}  // namespace
-
-void add_all_programs(test_suite& suite, bool at_once) {
-    constexpr int programs_at_once = 8;
-    listed_test all{.runner = "", .name = "*::*", .command = {}, .is_whole_group = true};
-    test_group group;
-    group.shuffles = at_once;
-    const auto commands = std::make_shared<std::map<std::string, std::string>>();
-    for (const listed_test& each : suite.tests) {
-        const std::string name = program_name_of(each);
-        if (commands->contains(name)) continue;
-        const test_launch launch = each.group
-                                       ? each.group->launch_of({.order = each.group->own_order})
-                                       : test_launch{each.command};
-        commands->emplace(name, shell_command_of(each, launch.command));
-        group.programs.push_back(name);
-        all.runner = each.runner;
-        if (all.selection.empty()) all.selection = launch.selection;
-        // A machine has one selection.
-        if (!launch.selection.empty() && launch.selection != all.selection) return;
-    }
-    if (group.programs.size() < 2) return;
-    group.launch_of = [commands, at_once](const test_selection& it) {
-        word_list words{"sh", "-c", programs_script, "sh",
-                        std::to_string(at_once ? programs_at_once : 1)};
-        for (const std::string& each : it.names) words.push_back(commands->at(each));
-        return test_launch{words};
-    };
-    all.command = group.launch_of({.names = group.programs}).command;
-    all.directory = ".";
-    all.group = std::make_shared<const test_group>(std::move(group));
-    suite.tests.push_back(std::move(all));
-}
 
 test_findings run_all_programs(const listed_test& all, const suite_context& context,
                                const isolation_options& isolation) {
     // Each round takes several runs of the programs, and the suite has failed by then.
     constexpr int failing_programs_max = 3;
     test_findings findings;
-    const auto run = [&](const word_list& names) {
+    const auto run = [&](const std::vector<std::string>& names) {
         listed_test part = all;
         part.command = all.group->launch_of({.names = names}).command;
         ++findings.trials;
         return test_search(context, part, isolation).run({bound_of_many});
     };
-    const auto fails = [&](const word_list& it) {
+    const auto fails = [&](const std::vector<std::string>& it) {
         return !it.empty() && run(it).result.verdict != verdict::holds;
     };
-    word_list names = all.group->programs;
+    std::vector<std::string> names = all.group->programs;
     for (int round = 0; round < failing_programs_max && names.size() > 1 && fails(names); ++round) {
-        const word_list least = fewest_names(names, fails);
+        const std::vector<std::string> least = fewest_names(names, fails);
         if (least.size() == 1) {
             std::erase(names, least.front());
             continue;

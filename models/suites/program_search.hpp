@@ -6,12 +6,8 @@
 /// do share files and ports.
 namespace partita::engine {
 
-/// If the suite has several programs, appends an entry that runs all of them on one machine: one
-/// after the other, or some at once.
-void add_all_programs(test_suite&, bool at_once);
-
-/// Runs such an entry, and shrinks a failure to the programs that it needs. A program that fails
-/// by itself is left to its own entry.
+/// Runs the entry for all programs, and shrinks a failure to the programs that it needs.
+/// A program that fails by itself is left to its own entry.
 [[nodiscard]] test_findings run_all_programs(const listed_test&, const suite_context&,
                                              const isolation_options&);
 

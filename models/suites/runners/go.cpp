@@ -7,7 +7,6 @@
 #include <map>
 
 #include <models/replaying/files.hpp>
-#include <models/suites/program_search.hpp>
 #include <models/suites/runners/runner.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

@@ -6,7 +6,6 @@
 #include <map>
 
 #include <models/replaying/files.hpp>
-#include <models/suites/program_search.hpp>
 #include <models/suites/runners/listing.hpp>
 #include <models/suites/runners/plugin.hpp>
 #include <models/wording/failure.hpp>

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <models/suites/program_search.hpp>
 #include <models/suites/runners/plugin.hpp>
 
 namespace partita::engine::suites {

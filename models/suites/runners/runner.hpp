@@ -47,6 +47,10 @@ using word_list = std::vector<std::string>;
 /// with the command of the group's own order.
 void add_group(test_suite&, std::vector<listed_test> tests, listed_test whole, test_group);
 
+/// If the suite has several programs, appends an entry that runs all of them on one machine: one
+/// after the other, or some at once.
+void add_all_programs(test_suite&, bool at_once);
+
 // ---- the real computer ----
 
 inline constexpr std::size_t program_bytes_max = std::size_t{4} << 30;

@@ -4,7 +4,6 @@
 #include <cstdlib>
 #include <set>
 
-#include <models/suites/program_search.hpp>
 #include <models/suites/runners/runner.hpp>
 #include <models/suites/runners/rust_examples.hpp>
 #include <partita/text/list.hpp>
