@@ -11,7 +11,6 @@
 
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
-#include <cli/options/variables.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <models/replaying/files.hpp>
@@ -19,6 +18,8 @@
 #include <models/replaying/site_check.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/secrets.hpp>
+#include <partita/text/shell_words.hpp>
 #include "stored_commands.hpp"
 
 namespace partita::cli {
@@ -253,9 +254,26 @@ int merge_corpus(const session& invocation, const corpus_arguments& args) {
                   counted(added, "new counterexample") + "\n");
 }
 
+/// The values that the variables had in that schedule, which the user may have changed since.
+void remember_stored_values(const schedule& input, const std::vector<std::string>& names) {
+    for (const auto& [parameter, text] : input.application.parameters) {
+        for (const word_line& line :
+             shell_words(text, parameter).value_or(std::vector<word_line>{})) {
+            for (const std::string& word : line.words) {
+                const std::string name = word.substr(0, word.find('='));
+                if (name != word && std::ranges::count(names, name) != 0 &&
+                    marked_names(word).empty())
+                    remember_secret(name, word.substr(name.size() + 1));
+            }
+        }
+    }
+}
+
 /// Throws failure if its project cannot be loaded, because its secrets are then not known.
-counterexample masked_entry(const session& invocation, stored_schedule read) {
+counterexample masked_entry(const session& invocation, const corpus_arguments& args,
+                            stored_schedule read) {
     const counterexample stored = read.finding.value();
+    remember_stored_values(stored.schedule, args.variables);
     return without_former_secrets(application_of(invocation, read), stored);
 }
 
@@ -270,7 +288,7 @@ std::vector<std::string> mask_files(const session& invocation, const corpus_argu
     std::vector<std::string> written;
     for (const stored_schedule& each : all) {
         if (!each.finding) continue;
-        const counterexample entry = masked_entry(invocation, each);
+        const counterexample entry = masked_entry(invocation, args, each);
         if (entry == *each.finding) continue;
         write_file(each.name, to_text(entry));
         written.push_back(each.name);
@@ -281,7 +299,7 @@ std::vector<std::string> mask_files(const session& invocation, const corpus_argu
 std::vector<std::string> mask_corpus(const session& invocation, const corpus_arguments& args) {
     std::vector<std::pair<std::string, counterexample>> changed;
     for (const stored_schedule& each : read_schedules(args.corpus_file)) {
-        counterexample entry = masked_entry(invocation, each);
+        counterexample entry = masked_entry(invocation, args, each);
         if (entry != each.finding) changed.emplace_back(each.name, std::move(entry));
     }
     corpus store = open_corpus(args, corpus::access::write);
@@ -297,7 +315,6 @@ std::vector<std::string> mask_corpus(const session& invocation, const corpus_arg
 }
 
 int mask_entries(const session& invocation, const corpus_arguments& args) {
-    for (const std::string& each : args.variables) (void)assignment_for("secret:" + each);
     const std::vector<std::string> changed =
         args.files.empty() ? mask_corpus(invocation, args) : mask_files(invocation, args);
     return finish(args, keyed<std::vector<std::string>>{{"masked", changed}},

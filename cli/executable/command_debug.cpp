@@ -188,7 +188,7 @@ class examination {
         if (!args_.shell) return;
         const auto on_line = [](output_stream stream, std::string_view line) {
             if (stream == output_stream::standard_output) return print(std::string(line) + "\n");
-            std::cerr << legible(line) << '\n';
+            complain(legible(line));
         };
         machine.run_command({{"/bin/sh", "-c", *args_.shell},
                              on_line,

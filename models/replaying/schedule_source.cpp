@@ -258,7 +258,8 @@ std::optional<stored_schedule> moved_to(const catalog& systems, stored_schedule 
     path = path_from(directory, path);
     read.directory = directory;
     if (read.finding)
-        read.finding = without_secrets(*read.app, with_schedule(*read.finding, read.schedule));
+        read.finding =
+            without_former_secrets(*read.app, with_schedule(*read.finding, read.schedule));
     read.text = masked(to_text(effective_schedule(*read.app, read)));
     return read;
 }

@@ -1,7 +1,6 @@
 #include <models/replaying/stored_secrets.hpp>
 
 #include <sstream>
-#include <utility>
 
 #include <models/replaying/stored_inputs.hpp>
 #include <models/wording/failure.hpp>
@@ -22,11 +21,19 @@ secret_values secrets_for(const application& app, const std::string& text) {
     return values;
 }
 
-/// In JSON, each text has quotes, so a change within one cannot move another.
-schedule with_changed_texts(const schedule& input, const auto& change) {
+/// The parameters with these names stay as they are.
+schedule with_changed_texts(const schedule& input, const auto& change,
+                            const std::vector<std::string>& exceptions) {
     const std::string before = to_json(input);
     const std::string after = change(before);
-    return after == before ? input : value_or_throw(parse_schedule_json(after, "a schedule"));
+    if (after == before) return input;
+    schedule changed = value_or_throw(parse_schedule_json(after, "a schedule"));
+    for (const std::string& name : exceptions) {
+        const auto own = input.application.parameters.find(name);
+        if (own != input.application.parameters.end())
+            changed.application.parameters[name] = own->second;
+    }
+    return changed;
 }
 
 void change_texts(violation& problem, const auto& change) {
@@ -53,7 +60,8 @@ counterexample without_secrets(const application& app, const counterexample& fin
             digests.push_back(name + " " + digest_of_secret(name, values.at(name)));
     }
     if (!digests.empty()) entry.inputs.try_emplace(secrets_input, joined(digests, "\n"));
-    return with_schedule(entry, with_changed_texts(finding.schedule, mask));
+    // The file must be found before its secrets are known.
+    return with_schedule(entry, with_changed_texts(finding.schedule, mask, {app.file_parameter}));
 }
 
 counterexample without_former_secrets(const application& app, counterexample finding) {
@@ -72,11 +80,8 @@ void restore_secrets(const application& app, stored_schedule& read) {
     const secret_values values = secrets_for(app, to_json(read.schedule));
     if (values.empty()) return;
     const auto unmask = [&](const std::string& it) { return unmasked(it, values); };
-    // A mark in a parameter stays until its program starts.
-    const application_reference reference =
-        std::exchange(read.schedule.application, {app.name, {}});
-    read.schedule = with_changed_texts(read.schedule, unmask);
-    read.schedule.application = reference;
+    // These keep their marks until a program starts.
+    read.schedule = with_changed_texts(read.schedule, unmask, {"command", "env"});
     if (!read.finding) return;
     change_texts(read.finding->violation, unmask);
     for (auto& [name, text] : read.finding->inputs) {

@@ -69,14 +69,16 @@ class Compose(SecretCase):
                        OF_PROCESS=VALUES["process"], PASSED=VALUES["passed"],
                        TOKEN=VALUES["variable"], CONFIG=VALUES["config"])
         write(".env", *(f"{it.upper()}={VALUES[it]}" for it in (
-            "dotenv", "command", "health", "content", "hook", "own", "unused")), "SHORT=abc")
+            "dotenv", "command", "health", "content", "hook", "own", "unused")), "SHORT=abc",
+              "WEAK=7391846", "LIMIT=1000000000")
         write("app.env", "FROM_FILE=" + VALUES["envfile"])
         write("token.txt", VALUES["file"])
         image = self.image(script("serve", SERVICE), script("ask", CLIENT))
         write("compose.yaml", json.dumps({
             "services": {
                 "api": {
-                    "image": image, "restart": "always", "command": ["/serve", "--key=${COMMAND}"],
+                    "image": image, "restart": "always",
+                    "command": ["/serve", "--key=${COMMAND}", "--pin=${WEAK}"],
                     "env_file": "app.env",
                     "environment": {"FROM_DOTENV": "${DOTENV}", "FROM_PROCESS": "${OF_PROCESS}",
                                     "PASSED": None, "PIN": "${SHORT}", "MODE": "as-written"},
@@ -116,7 +118,8 @@ class Compose(SecretCase):
             self.assertIn("{secret:%s}" % each, log)
         description = self.output("doctor", "--print", "compose.yaml", code=0)
         self.assertIn("env api: MODE=as-written", description)
-        self.assertNotIn("abc", description)
+        self.assertNotRegex(description, "abc|7391846")
+        json.loads(self.output("run", "compose.yaml", "--trace", "--json", code=0))
         write("night.campaign", "explore compose.yaml --kinds kill --seeds 1..2 --trials 10")
         self.output("campaign", "run", "night.campaign", "--out=out/night.db",
                     "--junit=out/night.xml", code=1)
@@ -151,9 +154,16 @@ class Variables(SecretCase):
                                                      values=[self.VALUE]))
         self.output("regress", "--corpus=out/found.db", code=1, values=[self.VALUE])
         self.assert_files_masked([self.VALUE])
-        del os.environ["KEY"]
+        os.environ["KEY"] = ""
         self.assertIn("the variable KEY is not set",
                       self.partita("regress", "--corpus=out/found.db", code=4))
+
+    def test_a_stored_value_is_masked_after_it_has_changed(self):
+        corpus, former = "--corpus=out/found.db", VALUES["own"]
+        self.partita("explore", corpus, f"--env=KEY={former}", "--", "sh", "-c",
+                     'echo "error: $KEY" >&2; exit 1', code=1)
+        self.output("corpus", "mask", "--env=KEY", corpus, code=0)
+        self.assert_files_masked([former])
 
     def test_a_cluster_file_takes_a_secret(self):
         write("check", "#!/bin/sh", self.SCRIPT)
@@ -176,6 +186,7 @@ class FormerFiles(SecretCase):
         self.output("corpus", "import", export, "--corpus=out/former.db", code=0)
         for each in export, "out/former.db":
             self.assertIn(VALUES["variable"].encode(), pathlib.Path(each).read_bytes())
+        self.output("corpus", "export", "--all", "--corpus=out/former.db", "--out=out/new", code=0)
         for words in ["out"], ["--corpus=out/former.db"]:
             self.assertIn("1 counterexample rewritten",
                           self.output("corpus", "mask", *words, code=0))

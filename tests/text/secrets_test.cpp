@@ -63,6 +63,21 @@ TEST(secrets, a_value_that_would_garble_results_is_not_masked) {
     EXPECT_EQ(masks.masked(R"({"application": 1})"), R"({"application": 1})");
 }
 
+TEST(secrets, a_part_is_masked_across_signs_unless_it_is_public) {
+    EXPECT_EQ(masked_with("Ab1!Cd2#Ef3$Gh4", "is Ab1!Cd2#Ef..."), "is {secret:KEY:0:10}...");
+    EXPECT_EQ(masked_with("tcp://shop_database:5432", "kill shop_database: now"),
+              "kill shop_database: now");
+}
+
+TEST(secrets, json_stays_valid) {
+    ASSERT_TRUE(remember_secret("LIMIT", "71349026"));
+    ASSERT_TRUE(remember_secret("TAB", "tQ81Marked\"Val"));
+    const std::string json = R"({"at":71349026,"a":["71349026","\tQ81Marked\"Val"]})";
+    const std::string result = masked(json);
+    EXPECT_EQ(result, R"({"at":71349026,"a":["{secret:LIMIT}","\t{secret:TAB:1:13}"]})");
+    EXPECT_EQ(unmasked(result, {{"LIMIT", "71349026"}, {"TAB", "tQ81Marked\"Val"}}), json);
+}
+
 TEST(secrets, only_a_whole_mark_with_a_value_is_replaced) {
     const std::string text =
         "{secret:} {secret:A B} {secret:B} {secret:A~rot} {secret:A:1} {secret:A";

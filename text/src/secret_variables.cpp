@@ -10,7 +10,8 @@ std::optional<std::string> add_marked_variables(std::string_view text, secret_va
     std::optional<std::string> missing;
     for (const std::string& name : marked_names(text)) {
         if (values.contains(name)) continue;
-        if (const char* const value = std::getenv(name.c_str())) {
+        if (const char* const value = std::getenv(name.c_str());
+            value != nullptr && *value != '\0') {
             remember_secret(name, values[name] = value);
         } else if (!missing) {
             missing = name;

@@ -6,6 +6,8 @@
 #include <fstream>
 #include <set>
 
+#include <partita/text/assert.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
@@ -17,8 +19,6 @@ namespace {
 constexpr std::string_view mark_start = "{secret:";
 constexpr std::size_t mark_bytes_max = 256;
 
-/// A shorter value occurs by chance in most texts.
-constexpr std::size_t value_bytes_min = 4;
 /// A value that is shorter than this counts only as a whole word. A part of a value needs this many
 /// bytes, or else the second number if it could be an ordinary word.
 constexpr std::size_t part_bytes_min = 8;
@@ -39,6 +39,12 @@ bool is_plain(std::string_view text) {
     return std::ranges::all_of(text, [](char it) {
         return is_small_letter(it) || std::string_view("_-./: ").find(it) != std::string::npos;
     });
+}
+
+std::string_view without_outer_signs(std::string_view text) {
+    while (!text.empty() && !is_letter_or_digit(text.front())) text.remove_prefix(1);
+    while (!text.empty() && !is_letter_or_digit(text.back())) text.remove_suffix(1);
+    return text;
 }
 
 // ---- forms ----
@@ -151,10 +157,44 @@ std::optional<parsed_mark> mark_in(std::string_view text) {
 }
 
 std::uint32_t start_of(std::string_view text) {
-    static_assert(sizeof(std::uint32_t) == value_bytes_min);
+    static_assert(sizeof(std::uint32_t) == secret_masks::value_bytes_min);
     std::uint32_t bytes = 0;
     std::memcpy(&bytes, text.data(), sizeof bytes);
     return bytes;
+}
+
+// ---- JSON ----
+
+/// Changes the content of each string if the text is JSON, and otherwise the text. What lies
+/// between the strings is changed too if JSON cannot have it, so a wrong guess hides nothing.
+std::string with_changed_strings(std::string_view text, const auto& change) {
+    if (!text.starts_with("{\"") && !text.starts_with("[{") && !text.starts_with("[\""))
+        return change(text);
+    std::string result;
+    while (!text.empty()) {
+        const std::string_view between = text.substr(0, text.find('"'));
+        const bool is_syntax =
+            between.find_first_not_of("{}[]:,+-.0123456789 \naeflnrstu") == between.npos;
+        result += is_syntax ? std::string(between) : change(between);
+        text.remove_prefix(between.size());
+        std::size_t end = 1;
+        while (end < text.size() && text[end] != '"') end += text[end] == '\\' ? 2 : 1;
+        if (end >= text.size()) return result + change(text);
+        const std::string_view quoted = text.substr(0, end + 1);
+        std::string content(quoted.substr(1, end - 1));
+        if (content.find('\\') != std::string::npos) {
+            content =
+                read_json(quoted, "", {.bytes_max = quoted.size()}, [](const json_reader& it) {
+                    return it.text();
+                }).value_or(content);
+        }
+        const std::string changed = text.substr(end + 1).starts_with(':') && is_plain(content)
+                                        ? content  // a key
+                                        : change(content);
+        result += changed == content ? std::string(quoted) : json_quoted(changed);
+        text.remove_prefix(quoted.size());
+    }
+    return result;
 }
 
 // ---- the secrets of this process ----
@@ -170,7 +210,7 @@ remembered_secrets& remembered() {
 }
 
 /// The executable has all words that Partita prints by itself, such as `true` and `violated`.
-bool is_word_of_partita(std::string_view word) {
+bool is_in_executable(std::string_view word) {
     constexpr std::size_t block_bytes = 1 << 20;
     std::ifstream file("/proc/self/exe", std::ios::binary);
     std::string block(block_bytes, '\0');
@@ -184,20 +224,14 @@ bool is_word_of_partita(std::string_view word) {
     return false;
 }
 
-}  // namespace
-
-std::string mark_of(std::string_view name) { return std::string(mark_start).append(name) + "}"; }
-
-std::vector<std::string> marked_names(std::string_view text) {
-    std::set<std::string> names;
-    for (auto place = text.find(mark_start); place != text.npos;
-         place = text.find(mark_start, place + 1)) {
-        if (const auto mark = mark_in(text.substr(place))) names.emplace(mark->name);
-    }
-    return {names.begin(), names.end()};
+bool is_word_of_partita(std::string_view word) {
+    static std::map<std::string, bool> answers;
+    const auto [entry, is_new] = answers.try_emplace(std::string(word));
+    if (is_new) entry->second = is_in_executable(word);
+    return entry->second;
 }
 
-std::string unmasked(std::string_view text, const secret_values& values) {
+std::string with_values(std::string_view text, const secret_values& values) {
     std::string plain;
     for (auto place = text.find(mark_start); place != text.npos; place = text.find(mark_start)) {
         const std::optional<parsed_mark> mark = mark_in(text.substr(place));
@@ -215,6 +249,24 @@ std::string unmasked(std::string_view text, const secret_values& values) {
     return plain.append(text);
 }
 
+}  // namespace
+
+std::string mark_of(std::string_view name) { return std::string(mark_start).append(name) + "}"; }
+
+std::vector<std::string> marked_names(std::string_view text) {
+    std::set<std::string> names;
+    for (auto place = text.find(mark_start); place != text.npos;
+         place = text.find(mark_start, place + 1)) {
+        if (const auto mark = mark_in(text.substr(place))) names.emplace(mark->name);
+    }
+    return {names.begin(), names.end()};
+}
+
+std::string unmasked(std::string_view text, const secret_values& values) {
+    if (text.find(mark_start) == text.npos) return std::string(text);
+    return with_changed_strings(text, [&](std::string_view it) { return with_values(it, values); });
+}
+
 std::string digest_of_secret(std::string_view name, std::string_view value) {
     constexpr std::size_t digits = 8;
     return to_hex(mix_bits(name_hash(value, mix_bits(name_hash(name))))).substr(0, digits);
@@ -222,22 +274,36 @@ std::string digest_of_secret(std::string_view name, std::string_view value) {
 
 // ---- secret_masks ----
 
-bool secret_masks::add_piece(piece added, const word_test& is_ordinary) {
+void secret_masks::index(piece added) {
     const std::string_view text = added.text;
-    const bool is_short = text.size() < part_bytes_min;
-    // Ports, counts and addresses.
-    const bool is_number = text.find_first_not_of("0123456789.") == text.npos &&
-                           (is_short || text.find('.') != text.npos);
-    if (text.size() < value_bytes_min || is_number || (text.starts_with('/') && is_plain(text)) ||
-        is_ordinary(text))
-        return false;
-    for (std::size_t offset = 0; offset == 0 || offset + part_bytes_min <= text.size(); ++offset) {
+    const std::size_t offsets =
+        added.is_word || text.size() < part_bytes_min ? 1 : text.size() - part_bytes_min + 1;
+    for (std::size_t offset = 0; offset < offsets; ++offset) {
         const std::uint32_t start = start_of(text.substr(offset));
         starts_.emplace(start, std::pair(pieces_.size(), offset));
         filter_.set(mix_bits(start) % filter_bits);
     }
     pieces_.push_back(std::move(added));
+}
+
+bool secret_masks::add_piece(piece added, const word_test& is_ordinary) {
+    const std::string_view text = added.text;
+    const bool is_short = text.size() < part_bytes_min;
+    const bool is_number = text.find_first_not_of("0123456789.") == text.npos;
+    // Ports, counts, durations and addresses.
+    const bool is_quantity = is_short ? is_number || parse_duration(text).has_value()
+                                      : is_number && text.find('.') != text.npos;
+    if (text.size() < value_bytes_min || is_quantity || (text.starts_with('/') && is_plain(text)) ||
+        is_ordinary(text))
+        return false;
+    added.is_word = is_short || is_number;
+    index(std::move(added));
     return true;
+}
+
+void secret_masks::add_word(const std::string& name, const std::string& value) {
+    PARTITA_ASSERT(value.size() >= value_bytes_min);
+    index({.label = name, .text = value, .is_whole = true, .is_word = true});
 }
 
 bool secret_masks::add_form(const std::string& label, const std::string& text,
@@ -272,6 +338,7 @@ bool secret_masks::add(const std::string& name, const std::string& value,
                (is_plain(it) && it.size() <= word_bytes_max &&
                 (++searches > searches_max || is_word_of_partita(it)));
     };
+    if (!ordinary_text_.ends_with(ordinary_text)) ordinary_text_.append("\n").append(ordinary_text);
     if (!add_form(name, value, is_ordinary)) return false;
     for (const secret_form& each : secret_forms) {
         const std::string text = each.of(value);
@@ -294,7 +361,7 @@ secret_masks::match secret_masks::match_at(std::string_view text, std::size_t pl
         const std::string_view tail = std::string_view(source.text).substr(entry->second.second);
         std::string_view common = rest.substr(
             0, static_cast<std::size_t>(std::ranges::mismatch(rest, tail).in1 - rest.begin()));
-        if (keeps_syntax || common.size() != source.text.size()) {
+        if (keeps_syntax) {
             common = common.substr(
                 0, static_cast<std::size_t>(std::ranges::find_if_not(common, is_never_escaped) -
                                             common.begin()));
@@ -304,9 +371,11 @@ secret_masks::match secret_masks::match_at(std::string_view text, std::size_t pl
             (place == 0 || !is_letter_or_digit(text[place - 1]) ||
              (place > 1 && text[place - 2] == '\\')) &&
             (common.size() == rest.size() || !is_letter_or_digit(rest[common.size()]));
-        const bool counts =
-            is_all ? is_word || common.size() >= part_bytes_min
-                   : common.size() >= (is_plain(common) ? plain_part_bytes_min : part_bytes_min);
+        const bool is_part =
+            !source.is_word &&
+            common.size() >= (is_plain(common) ? plain_part_bytes_min : part_bytes_min) &&
+            ordinary_text_.find(without_outer_signs(common)) == std::string::npos;
+        const bool counts = is_all ? is_word || !source.is_word : is_part;
         const bool is_better = common.size() > best.size ||
                                (common.size() == best.size && is_all && source.is_whole &&
                                 !(best.source->is_whole && best.size == best.source->text.size()));
@@ -349,6 +418,10 @@ bool remember_secret(const std::string& name, const std::string& value,
     return entry->second;
 }
 
-std::string masked(std::string_view text) { return remembered().masks.masked(text); }
+std::string masked(std::string_view text) {
+    if (remembered().results.empty()) return std::string(text);
+    return with_changed_strings(text,
+                                [](std::string_view it) { return remembered().masks.masked(it); });
+}
 
 }  // namespace partita

@@ -318,7 +318,9 @@ std::optional<std::string> newer_file_of_build(const image& named, const image_s
     std::time_t time = std::chrono::system_clock::to_time_t(named.date);
     try {
         for (const std::filesystem::path& each : files_of_context(context)) {
+            const std::string first = *each.lexically_relative(context).begin();
             struct stat status {};
+            if (first == ".partita" || first.starts_with("partita-")) continue;
             if (::lstat(each.c_str(), &status) != 0 || S_ISDIR(status.st_mode) ||
                 status.st_mtime <= time)
                 continue;

@@ -139,10 +139,10 @@ secret_values assignments_in_lines(const std::string& text) {
     return values;
 }
 
-/// Those of the file `.env`, as far as one line has each. Only Compose knows all of its syntax.
-secret_values variables_next_to(const fs::path& file) {
+/// Those of a file such as `.env`, as far as one line has each. Only Compose knows all syntax.
+secret_values variables_in(const fs::path& file) {
     secret_values values;
-    std::istringstream lines(text_in(file.parent_path() / ".env"));
+    std::istringstream lines(text_in(file));
     for (std::string line; std::getline(lines, line);) {
         line.erase(line.find_last_not_of(" \t\r") + 1);
         if (line.starts_with("export ")) line.erase(0, line.find(' ') + 1);
@@ -154,6 +154,30 @@ secret_values variables_next_to(const fs::path& file) {
         }
     }
     return values;
+}
+
+/// A file that is included has a `.env` of its own, or an `env_file`. Compose does not print them,
+/// so this takes each word that names such a file.
+void add_included_variables(const fs::path& file, secret_values& values, int depth = 0) {
+    constexpr int depth_max = 4;
+    std::string text = text_in(file);
+    if (depth == depth_max || text.find("include") == std::string::npos) return;
+    std::ranges::replace_if(
+        text,
+        [](char it) { return std::string_view("[]{},\"'\r\n").find(it) != std::string::npos; },
+        ' ');
+    for (const std::string& word : words_in(text)) {
+        const fs::path other = file.parent_path() / word;
+        const bool is_project = has_compose_name(word);
+        if (!is_project && word.find("env") == std::string::npos) continue;
+        if (std::error_code ignored; !fs::is_regular_file(other, ignored)) continue;
+        for (auto& [name, value] :
+             variables_in(is_project ? other.parent_path() / ".env" : other)) {
+            if (values.try_emplace(name, value).first->second != value)
+                values.try_emplace(other.parent_path().filename().string() + "." + name, value);
+        }
+        if (is_project) add_included_variables(other, values, depth + 1);
+    }
 }
 
 /// Those that the text names after a dollar sign. The paths of this computer are no secrets.
@@ -187,7 +211,7 @@ result<translation> translate_yaml(const std::string& path, const fs::path& file
                         "the result of `docker compose config --format json` as a file");
     }
     surroundings around{file.parent_path()};
-    secret_values of_file = variables_next_to(file);
+    secret_values of_file = variables_in(file.parent_path() / ".env");
     for (const fs::path& each : project_files(file)) {
         around.source_text += text_in(each) + "\n";
         if (const auto mistake = misplaced_key_in(each))
@@ -212,6 +236,7 @@ result<translation> translate_yaml(const std::string& path, const fs::path& file
         around.source_text + ask({"--profile", "*", "config", "--no-interpolate"}).output;
     around.variables = variables_named_in(all_text, of_file);
     around.variables.insert(of_file.begin(), of_file.end());
+    for (const fs::path& each : project_files(file)) add_included_variables(each, around.variables);
     if (!whole.has_succeeded) {
         // Compose may quote a value.
         for (const auto& [name, value] : around.variables)
@@ -264,7 +289,7 @@ const result<translation>& translate_file(const std::string& path) {
                            ? translate(text, path,
                                        {.directory = file.parent_path(),
                                         .variable = variable_of_process,
-                                        .variables = variables_next_to(file)})
+                                        .variables = variables_in(file.parent_path() / ".env")})
                            : translate_yaml(path, file))
         .first->second;
 }

@@ -194,7 +194,7 @@ std::string own_lines(const project& whole, const std::string& label, const json
         std::string text = text_of(each);
         if (std::holds_alternative<bool>(each.value().is)) text = text == "true" ? "on" : "off";
         text.erase(text.find_last_not_of(" \n") + 1);
-        const std::string line = label + ": " + whole.masks.masked(text, true);
+        const std::string line = label + ": " + whole.hidden(text, true);
         if (line.find_first_of("\r\n") != std::string::npos || line.ends_with('\\'))
             each.expected("one line of a cluster file");
         lines += line + "\n";
@@ -267,7 +267,9 @@ translation translate_project(project whole) {
 
 }  // namespace
 
-std::string project::hidden(const std::string& word) const { return masks.masked(word); }
+std::string project::hidden(const std::string& word, bool keeps_syntax) const {
+    return word_masks.masked(masks.masked(word, keeps_syntax), keeps_syntax);
+}
 
 void project::report(treatment kind, const std::string& key, const std::string& reason,
                      const std::string& service_name) {

@@ -35,9 +35,11 @@ struct project {
     translation result{};
     /// Of its own secrets, so that its text does not depend on other projects.
     secret_masks masks{};
+    /// Of the variables that `masks` cannot hide. Their marks do no harm in a description.
+    secret_masks word_masks{};
 
     /// The word for a line, with marks in place of secrets.
-    [[nodiscard]] std::string hidden(const std::string& word) const;
+    [[nodiscard]] std::string hidden(const std::string& word, bool keeps_syntax = false) const;
     /// Findings that differ only in their service are joined.
     void report(treatment, const std::string& key, const std::string& reason,
                 const std::string& service_name);

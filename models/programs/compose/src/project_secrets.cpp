@@ -139,7 +139,9 @@ void collect_secrets(project& whole) {
     for (const auto& [name, value] : whole.result.secrets) {
         const bool is_declared = declared.contains(name) && !whole.around.source_text.empty();
         const std::string_view words = is_declared ? std::string_view() : ordinary;
-        whole.masks.add(name, value, words);
+        if (!whole.masks.add(name, value, words) && value.size() >= secret_masks::value_bytes_min &&
+            (whole.around.variables.contains(name) || declared.contains(name)))
+            whole.word_masks.add_word(name, value);
         remember_secret(name, value, words);
     }
 }

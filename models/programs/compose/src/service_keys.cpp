@@ -435,7 +435,10 @@ void apply_key(machine_lines& lines, const std::string& key, const json_reader& 
 
 void machine_lines::add(std::string_view keyword, const word_list& words) {
     word_list hidden;
-    for (const std::string& each : words) hidden.push_back(project.hidden(each));
+    // A name that is also a weak password would give that away.
+    const bool has_names = std::ranges::count(words_in("image alias after env"), keyword) != 0;
+    for (const std::string& each : words)
+        hidden.push_back(has_names ? project.masks.masked(each) : project.hidden(each));
     add_spelled(keyword, one_line_of(hidden));
 }
 
