@@ -372,7 +372,7 @@ secret_masks::match secret_masks::match_at(std::string_view text, std::size_t pl
              (place > 1 && text[place - 2] == '\\')) &&
             (common.size() == rest.size() || !is_letter_or_digit(rest[common.size()]));
         const bool is_part =
-            !source.is_word &&
+            !source.is_word && !common.starts_with(' ') &&
             common.size() >= (is_plain(common) ? plain_part_bytes_min : part_bytes_min) &&
             ordinary_text_.find(without_outer_signs(common)) == std::string::npos;
         const bool counts = is_all ? is_word || !source.is_word : is_part;
