@@ -133,9 +133,7 @@ std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
 
 std::optional<duration> delay_screen::sleep_in(const shrink_outcome& least, runner& trials) const {
     if (!least.report.violation || fails_at_any_delay(*least.report.violation)) return std::nullopt;
-    // A sleep does not explain a delay that is several times as long.
-    const std::optional<duration> sleep = sleep_relied_on(least.smallest, traced_, trials);
-    return sleep && delay_of(least.smallest) <= 2 * *sleep + delay_max_usual ? sleep : std::nullopt;
+    return sleep_relied_on(least.smallest, traced_, trials);
 }
 
 std::vector<sensitive_failure> delay_screen::listed() const {

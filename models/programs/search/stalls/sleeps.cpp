@@ -120,9 +120,16 @@ std::optional<duration> sleep_relied_on(const schedule& failing, const traced_tr
     };
     const duration least = std::max(span / time_per_sleep_max, sleep_min);
     if (!ends_as_late(least)) return std::nullopt;
-    return detail::rounded_sleep(
+    const duration sleep = detail::rounded_sleep(
         ends_as_late(span) ? span
                            : detail::last_moment_with(least, span, ends_as_late) - tolerance);
+    // A sleep does not explain a stall that is several times as long. The sum of all stalls would
+    // say little, because those of several threads overlap.
+    const auto is_explained = [&](const deviation& it) {
+        return detail::stall_length(it) <= 2 * sleep + delay_max_usual;
+    };
+    if (!std::ranges::all_of(detail::stalls_of(failing), is_explained)) return std::nullopt;
+    return sleep;
 }
 
 }  // namespace partita
