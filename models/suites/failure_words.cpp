@@ -101,7 +101,7 @@ std::string reason_of(const test_failure& found) {
     const auto is_own = [&](const reported_error& it) {
         return test && !it.test.empty() && test->second.ends_with(it.test);
     };
-    std::ranges::stable_partition(errors, is_own);
+    std::stable_partition(errors.begin(), errors.end(), is_own);
     for (reported_error& each : errors) {
         const bool has_more =
             !each.message.empty() || !each.assertion.empty() || !each.type.empty();
