@@ -1,5 +1,6 @@
 """What the tests of `partita test` share."""
 import json
+import os
 import subprocess
 
 from case import PARTITA
@@ -7,6 +8,11 @@ from cluster_case import ClusterCase
 
 
 class SuiteCase(ClusterCase):
+    def setUp(self):
+        super().setUp()
+        # It is meant for the ctest that runs these tests, and not for those that they start.
+        os.environ.pop("CTEST_PARALLEL_LEVEL", None)
+
     def search(self, *words, code, trials=300):
         """The tests by name. The search of each ends at its first failure, or after its trials."""
         options = [] if "--once" in words else ["--seed=1", f"--trials={trials}"]
