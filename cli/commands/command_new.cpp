@@ -126,7 +126,7 @@ int create_override(const new_arguments& args) {
         throw failure((directory / name).string() + ": already exists");
     write_file(directory / name, std::string(text));
     print("Created " + legible((directory / name).string()) +
-          ". Name your clients in it, and then:\n\n    " +
+          ". Name your end-to-end tests in it, or fill in the two `op` lines. Then:\n\n    " +
           legible_command({"partita", "doctor", directory / *base}) + "\n    " +
           legible_command({"partita", "explore", directory / *base}) + "\n");
     return exit_code::holds;
@@ -171,7 +171,7 @@ void add_new(declaration& parser, session& invocation) {
     auto& args = command.runs<new_arguments>(invocation, create_project);
     command.path({"DIR", "", "The directory to create; its name is the application's"}, args.path);
     command.toggle("--compose",
-                   "Add a file for clients and checks to the Compose project in DIR (default: .)",
+                   "Add a file for tests and checks to the Compose project in DIR (default: .)",
                    args.is_compose);
     for (std::size_t index = 0; index < script_projects.size(); ++index) {
         const script_project& each = script_projects.at(index);

@@ -121,6 +121,12 @@ fault_plan plan_of(const plan_options& options, const subject& target, const fau
     const bool has_given_tolerance = declared.tolerance || options.tolerance;
     if (const auto& offer = app.cluster_offer; offer && offer->expects_full_stops())
         plan.allows_full_stop = !has_given_tolerance && !options.only;
+    // A reboot takes all containers away at once, unless the user has asked for just that.
+    const bool spares_container =
+        std::ranges::any_of(app.containers, [&](node_id it) { return !plan.covers(it); });
+    if ((spares_container || (has_given_tolerance && plan.tolerance < app.containers.size())) &&
+        !names_kind(options.kinds.value_or(declared.kinds), fault_kind::reboot))
+        (void)plan.allow(fault_kind::reboot, 0);
     plan.membership = options.membership;
     if (std::ranges::none_of(app.custom_faults, [](const auto& it) { return bool(it.words); })) {
         exclude(plan, fault_kind::custom, options,

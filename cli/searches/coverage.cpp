@@ -309,12 +309,21 @@ std::string effects_text(const coverage_report& report) {
 
 /// `12 of 14 fault points; 40 of 90 places for stalls`.
 std::string reached_text(const coverage_report& report) {
-    std::uint64_t tried = 0;
-    std::uint64_t points = 0;
+    struct ratio {
+        std::uint64_t tried = 0;
+        std::uint64_t total = 0;
+    };
+    ratio at_calls;
+    ratio at_pairs;
+    ratio at_others;
     for (const point_counts& each : report.inventory) {
-        tried += each.tried;
-        points += each.total;
+        ratio& sum = each.sites == call_sites        ? at_calls
+                     : each.sites == call_pair_sites ? at_pairs
+                                                     : at_others;
+        sum.tried += each.tried;
+        sum.total += each.total;
     }
+    const auto [tried, points] = at_others;
     std::uint64_t used = 0;
     std::uint64_t places = 0;
     for (std::size_t kind = 0; report.stall_places && kind < place_kinds; ++kind) {
@@ -322,6 +331,12 @@ std::string reached_text(const coverage_report& report) {
         places += report.stall_places->at(kind).second.back().second;
     }
     std::vector<std::string> parts;
+    if (at_calls.total != 0)
+        parts.push_back(grouped(at_calls.tried) + " of " + counted(at_calls.total, "fault") +
+                        " at calls");
+    if (at_pairs.total != 0)
+        parts.push_back(grouped(at_pairs.tried) + " of " + counted(at_pairs.total, "pair") +
+                        " of calls");
     if (points != 0) parts.push_back(grouped(tried) + " of " + counted(points, "fault point"));
     if (points != 0 && report.earlier_points != 0)
         parts.back() += ", " + grouped(report.earlier_points) + " of them only in earlier searches";

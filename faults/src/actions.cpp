@@ -115,10 +115,12 @@ place_words words_for(site_place place) {
     return {"MESSAGE", "'n1 -> n2 commit #1'"};
 }
 
-/// An action that ends a program during a write has its own word, and then the downtime.
+/// An action that ends a program during a write has its own word, and then the downtime. An error
+/// reply has its status, and then the time for which it lasts.
 bool takes_downtime(const site_action& action) {
-    return action.form->place == site_place::writing &&
-           row_of(action.kind).impact == node_impact::ends;
+    return action.kind == fault_kind::error_reply ||
+           (action.form->place == site_place::writing &&
+            row_of(action.kind).impact == node_impact::ends);
 }
 
 std::string usage_of(const site_form& form) {
@@ -149,10 +151,11 @@ result<void> read_argument(const deviation& line, fault_word shape, const std::s
         const auto time = parse_duration(word);
         if (!time) return reject(line, "expected a duration such as 3s, found '" + word + "'");
         if (action.form->at_node() && *time == duration{0})
-            return reject(line, std::string("expected a time above 0") +
-                                    (action.form->required && !takes_downtime(action)
-                                         ? ""
-                                         : ", or no 'for' for a permanent fault"));
+            return reject(
+                line, std::string("expected a time above 0") +
+                          (action.form->required && row_of(action.kind).impact != node_impact::ends
+                               ? ""
+                               : ", or no 'for' for a permanent fault"));
         out.time = *time;
     } else {
         const own_word& own = *action.form->own;

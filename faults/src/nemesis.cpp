@@ -139,8 +139,46 @@ void nemesis::restart_at_once(node_id id) {
     nodes_.restart_at_once(id);
 }
 
-bool nemesis::end_program(node_id id, program_action action, duration grace) {
-    if (!programs_.end(id, action, grace)) return false;
+void nemesis::reboot(node_id id) {
+    if (programs_.machine_of(id) == nullptr) return;
+    programs_.count(fault_kind::reboot);
+    for (const node_id each : environment_.control->nodes()) {
+        container_port* const container = programs_.container_of(each);
+        if (container == nullptr || programs_.container_of(id) == nullptr) continue;
+        container->announce(host_event::reboot);
+        if (each == id) continue;
+        rebooted_[id].push_back(each);
+        crash(each);
+    }
+    crash(id);
+}
+
+/// An engine starts its containers at nearly the same time, and ignores their dependencies.
+void nemesis::restart_host(node_id first) {
+    constexpr std::int64_t delay_ms_max = 500;
+    const auto others = rebooted_.extract(first);
+    if (!others) return;
+    random_source random(environment_.seed ^ first.bits());
+    for (const node_id each : others.mapped()) {
+        const std::chrono::milliseconds delay(random.between(1, delay_ms_max));
+        add_time(delay);
+        environment_.after(delay, [this, each, crash_id = nodes_.last_crash(each)] {
+            if (nodes_.last_crash(each) == crash_id && nodes_.is_crashed(each))
+                apply(end_of(fault_kind::crash, each));
+        });
+    }
+}
+
+void nemesis::end_hangs() {
+    if (programs_.count_of(fault_kind::hang) == 0) return;
+    for (const node_id id : environment_.control->nodes()) {
+        if (call_port* const calls = programs_.calls_of(id)) calls->end_hangs();
+    }
+}
+
+bool nemesis::end_program(node_id id, program_action action, duration grace,
+                          std::optional<fault_kind> kind) {
+    if (!programs_.end(id, action, grace, kind)) return false;
     nodes_.count_crash(id);
     return true;
 }
@@ -149,6 +187,7 @@ void nemesis::restart(node_id id) {
     // In this order: a node that boots can reach a site at which its program is killed.
     programs_.start(id);
     nodes_.restart(id);
+    restart_host(id);
 }
 
 void nemesis::resume(node_id id) {
@@ -239,6 +278,7 @@ void nemesis::resolve(bool crash) {
     const std::vector<read_fault> faults = active_.all();
     for (const fault_kind each : all_fault_kinds()) lift(each);
     for (const node_id id : environment_.control->nodes()) resume(id);
+    end_hangs();
     if (crash) {
         for (const read_fault& each : faults) {
             if (!row_of(each.kind).loses_messages) continue;
@@ -247,6 +287,10 @@ void nemesis::resolve(bool crash) {
         return;
     }
     programs_.start_all();
+    // The node of a reboot comes back first, as it does at its own restart.
+    for (const auto& [first, others] : std::exchange(rebooted_, {})) {
+        if (nodes_.is_crashed(first)) nodes_.restart(first);
+    }
     nodes_.restart_all();
 }
 
@@ -262,6 +306,7 @@ void nemesis::settle() {
         for (const fault_kind each : all_fault_kinds()) lift(each);
     }
     for (const node_id id : environment_.control->nodes()) resume(id);
+    end_hangs();
 }
 
 }  // namespace partita

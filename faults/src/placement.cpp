@@ -102,6 +102,10 @@ bool suits_stream_data(const moment& place) {
     return site.names_message() && site.type() == "tcp_data";
 }
 
+bool suits_http_call(const moment& place) {
+    return place.protocol == request_protocol::http && place.receives_call();
+}
+
 placed_fault place_at_node(const placement_draw& draw) {
     const std::optional<duration> length = draw.length();
     const std::span<const site_form> actions = row_of(draw.kind).sites;

@@ -11,11 +11,21 @@ machine_port* program_faults::machine_of(node_id id) const {
     return host == nullptr ? nullptr : host->machine();
 }
 
-bool program_faults::end(node_id id, program_action action, duration grace) {
+container_port* program_faults::container_of(node_id id) const {
+    auto* const container = dynamic_cast<container_port*>(machine_of(id));
+    return container != nullptr && container->is_on_host() ? container : nullptr;
+}
+
+call_port* program_faults::calls_of(node_id id) const {
+    return dynamic_cast<call_port*>(machine_of(id));
+}
+
+bool program_faults::end(node_id id, program_action action, duration grace,
+                         std::optional<fault_kind> kind) {
     machine_port* const machine = machine_of(id);
     if (machine == nullptr) return false;
     const bool kills = action == program_action::kill;
-    if (machine->is_running()) count(kills ? fault_kind::kill : fault_kind::stop);
+    if (machine->is_running()) count(kind.value_or(kills ? fault_kind::kill : fault_kind::stop));
     // SIGKILL also ends a frozen program, but SIGTERM waits until it continues.
     if (kills) frozen_.erase(id);
     ended_.insert(id);

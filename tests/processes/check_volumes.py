@@ -88,13 +88,18 @@ class PowerLosses(VolumeCase):
             "b ./old=0", "b ./lost=2 ./moved=0 ./safe=1", "b ./old=0 ./safe=1"])
         self.assertNotIn("note:", self.text("run", cluster).replace("note: no data", ""))
 
-    def test_with_several_writers_nothing_is_lost_and_the_result_has_a_note(self):
+    def test_a_reader_that_could_write_does_not_save_unsynced_data(self):
+        cluster = self.pair(self.CHANGES, WATCH, entries=[file("v/old", "0")])
+        self.assertEqual(self.lines(cluster, *POWER_LOSS), [
+            "b ./old=0", "b ./lost=2 ./moved=0 ./safe=1", "b ./old=0 ./safe=1"])
+        self.assertIn("no disk fault reaches the volume data, and any sync there covers all",
+                      self.text("run", cluster))
+
+    def test_a_change_of_a_machine_that_keeps_its_power_saves_those_before_it(self):
         cluster = self.pair(self.CHANGES + "\necho $(ls /v)", "sleep 2.5; touch /v/while-down",
                             entries=[file("v/old")])
         self.assertEqual(self.lines(cluster, *POWER_LOSS),
                          ["a lost moved safe", "a lost moved safe while-down"])
-        self.assertIn("no power loss or disk fault reaches the volume data, because a, b can write",
-                      self.text("run", cluster))
 
     def test_a_loss_of_the_changes_of_a_client_is_not_blamed_on_the_programs(self):
         cluster = self.machines(

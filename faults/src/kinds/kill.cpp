@@ -100,11 +100,7 @@ constexpr site_form kill_at_event{
         [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
             return end_program_here(program_action::kill, arguments.time, context.here, injector);
         },
-    .weaker =
-        [](const fault_arguments& arguments, const site_label& site, const site_label&) {
-            if (arguments.time != duration{0}) return std::vector<deviation>{};
-            return std::vector{deviation{"kill", site, {"for", "5s"}}};
-        }};
+    .weaker = with_restart<fault_kind::kill>};
 
 constexpr std::array kill_sites{kill_at_event, kill_within_write};
 

@@ -29,6 +29,23 @@ inline disposition end_program_here(program_action action, duration downtime, no
     return disposition::pass();  // the machine still sends or receives the packet
 }
 
+/// For site_form::weaker, if the first form of the kind is permanent unless it has a duration.
+template <fault_kind kind>
+[[nodiscard]] std::vector<deviation> with_restart(const fault_arguments& arguments,
+                                                  const site_label& site, const site_label&) {
+    if (arguments.time != duration{0}) return {};
+    return {deviation{std::string(row_of(kind).sites.front().verb), site, {"for", "5s"}}};
+}
+
+/// Whether the site is that of a packet with a request to its node, and the fault applies.
+template <proxy_fault fault>
+[[nodiscard]] bool fits_call(const fault_arguments&, const passing& context) {
+    const auto* const calls = dynamic_cast<const call_port*>(context.machine);
+    const envelope& packet = context.message;
+    return calls != nullptr && !context.is_sent() && packet.ordinal != 0 && !packet.is_timer &&
+           packet.destination.node == context.here && calls->can_fail(fault, packet);
+}
+
 /// Whether the site is that of a packet which its node sends or receives, and the action applies.
 template <stream_action action>
 [[nodiscard]] bool fits_stream(const fault_arguments&, const passing& context) {

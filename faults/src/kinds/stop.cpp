@@ -33,12 +33,7 @@ constexpr std::array stop_sites{site_form{
         [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
             return end_program_here(program_action::stop, arguments.time, context.here, injector);
         },
-    .weaker =
-        [](const fault_arguments& arguments, const site_label& site, const site_label&) {
-            return arguments.time == duration{0}
-                       ? std::vector{deviation{"stop", site, {"for", "5s"}}}
-                       : std::vector<deviation>{};
-        }}};
+    .weaker = with_restart<fault_kind::stop>}};
 
 constexpr std::array stop_sizes{duration(std::chrono::seconds(1))};
 

@@ -335,6 +335,13 @@ program_draft program_generator::finish(schedule draft, std::vector<program_draf
 
 // ---- the shapes ----
 
+program_draft program_generator::as_draft(std::pair<sweep_turn, schedule> lines) {
+    program_draft draft = finish(std::move(lines.second));
+    draft.stands_alone = call_sweep::is_lasting(lines.first);
+    draft.turn = std::move(lines.first);
+    return draft;
+}
+
 program_draft program_generator::draw_one_point() { return follow_up(begin_at_point({})); }
 
 program_draft program_generator::draw_at_each_sync() {

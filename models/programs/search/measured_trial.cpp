@@ -42,6 +42,10 @@ class moment_reader {
         const bool is_sent = site.is_at_send();
         const std::string_view type = site.type();
         place.peer = node_id(site.peer());
+        place.connection = traffic.connection;
+        place.protocol = static_cast<request_protocol>(traffic.protocol);
+        place.begins_request = traffic.begins_request;
+        place.begins_reply = traffic.begins_reply;
         // A node also has a site when a packet to it leaves, but does nothing then.
         if (place.peer == place.node) return;
         if (type == "tcp_close" || type == "tcp_reset") close(traffic.connection, place.time);

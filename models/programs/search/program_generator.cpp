@@ -9,6 +9,7 @@
 #include <partita/faults/active_faults.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -47,10 +48,17 @@ program_generator::program_generator(const application& app, const given_lines& 
         if (!check_fault_kind(app, kind)) (void)plan_.allow(kind, 0);
     }
     for (const placement_rule& rule : placement_rules()) {
-        if (plan_.allows(rule.kind) && nodes_.size() >= rule.nodes_min &&
-            (rule.is_in_plan == nullptr || rule.is_in_plan(plan_)))
-            (row_of(rule.kind).in_programs.within_machine ? later_rules_ : rules_).push_back(&rule);
+        if (!plan_.allows(rule.kind) || nodes_.size() < rule.nodes_min ||
+            (rule.is_in_plan != nullptr && !rule.is_in_plan(plan_)))
+            continue;
+        const program_role& role = row_of(rule.kind).in_programs;
+        if (role.need == program_need::services || role.need == program_need::tests) {
+            call_rules_.push_back(&rule);
+        } else {
+            (role.within_machine ? later_rules_ : rules_).push_back(&rule);
+        }
     }
+    if (app.has_tests) sweep_.emplace(plan_, random_);
 }
 
 void program_generator::configure(const explore_options& options) {
@@ -93,6 +101,17 @@ site_phase program_generator::phase_in(const measured_trial& world, duration tim
     return time <= last_moment_of(world) ? site_phase::work : site_phase::late;
 }
 
+void program_generator::learn_calls(const measured_trial& world) {
+    if (std::ranges::any_of(world.moments, suits_http_call))
+        std::ranges::copy(std::exchange(call_rules_, {}), std::back_inserter(rules_));
+    const auto encrypted = std::ranges::find_if(world.moments, [](const moment& it) {
+        return it.protocol == request_protocol::encrypted && it.receives_call();
+    });
+    if (encrypted == world.moments.end() || !encrypted_call_.empty()) return;
+    encrypted_call_ = "from " + host_name(application_.host_names, encrypted->peer) + " to " +
+                      host_name(application_.host_names, encrypted->node);
+}
+
 bool program_generator::learn_world(const shared_trial& world,
                                     std::optional<world_purpose> purpose) {
     // These two repeat the first world, to show one more phase of it.
@@ -103,6 +122,8 @@ bool program_generator::learn_world(const shared_trial& world,
     if (!only && purpose != world_purpose::operations) latest_world_ = world;
     if (std::ranges::any_of(world->moments, &moment::has_children))
         std::ranges::copy(std::exchange(later_rules_, {}), std::back_inserter(rules_));
+    learn_calls(*world);
+    if (sweep_ && !only) sweep_->learn_world(world);
     if (world == first_world_ || only == site_phase::late) {
         measured_time_ = std::max({measured_time_, last_moment_of(*first_world_),
                                    timed_steps(application_, world->schedule.steps).length,
@@ -252,6 +273,9 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
         has_failed_ = true;
         remember_failure(draft, report.violation.value());
     }
+    const bool has_met_call = draft.turn && has_met(draft.turn->line, trial, report);
+    if (has_met_call && report.verdict != verdict::inconclusive)
+        sweep_.value().note_tried(*draft.turn);
     if (first_world_ && !is_origin && draft.aims.empty()) return has_news;
     const auto measured = std::make_shared<const measured_trial>(
         draft.schedule, report, nodes_, application_.faulty_clients, application_.host_names);
@@ -279,6 +303,7 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
             has_met(draft.schedule.deviations[index], trial, report))
             return has_news;
     }
+    if (has_met_call) sweep_.value().learn_turn(*draft.turn, measured);
     if (!can_place_any_) return has_news;
     const moment* const new_point =
         draft.growth != 1
@@ -362,6 +387,9 @@ void program_generator::report(explore_outcome& outcome) const {
     };
     if (std::ranges::count_if(application_.varied_values, is_varied) > 1)
         outcome.left_out.emplace_back("all combinations of the declared values; some are drawn");
+    if (!encrypted_call_.empty() && plan_.allows(fault_kind::error_reply))
+        outcome.add_shortfall("error replies on encrypted connections, such as that " +
+                              encrypted_call_);
     if (!can_place_any_) return;
     name_times_without_faults(outcome.left_out);
     outcome.inventory = points_.inventory().counts();
@@ -373,6 +401,7 @@ void program_generator::report(explore_outcome& outcome) const {
                            measured_time_ >= program_odds.idle_time &&
                            draws_ > program_odds.trials_per_setup &&
                            outcome.last_fresh <= outcome.trials / 2;
+    if (sweep_) sweep_->report(outcome);
 }
 
 }  // namespace partita::detail

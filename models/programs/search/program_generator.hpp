@@ -6,6 +6,7 @@
 #include <partita/trials/cluster_offer.hpp>
 #include <partita/trials/explore.hpp>
 
+#include "call_sweep.hpp"
 #include "fault_placer.hpp"
 #include "given_lines.hpp"
 #include "kept_trials.hpp"
@@ -40,6 +41,7 @@ struct program_draft {
     std::uint64_t cost = 1;    ///< see drawn_trial
     /// Set if an earlier search has left it; see search_recall::take().
     std::optional<std::pair<std::uint64_t, remembered_trial>> recalled{};
+    std::optional<sweep_turn> turn{};
 };
 
 /// Draws the faults for programs that bring their own clients. Their trials are expensive, so it
@@ -93,10 +95,17 @@ class program_generator {
     [[nodiscard]] std::uint32_t weight_of_full_stops() const;
     [[nodiscard]] std::uint32_t weight_of_long_faults() const;
     [[nodiscard]] std::uint32_t weight_of_operations() const;
+    [[nodiscard]] bool has_untried_calls() const { return sweep_ && sweep_->has_single(); }
+    [[nodiscard]] bool has_untried_pairs() const {
+        return sweep_ && !sweep_->has_single() && sweep_->has_pair();
+    }
     [[nodiscard]] bool is_turn_of_growth() const;
     [[nodiscard]] bool is_turn_of_first_start() const;
     [[nodiscard]] std::uint64_t first_start_draws() const { return first_start_draws_; }
 
+    /// The next fault at a call that existing tests cause.
+    [[nodiscard]] program_draft draw_at_call() { return as_draft(sweep_.value().take_single()); }
+    [[nodiscard]] program_draft draw_at_pair() { return as_draft(sweep_.value().take_pair()); }
     [[nodiscard]] program_draft draw_one_point();
     /// Points of one world, each at its site.
     [[nodiscard]] program_draft draw_several_points();
@@ -166,6 +175,7 @@ class program_generator {
 
     // program_generator.cpp
     void learn_kinds(const measured_trial&);
+    void learn_calls(const measured_trial& world);
     void learn_work(const program_draft&, const trial_report&);
     void credit(const program_draft&, const measured_trial&, const schedule& trial,
                 const trial_report&);
@@ -232,6 +242,7 @@ class program_generator {
     void name_unused_operations(explore_outcome&) const;
 
     // fault_shapes.cpp
+    [[nodiscard]] program_draft as_draft(std::pair<sweep_turn, schedule>);
     [[nodiscard]] sketch begin_in_world();
     /// Requires: the filter has a point.
     [[nodiscard]] sketch begin_at_point(const point_filter&);
@@ -265,6 +276,9 @@ class program_generator {
     fault_placer placer_{plan_, nodes_, random_};
     rule_list rules_;        // that the plan allows
     rule_list later_rules_;  // they join the others when a trial has shown child processes
+    rule_list call_rules_;   // the same, when one has shown a call that they suit
+    std::optional<call_sweep> sweep_;  // null unless existing tests are the workload
+    std::string encrypted_call_;       // the first that a trial has shown
     program_points points_{plan_, rules_, random_};
     program_worlds worlds_{application_, lines_, random_};
 

@@ -184,7 +184,13 @@ constexpr std::array shapes_of_programs{
                   of_programs<&programs::draw_recalled>},
     // Threads.
     program_shape{"stalls", weigh_stalls, draw_stalls},
-    program_shape{"stalls in a fault", weigh_stalls_in_fault, draw_stalls_in_fault}};
+    program_shape{"stalls in a fault", weigh_stalls_in_fault, draw_stalls_in_fault},
+    // Existing tests.
+    program_shape{"each call", weight_if<program_odds.each_call, &programs::has_untried_calls>,
+                  of_programs<&programs::draw_at_call>},
+    program_shape{"pairs of calls",
+                  weight_if<program_odds.call_pairs, &programs::has_untried_pairs>,
+                  of_programs<&programs::draw_at_pair>}};
 // clang-format on
 
 /// Nothing if the workload consists of commands, which the shapes of actors draw or keep.

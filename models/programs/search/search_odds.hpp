@@ -71,6 +71,10 @@ struct program_search_odds {
     std::uint32_t outage = 6;
     std::uint32_t new_outage = 150;
 
+    // With existing tests, until each has been tried. A trial of the other shapes costs more.
+    std::uint32_t each_call = 900;
+    std::uint32_t call_pairs = 200;
+
     // When things begin, in trials with faults. Cheap and common bugs come first.
     std::uint64_t tears_after = 5;
     std::uint64_t recoveries_after = 10;

@@ -23,11 +23,23 @@ error not_a_server(const application& app, const settings& parameters, const std
             name};
 }
 
+/// What the application lacks for that kind of fault. Empty if it lacks nothing.
+std::string_view missing_for(const application& app, fault_kind kind) {
+    const program_need need = row_of(kind).in_programs.need;
+    if (need == program_need::containers && app.containers.empty())
+        return "the services of a Compose file, or servers with the lines `image` and `restart`";
+    if (need == program_need::tests && !app.has_tests) return "a line `tests`";
+    const bool needs_calls = need == program_need::services || need == program_need::tests;
+    return needs_calls && (app.nodes_usual < 2 || !app.read_requests) ? "two servers" : "";
+}
+
 class machine_fault_rules final : public fault_rules {
    public:
-    result<void> check_kind(const application&, fault_kind kind) const override {
-        if (row_of(kind).in_programs.use != program_use::never) return {};
+    result<void> check_kind(const application& app, fault_kind kind) const override {
         const std::string name(to_text(kind));
+        if (const std::string_view missing = missing_for(app, kind); !missing.empty())
+            return fail(error_code::unknown_name, name + " needs " + std::string(missing), name);
+        if (row_of(kind).in_programs.use != program_use::never) return {};
         return fail(error_code::unknown_name,
                     name + " holds the timers and messages of actors, not those of programs", name);
     }
@@ -35,8 +47,9 @@ class machine_fault_rules final : public fault_rules {
     result<void> check_site(const application& app, const settings& parameters,
                             const site_action& action, const site_label& site) const override {
         const std::string node(site.parts().node());
-        if (action.form->at_node() && node.starts_with('c') &&
-            action.form->place < site_place::received_packet)
+        const bool needs_server = action.form->place < site_place::received_packet ||
+                                  row_of(action.kind).in_programs.need != program_need::nothing;
+        if (action.form->at_node() && node.starts_with('c') && needs_server)
             return tl::unexpected(not_a_server(app, parameters, node));
         return {};
     }
@@ -61,10 +74,12 @@ class machine_fault_rules final : public fault_rules {
         return action.form->place < site_place::packet || site.type() == stream_data;
     }
 
-    fault_plan usual_plan(const application&) const override {
+    fault_plan usual_plan(const application& app) const override {
         fault_plan plan;
         for (const fault_kind kind : all_fault_kinds()) {
-            if (row_of(kind).in_programs.use >= program_use::usual) (void)plan.allow(kind);
+            if (row_of(kind).in_programs.use >= program_use::usual &&
+                missing_for(app, kind).empty())
+                (void)plan.allow(kind);
         }
         plan.has_only_slow_disks = true;
         plan.tolerance = 2;

@@ -120,11 +120,11 @@ bool detail::injects_power_loss(const schedule& input) {
     const auto is_step = [](const step& it) {
         const auto* const words = std::get_if<fault_step>(&it);
         const auto fault = words != nullptr ? parse_fault(*words) : result<read_fault>{};
-        return words != nullptr && fault && fault->kind == fault_kind::crash;
+        return words != nullptr && fault && includes_kind(fault->kind, fault_kind::crash);
     };
     const auto is_deviation = [](const deviation& it) {
         const auto action = parse_action(it);
-        return action && action->kind == fault_kind::crash;
+        return action && includes_kind(action->kind, fault_kind::crash);
     };
     return std::ranges::any_of(input.steps, is_step) ||
            std::ranges::any_of(input.deviations, is_deviation);

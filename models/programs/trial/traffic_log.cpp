@@ -35,8 +35,13 @@ event_id traffic_log::record(const trace_event& event) {
         const envelope& packet = *event.message;
         const std::vector<request_part> parts = reader_->read(
             packet.source.node, packet.destination.node, *packet.type, packet.payload.bytes());
-        const site_traffic traffic{.request = parts.empty() ? 0 : request_digest_of(parts.front()),
-                                   .connection = reader_->last_connection()};
+        site_traffic traffic{.request = parts.empty() ? 0 : request_digest_of(parts.front()),
+                             .connection = reader_->last_connection()};
+        for (const request_part& each : parts) {
+            traffic.protocol = static_cast<std::uint8_t>(each.traits.protocol);
+            traffic.begins_request = traffic.begins_request || each.begins_request();
+            traffic.begins_reply = traffic.begins_reply || (each.begins && each.is_reply);
+        }
         if (traffic.request != 0 || traffic.connection != 0)
             packets_.insert(message_site(packet).value).value = traffic;
         if (traffic.request != 0 && names_.size() < logged_names_max &&

@@ -21,14 +21,17 @@ class fault_tracker {
                               std::max(last_change(nodes, injector), shared.last_operation),
                               shared.absent};
         for (const read_fault& each : injector.active()) {
+            if (each.kind != fault_kind::error_reply) faults.has_only_errors = false;
             const bool is_partition = !each.arguments.groups.empty();
             const std::vector<node_id> named = is_partition ? each.faulty() : each.nodes();
             for (const node_id id : named.empty() ? all : named) faults.nodes.insert(id);
         }
         for (const node_id id : all) {
             if (nodes.find(id) == nullptr || nodes.is_paused(id) ||
-                injector.programs().is_ended_or_frozen(id))
+                injector.programs().is_ended_or_frozen(id)) {
                 faults.nodes.insert(id);
+                faults.has_only_errors = false;
+            }
         }
         faults.has_any = !faults.nodes.empty();
         if (shared.operated) faults.nodes.insert(*shared.operated);

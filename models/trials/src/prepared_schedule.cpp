@@ -65,6 +65,10 @@ result<prepared_step> prepare_fault(const prepared_schedule& base, read_fault fa
             return fail(error_code::unknown_name, "unknown client '" + peer->name() + "'",
                         peer->name());
     }
+    if (row_of(fault.kind).in_programs.need != program_need::nothing) {
+        if (auto status = base.system.faults->check_kind(*base.application, fault.kind); !status)
+            return tl::unexpected(status.error());
+    }
     if (fault.kind == fault_kind::overlay_change) {
         if (!base.overlay)
             return fail(error_code::bad_input,

@@ -1,5 +1,6 @@
 // When a trial runs again, and what happens to a failure after its trial has ended.
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -7,6 +8,8 @@
 #include <utility>
 
 #include <partita/trials/gap_rule.hpp>
+#include <partita/trials/supervision.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 #include "driver.hpp"
 #include "trial_run.hpp"
@@ -61,6 +64,26 @@ std::set<std::string> suspect_refusals(const prepared_schedule& prepared,
     return refusals;
 }
 
+/// A test that fails again after a fault shows nothing if it does so without one too. The same
+/// trial without its faults finds such tests, and the trial then runs again with their list.
+void review_failed_rerun(const prepared_schedule& prepared, outcome& report, workspace& space,
+                         const std::function<outcome(const prepared_schedule&)>& run_again) {
+    trial_doubts ignored;
+    const outcome reference =
+        run_reference(*prepared.application, without_its_faults(*prepared.source), space, ignored);
+    if (has_kind(reference, violation_kind::idle_workload)) {
+        report.verdict = reference.verdict;
+        report.violation = reference.violation;
+        return;
+    }
+    const auto tests = reference.amendments.find(std::string(single_use_parameter));
+    if (tests == reference.amendments.end()) return;
+    prepared_schedule amended = prepared;
+    amended.settings.set(tests->first, tests->second);
+    report = run_again(amended);
+    report.amendments.insert(*tests);
+}
+
 }  // namespace
 
 outcome run_trial(const prepared_schedule& prepared, std::span<const decision> decisions,
@@ -68,6 +91,15 @@ outcome run_trial(const prepared_schedule& prepared, std::span<const decision> d
     trial_doubts doubts;
     outcome report = run_unreviewed(prepared, decisions, query, config, space, doubts);
     const bool has_deviations = !decisions.empty() || !prepared.decisions.empty();
+    if (report.verdict == verdict::violated && prepared.application->has_tests &&
+        report.violation.value().kind == failed_rerun_kind) {
+        review_failed_rerun(prepared, report, space, [&](const prepared_schedule& amended) {
+            trial_query again = query;
+            again.pause = nullptr;
+            if (config.listener != nullptr) config.listener->discard_events();
+            return run_unreviewed(amended, decisions, again, config, space, doubts);
+        });
+    }
     if (doubts.behind_gap && doubts.behind_gap->verdict == verdict::violated) {
         const application& app = *prepared.application;
         trial_doubts ignored;  // a reference counts only if it holds

@@ -71,6 +71,7 @@ enum class shared_action : std::uint32_t {
     locks,       ///< the rest is a shared_lock for each that the sender has on the file `offset`
     unlock_all,  ///< the sender has lost power; only the simulator sends this
     publish,     ///< the simulator asks the volume's owner for the state of this path
+    sync,        ///< a program has synced a file of a copy; only the simulator receives this
 };
 
 /// In both directions: each machine keeps a copy of a shared volume, and receives the changes of

@@ -253,6 +253,14 @@ enum class program_use : std::uint8_t {
     basic,       ///< an exhaustive search also tries one by default
 };
 
+/// What a system of programs must have for a kind of fault to apply.
+enum class program_need : std::uint8_t {
+    nothing,
+    containers,  ///< see application::containers
+    services,    ///< at least two servers, which may call each other
+    tests,       ///< those, and tests as its workload
+};
+
 /// The role of a kind of fault in searches of programs.
 struct program_role {
     program_use use = detail::unstated;
@@ -266,6 +274,7 @@ struct program_role {
     /// Set if it acts within a machine as that kind does on a whole one. Most systems have no place
     /// for it, which a search does not mention. For a single program, `--kinds` selects both.
     std::optional<fault_kind> within_machine{};
+    program_need need = program_need::nothing;
 };
 
 /// The complete definition of one fault kind.

@@ -40,7 +40,11 @@
     row(freeze_child) \
     row(loopback_delay) \
     row(loopback_split) \
-    row(loopback_reset)
+    row(loopback_reset) \
+    row(recreate) \
+    row(reboot) \
+    row(error_reply) \
+    row(hang)
 // clang-format on
 
 namespace partita {

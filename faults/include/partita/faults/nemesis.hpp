@@ -121,7 +121,9 @@ class nemesis final {
     [[nodiscard]] program_faults& programs() { return programs_; }
     void crash(node_id);
     /// Kills or stops the node's program. Returns false if the node is down or runs none.
-    bool end_program(node_id, program_action, duration grace);
+    bool end_program(node_id, program_action, duration grace, std::optional<fault_kind> kind = {});
+    /// Crashes the node, and if it is a container, all others too. Its restart brings them back.
+    void reboot(node_id);
     /// Restarts a crashed node, or else its program if a fault has ended that.
     void restart(node_id);
     void pause(node_id id) { nodes_.pause(id); }
@@ -190,6 +192,8 @@ class nemesis final {
     void begin(const read_fault&);
     void end(const read_fault&);
     void schedule_end(duration, const read_fault&);
+    void restart_host(node_id first);
+    void end_hangs();
 
     nemesis_environment environment_;
     const action_table& actions_;
@@ -199,7 +203,8 @@ class nemesis final {
     program_faults programs_{environment_};
     fault_offers offers_{environment_, nodes_, waits_};
     fault_sites sites_;
-    bool settling_ = false;      // no new fault becomes active
+    std::map<node_id, std::vector<node_id>> rebooted_;  // the others, by the node of reboot()
+    bool settling_ = false;                             // no new fault becomes active
     time_point restart_time_{};  // of the nodes that crashed before a command
     time_point last_fault_{};
     time_point added_until_{};  // see add_time()

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/runtime/request_reader.hpp>
 
 /// The part of a fault's row that the random search of programs reads: at which moments of a
 /// measured trial it places the fault, and which lines of a schedule it writes there.
@@ -42,6 +43,17 @@ struct moment {
     /// Of an idle connection: 1 if it is the oldest with that peer, and so on. 0: not known.
     std::uint32_t connection_rank = 0;
     bool has_children = false;  ///< see child_port
+    // Of a packet; see site_traffic.
+    std::uint32_t connection = 0;
+    request_protocol protocol = request_protocol::unknown;
+    bool begins_request = false;
+    bool begins_reply = false;
+
+    /// Whether the node receives a request of another server.
+    [[nodiscard]] bool receives_call() const {
+        return begins_request && (kind == moment_kind::message || kind == moment_kind::heartbeat) &&
+               site.parts().is_at_receive();
+    }
 };
 
 /// How often a fault is placed at each kind of moment, relative to the others. 0: never.
@@ -145,6 +157,8 @@ struct fault_placement {
 [[nodiscard]] bool suits_every_moment(const moment&);
 /// Whether the node sends or receives data of a TCP connection.
 [[nodiscard]] bool suits_stream_data(const moment&);
+/// Whether the node receives a call in HTTP or gRPC that is not encrypted.
+[[nodiscard]] bool suits_http_call(const moment&);
 /// `VERB SITE for LENGTH` in the first form of the kind, or a step if the moment has no site.
 [[nodiscard]] placed_fault place_at_node(const placement_draw&);
 

@@ -2,10 +2,13 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <set>
 
 #include <partita/faults/kind.hpp>
+#include <partita/runtime/call_port.hpp>
 #include <partita/runtime/child_port.hpp>
+#include <partita/runtime/container_port.hpp>
 #include <partita/runtime/machine_port.hpp>
 
 namespace partita {
@@ -34,8 +37,14 @@ class program_faults {
     /// Returns null unless its program is running.
     [[nodiscard]] child_port* children_of(node_id) const;
 
-    /// Kills or stops the program. Returns false if the node has no machine.
-    bool end(node_id, program_action, duration grace);
+    /// Returns null unless the node is up, and is a container on the host.
+    [[nodiscard]] container_port* container_of(node_id) const;
+    /// Returns null unless the node is up, and its calls can fail.
+    [[nodiscard]] call_port* calls_of(node_id) const;
+
+    /// Kills or stops the program. Returns false if the node has no machine. `kind` is what counts,
+    /// if that is not the kind of the action.
+    bool end(node_id, program_action, duration grace, std::optional<fault_kind> kind = {});
     /// Starts the program again if a fault has ended it.
     void start(node_id);
     void start_all();

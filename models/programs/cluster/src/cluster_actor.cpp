@@ -5,7 +5,6 @@
 #include <deque>
 #include <utility>
 
-#include <partita/checkers/history_codec.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -19,17 +18,12 @@
 #include "disk_errors.hpp"
 #include "job_reports.hpp"
 #include "operations/operated_actor.hpp"
+#include "tests/call_crash.hpp"
 #include "workload/adapter_server.hpp"
 #include "workload/workload_clients.hpp"
 
 namespace partita::detail {
 namespace {
-
-/// Whether a history could have this line.
-bool is_history_event(std::string_view line) {
-    const auto operations = parse_history(line, "", {.form = form_of(line)});
-    return operations && !operations->empty();
-}
 
 /// Runs the set-up commands, then the program, then the probes. At most one job runs at a time.
 class cluster_actor final : public operated_actor {
@@ -93,7 +87,12 @@ class cluster_actor final : public operated_actor {
         // A machine that joins later does not exist yet.
         if (resources_.absent.contains(self.node())) return;
         if (state().is_held) return boot_once(self);
-        if (!options_.is_first_start || host().after.empty()) begin(self);
+        if (start_delay() > duration{0}) {
+            boot_once(self);
+            self.send_after(start_delay(), policy_timeout{});
+        } else if (!options_.is_first_start || host().after.empty()) {
+            begin(self);
+        }
     }
 
     handling on_envelope(context& self, const envelope& message) override {
@@ -185,6 +184,16 @@ class cluster_actor final : public operated_actor {
         is_booted_ = true;
         apply_late_seed();
         resources_.ports.erase(self.node());
+    }
+
+    void on_new_container(context& self) override {
+        was_ended_by_fault_ = false;  // a deployment needs no restart policy
+        start(self);
+        hook_ = 0;
+        if (!host().hooks.empty()) run_hook(self);
+        if (!is_probing_ || !std::exchange(has_open_job_, false)) return;
+        self.cancel(job_timer_);
+        self.send_after(probe_pause_min, probe_timeout{});
     }
 
     void begin(context& self) {
@@ -319,6 +328,7 @@ class cluster_actor final : public operated_actor {
         if (!is_probing_) self.note(setup_start{shell_line(command)});
         last_output_.clear();
         has_timed_out_ = false;
+        has_open_job_ = true;
         job_timer_ = self.send_after(time_max, job_timeout{});
         // The job may end, and the next one begin, before start_job() returns.
         const std::uint64_t number = ++jobs_started_;
@@ -349,6 +359,7 @@ class cluster_actor final : public operated_actor {
             self.note(*checker_);
             return attach_failure(self, whole, command, command);
         }
+        has_open_job_ = false;
         if (!has_timed_out_) self.cancel(job_timer_);
         if (end.status != 0 || has_timed_out_) return handle_failure(self, end);
         if (++command_ < commands().size())
@@ -375,18 +386,12 @@ class cluster_actor final : public operated_actor {
             pause_ = std::min<duration>(2 * pause_, probe_pause_max);
             return;
         }
-        const std::string bound = time_in_words(is_probing_ ? probes_time_max_ : setup_time_max);
-        std::string text =
-            "`" + shell_line(commands().at(command_)) + "` on " + host().address.name;
-        if (is_probing_) {
-            text += is_unhealthy
-                        ? " failed " + counted(host().health->retries, "time") + " in a row"
-                        : " did not succeed within " + bound;
-            text += "; the last attempt";
-            if (has_timed_out_) text += " took more than " + to_text(probe_bound()) + " and";
-        } else if (has_timed_out_) {
-            text += " did not end within " + bound + " and";
-        }
+        const std::string text = failed_job_text(
+            host(), commands().at(command_),
+            {.is_probe = is_probing_,
+             .is_unhealthy = is_unhealthy,
+             .time_max = is_probing_ ? probes_time_max_ : setup_time_max,
+             .exceeded_time = has_timed_out_ ? std::optional(probe_bound()) : std::nullopt});
         const program_end whole = with_last_output(end, last_output_);
         self.note(job_failure{text + " " + whole.description});
         attach_failure(self, whole, host().address.name, text);
@@ -469,6 +474,10 @@ class cluster_actor final : public operated_actor {
         } else if (is_server && (is_excused || (follows_child && grant(excuse::child_loss)))) {
             self.note(program_killed{end.description});
             self.send_after(restart_pause, restart_timeout{});
+        } else if (const auto crash = crash_at_call(*options_.cluster, resources_, self, end)) {
+            if (crash->is_allowed) self.note(program_killed{end.description});
+            if (!crash->is_allowed) note_exit(self, crash->end, true);
+            self.send_after(pause.value_or(restart_pause), policy_timeout{});
         } else if (has_finished) {
             resources_.finished.insert(self.node());
             self.note(task_done{});
@@ -477,8 +486,7 @@ class cluster_actor final : public operated_actor {
             self.send_after(*pause, policy_timeout{});
         } else if (may_be_job) {
             program_end hinted = end;
-            for (std::string* const each : {&hinted.description, &hinted.failure.description})
-                *each += "; if it is meant to run once, make it a `task`";
+            add_to_description(hinted, "; if it is meant to run once, make it a `task`");
             note_exit(self, hinted, true);
         } else {
             note_exit(self, end, !is_excused && (end.status != 0 || is_server));
@@ -574,6 +582,7 @@ class cluster_actor final : public operated_actor {
     std::uint64_t jobs_started_ = 0;
     job_id job_ = 0;
     timer_id job_timer_;
+    bool has_open_job_ = false;
     bool has_timed_out_ = false;
     std::deque<std::string> last_output_;  // of the job
     duration pause_{0};                    // before the next probe

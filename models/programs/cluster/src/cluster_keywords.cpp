@@ -19,6 +19,7 @@
 #include "operations/operation_lines.hpp"
 #include "program_assertions.hpp"
 #include "template_lines.hpp"
+#include "tests/test_lines.hpp"
 #include "workload/workload_lines.hpp"
 
 namespace partita::detail {
@@ -140,7 +141,7 @@ result<void> add_client(layout_builder& builder, const cluster_line& line, host_
     }
     cluster_host* host = builder.find(line.name);
     if (host == nullptr || host->role == host_role::server || builder.is_faulty(line.name) ||
-        builder.is_made_by_template(line.name)) {
+        host->runs_tests || builder.is_made_by_template(line.name)) {
         const auto added = builder.add_host(role, line.name, *command);
         if (!added) return tl::unexpected(added.error());
         host = *added;
@@ -306,6 +307,8 @@ constexpr auto keyword_table = [] {
         {"node", named, "COMMAND", command, many, machines, apply_node, "[NAME]", or_nothing},
         {"client", named, "COMMAND", command, many, machines, apply_client, "[NAME]", or_nothing},
         {"final", named, "COMMAND", command, many, machines, apply_final, "[NAME]", or_nothing},
+        {"tests", named, "COMMAND", command, many, machines, apply_tests, "[NAME]", or_nothing},
+        {"allow", unnamed, "CHECK from CALLER to CALLEE CALL", words, many, settings, apply_allow},
         {"template", named, "DIRECTORY", words, many, machines, apply_template},
         {"workload", unnamed, "NAME [OPTION ...]", words, single, workload, apply_workload},
         {"op", named, "COMMAND", command, single, operations, apply_op, "FUNCTION"},

@@ -34,6 +34,22 @@ std::vector<node_id> cluster_layout::final_nodes() const {
     return nodes;
 }
 
+std::vector<node_id> cluster_layout::containers() const {
+    std::vector<node_id> nodes;
+    for (const cluster_host& each : hosts) {
+        if (each.program.is_on_host) nodes.push_back(each.address.node);
+    }
+    return nodes;
+}
+
+std::vector<node_id> cluster_layout::test_nodes() const {
+    std::vector<node_id> nodes;
+    for (const cluster_host& each : hosts) {
+        if (each.runs_tests) nodes.push_back(each.address.node);
+    }
+    return nodes;
+}
+
 bool cluster_layout::has_clients() const {
     return !nodes_with(host_role::client).empty() || !final_nodes().empty();
 }

@@ -16,6 +16,7 @@
 #include "line_pattern.hpp"
 #include "operations/operation_plan.hpp"
 #include "test_template.hpp"
+#include "tests/call_rules.hpp"
 
 /// What a cluster file describes; see docs/cluster-files.md.
 namespace partita::detail {
@@ -81,6 +82,7 @@ struct cluster_host {
     bool serves_operations = false;   ///< its program is an adapter, or runs the commands
     bool awaits_connections = false;  ///< it is ready when it listens, because it has no probes
     bool may_print_logs = false;      ///< only those of its lines that are events are history
+    bool runs_tests = false;          ///< a client that may fail during a fault, and runs again
 
     // The lifecycle of a server; see docs/phases.md.
     bool is_spared = false;  ///< it has no faults
@@ -92,7 +94,8 @@ struct cluster_host {
     /// The times of its one probe, if that is a health check. None of its numbers is 0, except
     /// `start_period`.
     std::optional<images::health_check> health{};
-    bool must_be_healthy = false;  ///< another server is `after` that
+    bool must_be_healthy = false;     ///< another server is `after` that
+    bool gets_new_addresses = false;  ///< when it is recreated
     node_plan plan{};
 
     /// Whether it is one of `n1`, `n2`, ..., which can have faults.
@@ -123,6 +126,7 @@ struct cluster_layout {
     declared_faults faults;
     std::shared_ptr<const cluster_workload> workload;  ///< null without a line `workload`
     std::optional<operation_plan> operations;          ///< nothing without such lines
+    std::vector<allowed_call> allowed_calls;
     bool has_setup = false;               ///< the steps begin only when the servers are ready
     bool awaits_announcement = false;     ///< `ready: announced`
     bool hopes_for_announcement = false;  ///< an image has test commands
@@ -135,6 +139,10 @@ struct cluster_layout {
 
     [[nodiscard]] std::vector<node_id> nodes_with(host_role) const;
     [[nodiscard]] std::vector<node_id> final_nodes() const;
+    /// See application::containers.
+    [[nodiscard]] std::vector<node_id> containers() const;
+    /// The machines of the `tests` lines.
+    [[nodiscard]] std::vector<node_id> test_nodes() const;
     /// Whether a client, a workload or a template does anything with the servers.
     [[nodiscard]] bool has_clients() const;
     /// The machine that starts the commands of all templates, or null.

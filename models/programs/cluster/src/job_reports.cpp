@@ -4,7 +4,10 @@
 #include <memory>
 #include <utility>
 
+#include <partita/checkers/history_codec.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
 #include "cluster_actor.hpp"
@@ -26,6 +29,30 @@ program_end with_last_output(program_end end, const std::deque<std::string>& las
     end.description += "; standard output ends with: " + joined(last_output, " | ");
     if (end.failure.errors.empty()) end.failure.description = end.description;
     return end;
+}
+
+void add_to_description(program_end& end, const std::string& text) {
+    end.description += text;
+    end.failure.description += text;
+}
+
+std::string failed_job_text(const cluster_host& host, const word_list& command,
+                            const failed_job& job) {
+    const std::string bound = time_in_words(job.time_max);
+    std::string text = "`" + shell_line(command) + "` on " + host.address.name;
+    if (!job.is_probe)
+        return job.exceeded_time ? text + " did not end within " + bound + " and" : text;
+    text += job.is_unhealthy
+                ? " failed " + counted(host.health.value().retries, "time") + " in a row"
+                : " did not succeed within " + bound;
+    text += "; the last attempt";
+    if (job.exceeded_time) text += " took more than " + to_text(*job.exceeded_time) + " and";
+    return text;
+}
+
+bool is_history_event(std::string_view line) {
+    const auto operations = parse_history(line, "", {.form = form_of(line)});
+    return operations && !operations->empty();
 }
 
 /// First the threads that wait on a descriptor, then those that wait without a timer.

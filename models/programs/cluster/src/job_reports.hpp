@@ -1,10 +1,13 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include <partita/processes/process_actor.hpp>
+
+#include "cluster_layout.hpp"
 
 /// What the actor of a machine reports of a job that fails or does not end.
 namespace partita::detail {
@@ -13,6 +16,21 @@ namespace partita::detail {
 void keep_last_output(std::deque<std::string>& last_output, output_stream, std::string_view line);
 /// Checkers and the commands of a set-up or an operator often give their reason on standard output.
 [[nodiscard]] program_end with_last_output(program_end, const std::deque<std::string>& last_output);
+
+void add_to_description(program_end&, const std::string& text);
+
+struct failed_job {
+    bool is_probe = false;  ///< otherwise it is a `setup` command
+    bool is_unhealthy = false;
+    duration time_max{0};                     ///< for all attempts
+    std::optional<duration> exceeded_time{};  ///< of one probe; set if the last attempt was killed
+};
+/// The beginning of a sentence, which the description of the job's end completes.
+[[nodiscard]] std::string failed_job_text(const cluster_host&, const word_list& command,
+                                          const failed_job&);
+
+/// Whether a history could have this line.
+[[nodiscard]] bool is_history_event(std::string_view line);
 
 /// Notes program_waits, and program_deadlock if that applies.
 void note_waits(context&, program_status);

@@ -15,6 +15,7 @@
 #include "containers/volume_plan.hpp"
 #include "operations/operation_lines.hpp"
 #include "template_lines.hpp"
+#include "tests/test_lines.hpp"
 #include "workload/workload_lines.hpp"
 
 namespace partita::detail {
@@ -233,6 +234,7 @@ result<cluster_layout> layout_builder::finish() && {
                                     .and_then([&] { return ensure_node(); })
                                     .and_then([&] { return add_requirements(); })
                                     .and_then([&] { return finish_workload(*this); })
+                                    .and_then([&] { return finish_tests(*this); })
                                     .and_then([&] { return finish_lifecycles(*this); })
                                     .and_then([&] { return finish_operations(*this); });
     if (!status) return tl::unexpected(status.error());

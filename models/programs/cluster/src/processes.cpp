@@ -27,6 +27,7 @@
 #include "cluster_actor.hpp"
 #include "cluster_control.hpp"
 #include "cluster_file.hpp"
+#include "containers/host_state.hpp"
 #include "loop_pauses.hpp"
 #include "noted_excuses.hpp"
 #include "operations/cluster_offers.hpp"
@@ -36,6 +37,7 @@
 #include "property_parts.hpp"
 #include "ready_step.hpp"
 #include "recovery.hpp"
+#include "tests/test_phases.hpp"
 #include "verdicts.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/workload_phases.hpp"
@@ -113,6 +115,7 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
         cluster.hosts, [](const cluster_host& it) { return it.role != host_role::server; });
     const cluster_host* const tests = cluster.template_host();
     if (cluster.operations) prepare_operations(cluster, resources_of(here));
+    prepare_host(cluster, resources_of(here));
     for (const cluster_host& each : cluster.hosts) {
         if (each.address.node != here.id() || each.role == host_role::idle) continue;
         const bool notes_checker = first_client != cluster.hosts.end() && &each == &*first_client &&
@@ -140,7 +143,8 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
             options.host.program.faulty_children =
                 cluster.is_one_program ? faulty_children::all : faulty_children::none;
         }
-        here.spawn_behaviour(cluster_actor_name, make_cluster_actor(here, std::move(options)));
+        const auto make_actor = each.runs_tests ? make_tests_actor : make_cluster_actor;
+        here.spawn_behaviour(cluster_actor_name, make_actor(here, std::move(options)));
     }
 }
 
@@ -228,6 +232,23 @@ void add_template(application& app, const test_template& tests) {
         app.parameters.push_back({first_command_parameter, firsts.front(),
                                   "the command of the template that runs in the set-up", firsts});
     }
+}
+
+/// The tests start by themselves, so a trial needs no step.
+void add_tests(application& app, const cluster_layout& cluster) {
+    app.has_tests = true;
+    if (!cluster.stepped_client()) app.workload.clear();
+    app.parameters.push_back({std::string(single_use_parameter), "none",
+                              "the tests that do not pass twice; a trial adds them itself"});
+    app.amend = [others = app.amend](const trace& log, const settings& parameters) {
+        const auto amendment = others(log, parameters);
+        return amendment ? amendment : amend_single_use(log);
+    };
+    const application parts =
+        define_application(app.name).tells<test_run_end>([](const test_run_end& it) {
+            return it.failed_tests.empty() ? "passes" : "fails " + joined(it.failed_tests);
+        });
+    app.told.push_back(parts.told.front());
 }
 
 // ---- the application ---------------------------------------------------------------------------
@@ -364,6 +385,8 @@ application runnable_cluster(const shared_file& file) {
     if (const cluster_host* const host = usual.template_host()) add_template(app, host->tests);
     if (usual.workload) add_workload(app, *usual.workload);
     if (usual.operations) add_operation_steps(app, file);
+    if (!usual.test_nodes().empty()) add_tests(app, usual);
+    app.containers = usual.containers();
     app.cluster_offer = offer_of(usual);
     // All other functions get only settings that have passed this one, so their layout is valid.
     app.check_settings = [file](const settings& it) { return check_cluster(*file, it); };

@@ -24,7 +24,9 @@ std::string part_of_check(const cluster_check& check) {
 /// from the last one.
 void add_client_parts(const cluster_host& host, std::vector<std::string>& parts) {
     const std::string& name = host.address.name;
-    if (host.role == host_role::client || host.role == host_role::final_client) {
+    if (host.runs_tests) {
+        parts.push_back("tests " + name);
+    } else if (host.role == host_role::client || host.role == host_role::final_client) {
         parts.push_back((host.role == host_role::client ? "client " : "final client ") + name);
     }
     parts.insert(parts.end(), host.clients.size(), "a client on " + name);
@@ -50,7 +52,7 @@ std::vector<std::string> parts_of_property(const cluster_layout& cluster,
     if (cluster.workload && cluster.workload->outage_max && property == availability_property)
         parts.push_back("available: " + to_text(*cluster.workload->outage_max));
     const bool needs_clients = !parts.empty() || property == "exits" || property == "recovers" ||
-                               property == assertions_property;
+                               property == assertions_property || property == calls_property;
     for (const cluster_host& host : cluster.hosts) {
         if (needs_clients) add_client_parts(host, parts);
         if (property == "memory" && host.program.memory_bytes_max != 0)

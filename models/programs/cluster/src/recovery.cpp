@@ -19,6 +19,7 @@
 #include "noted_failures.hpp"
 #include "operations/operation_steps.hpp"
 #include "program_assertions.hpp"
+#include "tests/test_phases.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/promise_checks.hpp"
 #include "workload/workload_phases.hpp"
@@ -91,6 +92,9 @@ class recovery {
 
    private:
     void run_clients() {
+        const bool has_tests = !cluster_.test_nodes().empty();
+        has_given_up_ = has_tests && !finish_first_tests(trial_, cluster_, bound_);
+        if (has_given_up_) return;
         if (trial_.is_disturbed()) {
             if (cluster_.workload) await_outage_watch(trial_, cluster_);
             end_faults();
@@ -107,7 +111,7 @@ class recovery {
         if (workload != nullptr) refuse_bad_answers(trial_.trace(), trial_.is_disturbed());
         const bool needs_steady = needs_steady_servers(trial_, cluster_);
         if (workload == nullptr && finals.empty() && !supervisor_.has_impaired() && !needs_steady &&
-            !cluster_.operations && std::ranges::none_of(cluster_.hosts, has_probes))
+            !has_tests && !cluster_.operations && std::ranges::none_of(cluster_.hosts, has_probes))
             return;
         control_.allow_deviations(false);
         if (trial_.is_disturbed()) {
@@ -122,7 +126,9 @@ class recovery {
         if (workload != nullptr && !run_final_calls(*workload)) return;
         if (workload != nullptr) check_final_reads(trial_, cluster_, earlier_lines);
         if (!finals.empty()) run_final_clients(finals);
-        // Last, because final clients would not expect its update.
+        // These are last, because final clients would not expect their updates.
+        if (has_tests && !is_decided_ && !has_given_up_)
+            has_given_up_ = !run_tests_again(trial_, cluster_, bound_);
         if (workload == nullptr || !trial_.is_disturbed() || is_decided_ || has_given_up_ ||
             !control_.has_property("recovers") ||
             resources_of(trial_, cluster_).parameters->is("recovers", "off"))

@@ -20,6 +20,7 @@
 #include "phases.hpp"
 #include "program_assertions.hpp"
 #include "recovery.hpp"
+#include "tests/test_phases.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/stray_lines.hpp"
 #include "workload/workload_phases.hpp"
@@ -131,6 +132,12 @@ std::optional<finding> check_recovery(const evidence& facts) {
         });
 }
 
+std::optional<finding> check_calls(const evidence& facts) {
+    return first_finding<call_violation>(facts.trace, [](const auto&, const call_violation& note) {
+        return finding{note.kind, note.explanation};
+    });
+}
+
 std::optional<finding> check_outages(const name_map& hosts, const evidence& facts) {
     // A name selects the assertion that has it too.
     if (auto failure =
@@ -194,6 +201,11 @@ std::vector<property> cluster_properties(const std::shared_ptr<const cluster_fil
                        [file](const evidence& facts) {
                            return check_memory(*file->layout(facts.settings), facts);
                        }});
+    }
+    if (!cluster.test_nodes().empty()) {
+        all.push_back({std::string(calls_property),
+                       "each request ends, repeats its calls with pauses, and has its effect once",
+                       check_calls});
     }
     all.push_back({"recovers", "after the faults, clients end and final clients succeed",
                    check_recovery, unless_off("recovers")});

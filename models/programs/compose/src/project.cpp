@@ -19,10 +19,11 @@
 namespace partita::compose {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, role>, 4> role_keys{{{"task", role::task},
+constexpr std::array<std::pair<std::string_view, role>, 5> role_keys{{{"task", role::task},
                                                                       {"client", role::client},
                                                                       {"final", role::final},
-                                                                      {"adapter", role::adapter}}};
+                                                                      {"adapter", role::adapter},
+                                                                      {"tests", role::tests}}};
 /// The keys of x-partita that list names, in addition to those.
 constexpr std::array<std::string_view, 4> list_keys{"skip", "spare", "faulty", "profiles"};
 
@@ -167,7 +168,7 @@ bool is_machine(const project& whole, std::string_view name) {
         return std::ranges::count(it.second.machines, name) != 0;
     };
     return std::ranges::count(implied, name) != 0 || std::ranges::any_of(whole.services, runs_it) ||
-           std::ranges::any_of(std::array{"node", "task", "client", "final"}, defines);
+           std::ranges::any_of(std::array{"node", "task", "client", "final", "tests"}, defines);
 }
 
 /// `label` is a keyword, and perhaps a name.

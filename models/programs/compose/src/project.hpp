@@ -13,7 +13,7 @@
 namespace partita::compose {
 
 /// The keyword of its line in the cluster file.
-enum class role : std::uint8_t { node, task, client, final, adapter };
+enum class role : std::uint8_t { node, task, client, final, adapter, tests };
 
 /// A service that runs.
 struct service {

@@ -26,7 +26,7 @@ word_list command_in(const json_reader& value) {
 }
 
 void add_main_line(machine_lines& lines) {
-    constexpr std::array keywords{"node", "task", "client", "final", "adapter"};
+    constexpr std::array keywords{"node", "task", "client", "final", "adapter", "tests"};
     const auto value = member(lines.service.keys, "command");
     word_list words = value ? command_in(*value) : word_list{};
     for (std::string& each : words) each = lines.project.hidden(each);

@@ -11,6 +11,25 @@
 
 namespace partita {
 
+enum class request_protocol : std::uint8_t {
+    unknown,
+    encrypted,
+    http,  ///< of any version, including gRPC
+    redis,
+    postgres,
+    lines,
+};
+
+/// What a protocol says about a request or a reply, apart from its name.
+struct request_traits {
+    request_protocol protocol = request_protocol::unknown;
+    std::uint32_t stream = 0;  ///< within the connection; a reply has that of its request
+    /// Of a reply in HTTP, or its equivalent in gRPC. 0: the protocol has none.
+    std::uint16_t status = 0;
+    bool is_idempotent = false;    ///< the protocol allows a caller to repeat this request
+    bool is_cancellation = false;  ///< it is no request, but withdraws that of its stream
+};
+
 /// What one packet of a program carries of one request or reply; see docs/tcp.md.
 struct request_part {
     /// `POST /charges`, `200 for POST /charges`: printable ASCII without quotes and backslashes.
@@ -23,6 +42,11 @@ struct request_part {
     bool is_reply = false;
     bool is_repeat = false;   ///< TCP has sent these bytes before
     bool is_unknown = false;  ///< the protocol is not recognised, so the packet is named by port
+    request_traits traits{};
+
+    [[nodiscard]] bool begins_request() const {
+        return begins && !is_reply && !is_repeat && !traits.is_cancellation;
+    }
 };
 
 /// Finds the requests in the packets of one trial. It only reads them.

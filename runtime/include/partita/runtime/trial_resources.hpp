@@ -12,6 +12,7 @@
 namespace partita {
 
 class machine_inspector;
+struct call_log;
 struct program_failure;
 namespace detail {
 class shared_volumes;
@@ -66,6 +67,7 @@ struct trial_resources {
     duration longest_timer{0};
     /// A program has read random bytes, the date, or a directory whose order follows the seed.
     bool uses_chance = false;
+    std::shared_ptr<call_log> calls{};  ///< set by the first machine that logs its calls
 };
 
 }  // namespace partita

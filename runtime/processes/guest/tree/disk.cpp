@@ -193,6 +193,8 @@ void store_extended(const inode& node) {
 long sync_inode(inode& node, bool data_only, long start, long end) {
     TRY(write_back(node));
     count_own_progress();
+    if (is_shared(node) && !node.system.is_durable())
+        send(protocol::shared_change{protocol::shared_action::sync, node.mount->volume});
     TRY(node.system.store(
         protocol::sync_inode{.inode = node.number,
                              .data_only = data_only,

@@ -1,6 +1,7 @@
 #include "shared_volumes.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <set>
 #include <utility>
@@ -45,28 +46,84 @@ volume_member::volume_member(trial_resources& resources, machine self)
     if (!resources.volumes) resources.volumes = std::make_shared<shared_volumes>();
     volumes_ = resources.volumes;
     boot_position_ = volumes_->log_.size();
+    adopt_former_number();
     const auto [state, is_first] = volumes_->machines_.try_emplace(machine_.host);
     state->second.member = this;
+    state->second.node = machine_.node;
+    boot_ = state->second.boot_ends.size();
+    state->second.boot_ends.emplace_back();
+    for (const container_mount& each : machine_.mounts) {
+        if (is_on_own_disk(each)) volumes_->on_disks_.insert(each.volume);
+    }
     if (!is_first) recover(state->second);
 }
 
+/// A machine that has moved to another address has another number, but the same disk.
+void volume_member::adopt_former_number() {
+    auto& machines = volumes_->machines_;
+    const auto former = std::ranges::find_if(machines, [&](const auto& it) {
+        return it.second.node == machine_.node && it.first != machine_.host;
+    });
+    if (former == machines.end()) return;
+    for (shared_volumes::change& each : volumes_->log_) {
+        if (each.header.sender == former->first) each.header.sender = machine_.host;
+    }
+    auto entry = machines.extract(former);
+    entry.key() = machine_.host;
+    machines.insert(std::move(entry));
+}
+
 volume_member::~volume_member() {
-    volume_member*& current = volumes_->machines_.at(machine_.host).member;
-    if (current == this) current = nullptr;
+    // A later incarnation may have changed the number already.
+    for (auto& [host, state] : volumes_->machines_) {
+        if (state.node != machine_.node) continue;
+        state.boot_ends[boot_] = machine_.clock->now();
+        if (state.member == this) state.member = nullptr;
+    }
+}
+
+/// Whether its sender has lost power before ext4 would have committed it.
+bool volume_member::may_be_lost(const shared_volumes::change& change) const {
+    constexpr std::chrono::seconds commit_interval(5);
+    const shared_volumes::machine_state& sender = volumes_->machines_.at(change.header.sender);
+    const bool has_lost_power =
+        change.boot + 1 < sender.boot_ends.size() || !resources_.is_up(sender.node);
+    const time_point end = sender.boot_ends.at(change.boot).value_or(machine_.clock->now());
+    return has_lost_power && end - change.time < commit_interval;
+}
+
+/// For a volume that is on no machine's disk. It goes back to an earlier state as a whole, which
+/// any file system can do. A machine that still runs must not see its own changes undone.
+void volume_member::lose_unsynced(std::uint32_t volume, paths_by_volume& paths) {
+    const std::size_t durable = std::max(volumes_->synced_[volume], volumes_->all_synced_);
+    for (std::size_t position = boot_position_; position-- > durable;) {
+        shared_volumes::change& each = volumes_->log_[position];
+        const std::vector<std::string> names = changed_paths(each.header, each.data);
+        if (each.header.volume != volume || each.is_lost || names.empty()) continue;
+        if (!may_be_lost(each)) break;
+        each.is_lost = true;
+        paths[volume].insert(names.begin(), names.end());
+    }
+    // What has survived is on the disk.
+    volumes_->synced_[volume] = boot_position_;
 }
 
 /// The other machines have seen changes that this machine's disk may have lost. The guest kernel
 /// therefore sends them the present state of each path that has changed since it was last durable.
 void volume_member::recover(const shared_volumes::machine_state& before) {
     on_disk_position_ = before.delivered;
-    std::map<std::uint32_t, std::set<std::string>> paths;  // by volume
+    paths_by_volume paths;
+    for (const container_mount& each : machine_.mounts) {
+        if (each.volume != 0 && !volumes_->on_disks_.contains(each.volume))
+            lose_unsynced(each.volume, paths);
+    }
     for (std::size_t position = before.durable; position < boot_position_; ++position) {
-        const auto& [change, data] = volumes_->log_[position];
+        const protocol::shared_change& change = volumes_->log_[position].header;
         const container_mount* const mount = mount_of(change.volume);
         if (mount == nullptr || !is_on_own_disk(*mount)) continue;
         if (change.sender != machine_.host && changes_files(change) && position < before.delivered)
             doubtful_ = mount->path;
-        for (std::string& each : changed_paths(change, data))
+        for (std::string& each : changed_paths(change, volumes_->log_[position].data))
             paths[change.volume].insert(std::move(each));
     }
     for (const auto& [volume, names] : paths) {
@@ -89,7 +146,7 @@ bool volume_member::needs(std::size_t position) const {
     const bool is_own = change.sender == machine_.host;
     if (change.action == shared_action::unlock_all) return !is_own;
     const container_mount* const mount = mount_of(change.volume);
-    if (mount == nullptr) return false;
+    if (mount == nullptr || volumes_->log_[position].is_lost) return false;
     // A copy in memory is made again from all changes, including those of earlier incarnations.
     if (!is_on_own_disk(*mount)) return !is_own || position < boot_position_;
     return !is_own && (position >= on_disk_position_ || change.action == shared_action::locks);
@@ -113,7 +170,9 @@ void volume_member::apply(const protocol::record& next) {
     if (next.is<protocol::await_shared_changes>()) {
         awaits_changes_ = true;
     } else if (resources_.is_up(machine_.node)) {
-        append(next.as<protocol::shared_change>(), next.data);
+        const auto change = next.as<protocol::shared_change>();
+        if (change.action != shared_action::sync) return append(change, next.data);
+        volumes_->synced_[change.volume] = volumes_->log_.size();
     }
 }
 
@@ -122,7 +181,7 @@ void volume_member::append(const protocol::shared_change& change, std::string_vi
     volumes_->bytes_ += sizeof change + data.size();
     if (volumes_->bytes_ > bytes_max)
         cannot_simulate("shared volume: the machines have written more than 1 GiB to such volumes");
-    volumes_->log_.push_back({change, std::string(data)});
+    volumes_->log_.push_back({change, std::string(data), machine_.clock->now(), boot_});
     for (const auto& [host, state] : volumes_->machines_) {
         volume_member* const other = state.member;
         if (other == nullptr || other->is_woken_ || !other->needs(volumes_->log_.size() - 1) ||
@@ -141,6 +200,7 @@ void volume_member::mark_durable() {
     std::size_t end = position_;
     while (end < volumes_->log_.size() && !needs(end)) ++end;
     volumes_->machines_.at(machine_.host).durable = end;
+    note_sync_of_all();
 }
 
 }  // namespace partita::detail

@@ -11,6 +11,7 @@
 
 #include <partita/processes/dates.hpp>
 #include <partita/processes/process_actor.hpp>
+#include <partita/runtime/container_port.hpp>
 #include <partita/runtime/context_access.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
@@ -48,6 +49,8 @@ namespace partita {
 /// One incarnation of a machine. It passes records between the guest kernel and the node's ports.
 class process_actor::session final : public machine_port,
                                      public reset_port,
+                                     public call_port,
+                                     public container_port,
                                      public detail::machine_children,
                                      public inspected_machine {
    public:
@@ -92,6 +95,9 @@ class process_actor::session final : public machine_port,
             resources->warnings.emplace_back([it = warnings_] { return it->sentences(); });
             resources->refusals.emplace_back([it = warnings_] { return it->refusals(); });
             join_volumes(self, *resources, host - program_.hosts.begin());
+            if (program_.logs_calls && !resources->calls)
+                resources->calls = std::make_shared<call_log>();
+            network_->log_calls(resources->calls);
         }
         if (program_watcher != nullptr && (resources == nullptr || resources->cache == nullptr))
             watched_.emplace(detail::watched_parts{self, *node_, program_, *volume, *threads_,
@@ -260,6 +266,24 @@ class process_actor::session final : public machine_port,
         wake();
     }
 
+    // ---- call_port and container_port ----
+
+    [[nodiscard]] bool can_fail(proxy_fault fault, const envelope& packet) const override {
+        return network_->can_fail(fault, packet);
+    }
+    void fail_call(call_failure failure, const envelope& packet) override {
+        network_->fail_call(failure, packet);
+    }
+    void fail_calls(call_failure failure, node_id peer, bool enabled) override {
+        network_->fail_calls(failure, peer, enabled);
+    }
+    void end_hangs() override {
+        if (network_->end_hangs()) wake();
+    }
+
+    [[nodiscard]] bool is_on_host() const override { return program_.is_on_host; }
+    void announce(host_event event) override { owner_.on_host_event(event); }
+
     // ---- inspected_machine ----
 
     [[nodiscard]] bool is_halted() const override { return !is_in_run_ || is_stopped_; }
@@ -350,10 +374,12 @@ class process_actor::session final : public machine_port,
                                         .node = self.node(),
                                         .host = static_cast<std::uint64_t>(host_index) + 1,
                                         .mounts = files_.mounts(),
-                                        .wake = [this] {
-                                            must_run_ = true;
-                                            wake();
-                                        }});
+                                        .wake =
+                                            [this] {
+                                                must_run_ = true;
+                                                wake();
+                                            },
+                                        .clock = &node_->real_clock()});
         if (const auto& path = volumes_->doubtful_volume()) {
             self.note(program_gap{"another machine", "a shared volume",
                                   "the power loss may have undone its synced changes to " + *path});
@@ -458,6 +484,7 @@ class process_actor::session final : public machine_port,
 
     void restart_if_due(context& self) {
         if (program_job_ != 0 || !std::exchange(restarts_, false) || !owner_.may_restart()) return;
+        if (owner_.defers_restart(self)) return;
         owner_.on_restart(self);
         start_program(self);
     }
@@ -486,6 +513,7 @@ class process_actor::session final : public machine_port,
     void apply(context&, const protocol::record&);
     void apply_to_network(context&, const protocol::record&);
     void apply_to_disk(context&, const protocol::record&);
+    void log_change(const protocol::record&);
     void apply_to_machine(context&, const protocol::record&);
     detail::job_output::line_sink line_sink_of(context&, job_id);
     void finish_job(context&, const protocol::job_ended&);

@@ -38,11 +38,23 @@ void process_actor::session::apply_to_disk(context& self, const protocol::record
     if (request.is<protocol::file_use>()) return log_->add_use(request, threads_->take_stack());
     if (detail::volume_member::accepts(request)) return volumes_->apply(request);
     network_->send_held(self);
+    if (volumes_ && request.is<protocol::sync_disk>()) volumes_->note_sync_of_all();
+    if (program_.logs_calls) log_change(request);
     // The guest kernel waits whenever there is an answer, so a fault's signal can precede it.
     const auto cut = disk_->apply(request, program_job_, *process_, [this] { send_requests(); });
     if (log_) log_->end_request();
     if (cut) self.note(*cut);
     if (disk_->take_error()) owner_.on_disk_error(self);
+}
+
+void process_actor::session::log_change(const protocol::record& request) {
+    const bool is_sync = request.is<protocol::sync_inode>() || request.is<protocol::sync_disk>();
+    const bool is_write = request.is<protocol::write_file>() ||
+                          request.is<protocol::create_entry>() ||
+                          request.is<protocol::rename_entry>();
+    if (!is_sync && !is_write) return;
+    call_log& log = *node_->resources()->calls;
+    log.changes.push_back({node_->id(), ++log.last_position, is_sync});
 }
 
 void process_actor::session::apply_to_machine(context& self, const protocol::record& next) {

@@ -144,7 +144,7 @@ void program_network::apply_to_connection(context& self, const protocol::record&
     if (record.is<protocol::tcp_consumed>()) {
         const auto body = record.as<protocol::tcp_consumed>();
         const auto it = endpoints_.find(body.route);
-        if (it == endpoints_.end()) return;
+        if (it == endpoints_.end() || (it->second.served && it->second.served->is_relayed)) return;
         it->second.connection.consume(body.bytes, body.receive_bytes);
         touch(it);
     } else if (record.is<protocol::tcp_options>()) {
@@ -152,15 +152,18 @@ void program_network::apply_to_connection(context& self, const protocol::record&
         change(self, body.route,
                [&](entry it) { it->second.connection.configure(tcp_options_of(body), now_); });
     } else if (record.is<protocol::tcp_finish>()) {
-        change(self, record.as<protocol::tcp_finish>().route,
-               [](entry it) { it->second.connection.finish(); });
+        change(self, record.as<protocol::tcp_finish>().route, [&](entry it) {
+            if (!hides_end(it, false)) it->second.connection.finish();
+        });
     } else if (record.is<protocol::tcp_release>()) {
         change(self, record.as<protocol::tcp_release>().route, [&](entry it) {
             leave_accept_queue(it);
-            it->second.connection.release(now_);
+            if (!hides_end(it, true)) it->second.connection.release(now_);
         });
     } else if (record.is<protocol::tcp_reset>()) {
         change(self, record.as<protocol::tcp_reset>().route, [&](entry it) {
+            leave_accept_queue(it);
+            if (hides_end(it, true)) return;
             it->second.connection.abort(0);
             it->second.connection.release(now_);
         });
@@ -197,7 +200,7 @@ void program_network::write(context& self, const route& key, std::string_view by
     if (held_ != key) send_held(self);
     const auto it = endpoints_.find(key);
     if (it == endpoints_.end() || is_killed()) return;
-    it->second.connection.write(bytes, now_);
+    if (!it->second.served || !relay_write(it, bytes)) it->second.connection.write(bytes, now_);
     held_ = key;
     if (!it->second.connection.joins()) send_held(self);
 }
@@ -308,7 +311,9 @@ program_network::entry program_network::add(const route& key, tcp::connection co
     const bool is_passive = connection.is_pending();
     endpoint fresh{
         .connection = std::move(connection), .serial = ++serials_, .is_passive = is_passive};
-    return endpoints_.emplace(key, std::move(fresh)).first;
+    const entry added = endpoints_.emplace(key, std::move(fresh)).first;
+    if (is_passive) begin_serving(added);
+    return added;
 }
 
 void program_network::forget(entry it) {
@@ -331,11 +336,12 @@ void program_network::touch(entry it) {
 /// Passes on all results of a connection but its acknowledgement. May invalidate `it`.
 void program_network::settle(context& self, entry it) {
     tcp::connection& connection = it->second.connection;
-    while (std::optional<tcp::packet> next = connection.next_packet(now_)) {
-        transmit(self, it->first, std::move(*next));
-        if (is_killed()) connection.discard_new_writes();
-    }
-    report_changes(it);
+    do {
+        while (std::optional<tcp::packet> next = connection.next_packet(now_)) {
+            transmit(self, it->first, std::move(*next));
+            if (is_killed()) connection.discard_new_writes();
+        }
+    } while (report_changes(it));
     if (connection.is_closed()) return forget(it);
     touch(it);
 }
@@ -385,15 +391,14 @@ void program_network::flush(context& self) {
 
 // ---- records to the guest kernel ----
 
-template <typename Body>
-void program_network::report(const Body& body, std::string_view data) {
-    protocol::append_record(records_, body, data);
-    needs_guest_ = true;
+void program_network::report_data(const route& key, std::string_view data) {
+    for (std::size_t done = 0; done < data.size(); done += protocol::data_bytes_max)
+        report(protocol::tcp_data{key}, data.substr(done, protocol::data_bytes_max));
 }
 
-void program_network::report_changes(entry it) {
+bool program_network::report_changes(entry it) {
     auto& [key, end] = *it;
-    const tcp::socket_changes changes = end.connection.take_changes();
+    tcp::socket_changes changes = end.connection.take_changes();
     if (changes.is_connected && end.is_passive) {
         end.awaits_accept = true;
         ++accept_queues_[{key.port, key.is_ipv6}];
@@ -402,16 +407,16 @@ void program_network::report_changes(entry it) {
         connected_ = key;
         report(protocol::tcp_connected{key});
     }
+    const bool has_more = end.served && relay_arrivals(it, changes);
     if (changes.acknowledged_bytes != 0) {
         const auto bytes = static_cast<std::uint32_t>(changes.acknowledged_bytes);
         protocol::append_record(records_, protocol::tcp_acknowledged{key, bytes});
         if (std::exchange(end.awaits_space, false)) needs_guest_ = true;
     }
-    const std::string_view data = changes.data;
-    for (std::size_t done = 0; done < data.size(); done += protocol::data_bytes_max)
-        report(protocol::tcp_data{key}, data.substr(done, protocol::data_bytes_max));
+    report_data(key, changes.data);
     if (changes.is_finished) report(protocol::tcp_finish{key});
     if (changes.error != 0) report(protocol::tcp_reset{key, changes.error});
+    return has_more;
 }
 
 void program_network::take_records(std::string& out) {

@@ -4,6 +4,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,6 +15,7 @@
 #include <partita/runtime/machine_port.hpp>
 
 #include "../../protocol/network_records.hpp"
+#include "calls/served_connection.hpp"
 #include "tcp_connection.hpp"
 
 namespace partita::detail {
@@ -53,6 +55,15 @@ class program_network {
     void alter_stream(stream_action, const envelope&, std::uint64_t bytes);
     void reset_connections(node_id peer, std::optional<std::uint64_t> rank);
 
+    // The same holds for those of call_port.
+    [[nodiscard]] bool can_fail(proxy_fault, const envelope&) const;
+    void fail_call(call_failure, const envelope&);
+    void fail_calls(call_failure, node_id peer, bool enabled);
+    /// Returns whether there was any.
+    [[nodiscard]] bool end_hangs();
+    /// Applies to the connections that it accepts from now on.
+    void log_calls(std::shared_ptr<call_log> log) { log_ = std::move(log); }
+
    private:
     using route = protocol::route;
     using port_key = std::pair<std::uint16_t, std::uint16_t>;  ///< port and is_ipv6
@@ -65,7 +76,8 @@ class program_network {
         bool is_passive = false;
         bool awaits_accept = false;
         bool awaits_space = false;
-        bool is_touched = false;  ///< it is in touched_
+        bool is_touched = false;                      ///< it is in touched_
+        std::unique_ptr<served_connection> served{};  ///< null unless it is passive
     };
     using endpoint_map = std::map<route, endpoint>;
     using entry = endpoint_map::iterator;
@@ -102,13 +114,29 @@ class program_network {
     void leave_accept_queue(entry);
     void touch(entry);
     void settle(context&, entry);
-    void report_changes(entry);
+    /// Returns whether the connection may have more to send now.
+    [[nodiscard]] bool report_changes(entry);
+    void report_data(const route&, std::string_view);
     template <typename Body>
-    void report(const Body&, std::string_view data = {});
+    void report(const Body& body, std::string_view data = {}) {
+        protocol::append_record(records_, body, data);
+        needs_guest_ = true;
+    }
     void transmit(context&, const route&, tcp::packet);
     void complete_handshake(context&);
     void schedule(entry, time_point deadline);
     void set_timer(context&);
+
+    // served_calls.cpp
+    void begin_serving(entry);
+    [[nodiscard]] std::optional<call_failure> lasting_failure_of(const route&) const;
+    void pass_on(entry, const relayed_bytes&);
+    /// Removes from the changes what the program must not learn. Returns as report_changes().
+    [[nodiscard]] bool relay_arrivals(entry, tcp::socket_changes&);
+    /// Returns false if the bytes are to be sent as they are.
+    [[nodiscard]] bool relay_write(entry, std::string_view bytes);
+    /// The program has ended its stream, or closed its socket. Returns whether that has no effect.
+    [[nodiscard]] bool hides_end(entry, bool is_closed);
 
     std::vector<network_host> hosts_;
     std::uint64_t seed_;
@@ -132,6 +160,8 @@ class program_network {
 
     std::vector<route> resets_;  ///< by faults, not yet applied
     std::map<std::pair<route, tcp::position>, alteration> alterations_;
+    std::vector<std::pair<node_id, call_failure>> lasting_failures_;  ///< by caller, oldest first
+    std::shared_ptr<call_log> log_;                                   ///< may be null
 
     std::string records_;
     bool needs_guest_ = false;

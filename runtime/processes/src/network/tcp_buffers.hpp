@@ -71,6 +71,7 @@ class receive_buffer {
     [[nodiscard]] std::string take(position limit);
     /// The program has read this many more bytes.
     void consume(std::uint64_t bytes, std::uint64_t capacity);
+    void consume_all() { consumed_ = next_; }
 
     /// Returns the window for a packet that acknowledges next(). Its end never moves back.
     [[nodiscard]] std::uint64_t offer_window();

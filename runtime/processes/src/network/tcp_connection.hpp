@@ -82,6 +82,8 @@ class connection {
     /// Ends the connection with a reset. take_changes() reports `error`.
     void abort(int error);
     void consume(std::uint64_t bytes, std::uint64_t receive_bytes);
+    /// As if the socket had read all that has arrived.
+    void consume_all() { incoming_.consume_all(); }
     void configure(const options&, time_point now);
 
     // ---- from the network and the clock ----

@@ -12,17 +12,22 @@ namespace partita::detail::requests {
 namespace {
 
 struct protocol_row {
+    request_protocol protocol;
     match (*matches)(std::string_view start);
     std::unique_ptr<decoder> (*make)();
     bool may_begin_at_server = false;
 };
 
 /// The first row that does not say `no` decides.
-constexpr protocol_row protocols[] = {{match_http2, make_http2_decoder},
-                                      {match_http1, make_http1_decoder},
-                                      {match_redis, make_redis_decoder},
-                                      {match_postgres, make_postgres_decoder},
-                                      {match_lines, make_lines_decoder, true}};
+constexpr protocol_row protocols[] = {
+    {request_protocol::http, match_http2, make_http2_decoder},
+    {request_protocol::http, match_http1, make_http1_decoder},
+    {request_protocol::redis, match_redis, make_redis_decoder},
+    {request_protocol::postgres, match_postgres, make_postgres_decoder},
+    {request_protocol::lines, match_lines, make_lines_decoder, true}};
+
+/// The record of TLS that begins a handshake.
+constexpr std::string_view tls_start = "\x16\x03";
 
 /// A name becomes part of a label, whose words have a syntax.
 std::string as_label(std::string_view name) {
@@ -97,6 +102,7 @@ bool connection_reader::decode(std::string_view bytes) {
     const auto has_too_many = [&] { return open_[sender_].size() > open_requests_max; };
     if (decoder_->read(sender_, bytes, *this) && !has_too_many()) return true;
     decoder_.reset();
+    protocol_ = request_protocol::unknown;
     open_ = {};
     is_unknown_ = true;
     return false;
@@ -108,7 +114,10 @@ void connection_reader::select_protocol() {
     for (const protocol_row& row : protocols) {
         if (sender_ == side::server && !row.may_begin_at_server) continue;
         verdict = row.matches(start);
-        if (verdict == match::yes) decoder_ = row.make();
+        if (verdict == match::yes) {
+            decoder_ = row.make();
+            protocol_ = row.protocol;
+        }
         if (verdict != match::no) break;
     }
     // A server of HTTP/2 may send its settings before the client's first bytes.
@@ -126,6 +135,7 @@ void connection_reader::add_unknown(std::string_view bytes) {
     // Nearly half of all compressed or encrypted bytes are beyond ASCII, and the rest is noise.
     const auto high = std::ranges::count_if(start, [](unsigned char it) { return it > '~'; });
     const bool is_opaque = high * 4 > std::ssize(start) && !is_utf8(start);
+    if (bytes.starts_with(tls_start)) protocol_ = request_protocol::encrypted;
     parts_.push_back(
         {.name = name,
          .ordinal = next_ordinal(name),
@@ -133,7 +143,8 @@ void connection_reader::add_unknown(std::string_view bytes) {
          .begins = true,
          .ends = true,
          .is_reply = sender_ == side::server,
-         .is_unknown = true});
+         .is_unknown = true,
+         .traits = {.protocol = protocol_}});
 }
 
 std::uint64_t connection_reader::next_ordinal(const std::string& name) {
@@ -148,15 +159,25 @@ request_part& connection_reader::part_of(const open_message& message) {
     constexpr std::ptrdiff_t searched_max = 64;
     const auto first = parts_.end() - std::min(searched_max, std::ssize(parts_));
     if (const auto it = std::find_if(first, parts_.end(), is_its); it != parts_.end()) return *it;
-    return parts_.emplace_back(request_part{
-        .name = message.name, .ordinal = message.ordinal, .is_reply = message.is_reply});
+    return parts_.emplace_back(request_part{.name = message.name,
+                                            .ordinal = message.ordinal,
+                                            .is_reply = message.is_reply,
+                                            .traits = message.traits});
 }
 
 void connection_reader::begin(std::uint32_t stream, std::string_view name, bool is_reply) {
     open_message& message = open_[sender_][stream];
-    message = {as_label(name), 0, is_reply};
+    message = {.name = as_label(name), .is_reply = is_reply, .traits = {protocol_, stream}};
     message.ordinal = next_ordinal(message.name);
     part_of(message).begins = true;
+}
+
+void connection_reader::describe(std::uint32_t stream, const request_traits& traits) {
+    open_message& message = open_[sender_].at(stream);
+    message.traits = traits;
+    message.traits.protocol = protocol_;
+    message.traits.stream = stream;
+    part_of(message).traits = message.traits;
 }
 
 void connection_reader::add(std::uint32_t stream, std::string_view content) {

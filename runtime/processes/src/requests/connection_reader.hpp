@@ -32,6 +32,7 @@ class connection_reader final : private message_sink {
         std::uint64_t ordinal = 0;
         bool is_reply = false;
         std::string content{};
+        request_traits traits{};
     };
 
     /// Returns false if the bytes belong to no protocol so far.
@@ -42,6 +43,7 @@ class connection_reader final : private message_sink {
     std::uint64_t next_ordinal(const std::string& name);
 
     void begin(std::uint32_t stream, std::string_view name, bool is_reply) override;
+    void describe(std::uint32_t stream, const request_traits&) override;
     void add(std::uint32_t stream, std::string_view content) override;
     void end(std::uint32_t stream) override;
     void abandon(std::uint32_t stream) override;
@@ -49,6 +51,7 @@ class connection_reader final : private message_sink {
     std::uint32_t port_;
     bool keeps_texts_;
     std::unique_ptr<decoder> decoder_;
+    request_protocol protocol_ = request_protocol::unknown;
     bool is_unknown_ = false;
     by_side<std::string> first_bytes_;  // until the protocol is known
     by_side<std::map<std::uint32_t, open_message>> open_;

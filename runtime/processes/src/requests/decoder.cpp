@@ -47,6 +47,11 @@ std::string keyword_in(std::string_view text, std::string_view fallback) {
     return word;
 }
 
+bool is_idempotent(std::string_view method) {
+    constexpr std::array methods{"GET", "HEAD", "OPTIONS", "TRACE", "PUT", "DELETE", "QUERY"};
+    return std::ranges::count(methods, method) != 0;
+}
+
 std::string path_pattern(std::string_view target) {
     std::string_view rest = target.substr(0, target.find_first_of("?#"));
     std::string pattern;

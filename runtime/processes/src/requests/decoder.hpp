@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include <partita/runtime/request_reader.hpp>
+
 /// What a protocol needs to be recognised: one file with a decoder, and its row in
 /// connection_reader.cpp.
 namespace partita::detail::requests {
@@ -30,6 +32,8 @@ class message_sink {
    public:
     /// Ends the open message of the stream, if there is one, without a site.
     virtual void begin(std::uint32_t stream, std::string_view name, bool is_reply) = 0;
+    /// Call after begin(), for a protocol that has these. The sink knows the other members.
+    virtual void describe(std::uint32_t stream, const request_traits&) = 0;
     /// Adds to what a reader sees of the open message. Any bytes are allowed.
     virtual void add(std::uint32_t stream, std::string_view content) = 0;
     virtual void end(std::uint32_t stream) = 0;
@@ -61,6 +65,10 @@ void append_content(std::string& content, std::string_view bytes);
 [[nodiscard]] std::string keyword_in(std::string_view text, std::string_view fallback);
 /// `/orders/*` for `/orders/17?full=1`, so that a label does not depend on an identifier.
 [[nodiscard]] std::string path_pattern(std::string_view target);
+/// `Service Unavailable` for 503.
+[[nodiscard]] std::string reason_phrase(std::uint16_t status);
+/// As RFC 9110 defines it.
+[[nodiscard]] bool is_idempotent(std::string_view method);
 
 // For each protocol: whether a connection begins like it, and its decoder.
 

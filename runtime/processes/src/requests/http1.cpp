@@ -98,6 +98,7 @@ class http1_decoder final : public decoder {
     int begin_request() {
         open_.push_back({method_ + " " + path_pattern(target_), method_ == "HEAD"});
         sink_->begin(0, open_.back().name, false);
+        sink_->describe(0, {.is_idempotent = is_idempotent(method_)});
         sink_->add(0, method_ + " " + target_ + " ");
         target_.clear();
         return 0;
@@ -111,6 +112,7 @@ class http1_decoder final : public decoder {
         is_upgraded_ = parser.status_code == HTTP_STATUS_SWITCHING_PROTOCOLS;
         const std::string name = std::to_string(parser.status_code) + " for " + request.name;
         sink_->begin(0, name, true);
+        sink_->describe(0, {.status = static_cast<std::uint16_t>(parser.status_code)});
         sink_->add(0, name + " ");
         const bool is_empty = request.has_empty_reply ||
                               parser.status_code == HTTP_STATUS_NO_CONTENT ||
@@ -128,6 +130,10 @@ class http1_decoder final : public decoder {
 };
 
 }  // namespace
+
+std::string reason_phrase(std::uint16_t status) {
+    return http_status_str(static_cast<http_status>(status));
+}
 
 /// `GET /x` is also a command of many protocols of lines, so the version must follow.
 match match_http1(std::string_view start) {

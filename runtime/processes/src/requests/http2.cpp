@@ -1,74 +1,36 @@
 // HTTP/2 without TLS. A message of gRPC is `shop.Payments/Charge` or
 // `reply for shop.Payments/Charge`, and other requests are named as in HTTP/1.
-#include <nghttp2/nghttp2.h>
-
 #include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
 
+#include <partita/text/number.hpp>
+
 #include "decoder.hpp"
+#include "http2_frames.hpp"
 
 namespace partita::detail::requests {
 namespace {
 
-constexpr std::string_view preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-constexpr std::size_t frame_header_bytes = 9;
 constexpr std::size_t grpc_header_bytes = 5;
-
-struct frame_header {
-    std::uint32_t length = 0;
-    std::uint8_t type = 0;
-    std::uint8_t flags = 0;
-    std::uint32_t stream = 0;
-
-    [[nodiscard]] bool has(std::uint8_t flag) const { return (flags & flag) != 0; }
-};
 
 using header_map = std::map<std::string, std::string>;
 
-/// Decompresses the header blocks of one direction.
-class header_inflater {
-   public:
-    header_inflater() {
-        constexpr std::size_t table_bytes_max = 1 << 20;
-        nghttp2_hd_inflater* inflater = nullptr;
-        if (nghttp2_hd_inflate_new(&inflater) != 0) throw std::bad_alloc();
-        inflater_.reset(inflater);
-        // The ends may have agreed on any size up to this.
-        nghttp2_hd_inflate_change_table_size(inflater, table_bytes_max);
+/// Keeps the headers that name a message.
+header_map naming_headers(const header_list& all) {
+    header_map headers;
+    for (const auto& [name, value] : all) {
+        if (name == ":method" || name == ":path" || name == ":status" || name == "content-type" ||
+            name == "grpc-status" || name == "grpc-message")
+            append_content(headers[name], value);
     }
-
-    /// Returns the headers that name a message, or nothing if the block is invalid.
-    std::optional<header_map> inflate(std::string_view block) {
-        header_map headers;
-        for (int flags = 0; (flags & NGHTTP2_HD_INFLATE_FINAL) == 0;) {
-            nghttp2_nv field{};
-            const auto used = nghttp2_hd_inflate_hd2(
-                inflater_.get(), &field, &flags,
-                reinterpret_cast<const std::uint8_t*>(block.data()), block.size(), 1);
-            if (used < 0 || (flags == 0 && used == 0)) return std::nullopt;
-            block.remove_prefix(static_cast<std::size_t>(used));
-            if ((flags & NGHTTP2_HD_INFLATE_EMIT) == 0) continue;
-            const std::string_view name(reinterpret_cast<const char*>(field.name), field.namelen);
-            if (name == ":method" || name == ":path" || name == ":status" ||
-                name == "content-type" || name == "grpc-status" || name == "grpc-message") {
-                append_content(headers[std::string(name)],
-                               {reinterpret_cast<const char*>(field.value), field.valuelen});
-            }
-        }
-        nghttp2_hd_inflate_end_headers(inflater_.get());
-        return headers;
-    }
-
-   private:
-    std::unique_ptr<nghttp2_hd_inflater, void (*)(nghttp2_hd_inflater*)> inflater_{
-        nullptr, nghttp2_hd_inflate_del};
-};
+    return headers;
+}
 
 class http2_decoder final : public decoder {
    public:
-    http2_decoder() { directions_[side::client].skipped = preface.size(); }
+    http2_decoder() { directions_[side::client].skipped = http2_preface.size(); }
 
     bool read(side sender, std::string_view bytes, message_sink& sink) override {
         direction& own = directions_[sender];
@@ -119,33 +81,19 @@ class http2_decoder final : public decoder {
     };
 
     static void begin_frame(direction& own) {
-        constexpr std::uint32_t stream_mask = INT32_MAX;
-        const std::string_view bytes = own.header;
-        own.frame = frame_header{.length = big_endian(bytes.substr(0, 3)),
-                                 .type = static_cast<std::uint8_t>(bytes[3]),
-                                 .flags = static_cast<std::uint8_t>(bytes[4]),
-                                 .stream = big_endian(bytes.substr(5)) & stream_mask};
+        own.frame = parse_frame_header(own.header);
         own.header.clear();
         own.position = own.padding = 0;
     }
 
     void read_payload(side sender, std::string_view part, message_sink& sink) {
-        constexpr std::size_t priority_bytes = 5;
-        constexpr std::size_t promised_stream_bytes = 4;
         direction& own = directions_[sender];
         const frame_header& frame = *own.frame;
         const std::size_t offset = std::exchange(own.position, own.position + part.size());
-        const bool has_headers =
-            frame.type == NGHTTP2_HEADERS || frame.type == NGHTTP2_PUSH_PROMISE;
-        if (frame.type != NGHTTP2_DATA && frame.type != NGHTTP2_CONTINUATION && !has_headers)
-            return;
-        const bool is_padded = frame.type != NGHTTP2_CONTINUATION && frame.has(NGHTTP2_FLAG_PADDED);
-        if (is_padded && offset == 0) own.padding = static_cast<unsigned char>(part.front());
-        std::size_t first = is_padded ? 1 : 0;
-        if (frame.type == NGHTTP2_PUSH_PROMISE) first += promised_stream_bytes;
-        if (frame.type == NGHTTP2_HEADERS && frame.has(NGHTTP2_FLAG_PRIORITY))
-            first += priority_bytes;
-        const std::size_t begin = std::max(first, offset);
+        if (frame.type != NGHTTP2_DATA && !frame.has_block()) return;
+        if (frame.is_padded() && offset == 0)
+            own.padding = static_cast<unsigned char>(part.front());
+        const std::size_t begin = std::max(frame.prefix_bytes(), offset);
         const std::size_t end =
             std::min(own.position, frame.length - std::min<std::size_t>(own.padding, frame.length));
         if (begin >= end) return;
@@ -191,13 +139,11 @@ class http2_decoder final : public decoder {
             end_stream(sender, frame.stream, sink);
         if (frame.type == NGHTTP2_HEADERS)
             own.block_ends_stream = frame.has(NGHTTP2_FLAG_END_STREAM);
-        const bool has_block = frame.type == NGHTTP2_HEADERS ||
-                               frame.type == NGHTTP2_PUSH_PROMISE ||
-                               frame.type == NGHTTP2_CONTINUATION;
-        if (!has_block || !frame.has(NGHTTP2_FLAG_END_HEADERS)) return true;
-        std::optional<header_map> headers = own.inflater.inflate(std::exchange(own.block, {}));
-        if (!headers) return false;
-        read_headers(sender, frame.stream, *headers, sink);
+        if (!frame.has_block() || !frame.has(NGHTTP2_FLAG_END_HEADERS)) return true;
+        const auto all = own.inflater.inflate(std::exchange(own.block, {}));
+        if (!all) return false;
+        header_map headers = naming_headers(*all);
+        read_headers(sender, frame.stream, headers, sink);
         if (std::exchange(own.block_ends_stream, false)) end_stream(sender, frame.stream, sink);
         return true;
     }
@@ -221,6 +167,7 @@ class http2_decoder final : public decoder {
                             {{is_grpc, is_grpc}}};
             if (is_grpc) return;
             sink.begin(id, streams_[id].name, false);
+            sink.describe(id, {.is_idempotent = is_idempotent(method)});
             return sink.add(id, method + " " + path + " ");
         }
         const auto it = streams_.find(id);
@@ -230,7 +177,9 @@ class http2_decoder final : public decoder {
         const std::string& status = headers[is_grpc ? "grpc-status" : ":status"];
         if (status.empty() || (status == "0" && it->second.has_grpc_reply)) return;
         const std::string name = (is_grpc ? "status " : "") + status + " for " + it->second.name;
+        const std::uint16_t number = parse_number<std::uint16_t>(status, 0, UINT16_MAX).value_or(0);
         sink.begin(id, name, true);
+        sink.describe(id, {.status = is_grpc ? http_status_for(number) : number});
         sink.add(id, name + " " + headers["grpc-message"]);
     }
 
@@ -248,6 +197,9 @@ class http2_decoder final : public decoder {
         if (!stream) return;
         const bool is_reply = sender == side::server;
         sink.begin(id, (is_reply ? "reset for " : "cancel ") + stream.mapped().name, is_reply);
+        constexpr std::uint16_t bad_gateway = 502;  // as a proxy would report it
+        sink.describe(id, is_reply ? request_traits{.status = bad_gateway}
+                                   : request_traits{.is_cancellation = true});
         sink.end(id);
         sink.abandon(id);
     }
@@ -258,7 +210,7 @@ class http2_decoder final : public decoder {
 
 }  // namespace
 
-match match_http2(std::string_view start) { return match_prefix(start, preface); }
+match match_http2(std::string_view start) { return match_prefix(start, http2_preface); }
 
 std::unique_ptr<decoder> make_http2_decoder() { return std::make_unique<http2_decoder>(); }
 

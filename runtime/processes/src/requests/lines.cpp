@@ -56,6 +56,7 @@ bool is_redis_reply(std::string_view line) {
 
 class ignoring_sink final : public message_sink {
     void begin(std::uint32_t, std::string_view, bool) override {}
+    void describe(std::uint32_t, const request_traits&) override {}
     void add(std::uint32_t, std::string_view) override {}
     void end(std::uint32_t) override {}
     void abandon(std::uint32_t) override {}

@@ -38,6 +38,14 @@ enum class excuse : std::uint8_t {
     final_refusal,
     silent_server,
     serial_commands,
+    // Of one trial: existing tests as the workload.
+    test_failure,
+    single_use,
+    leftovers,
+    untimed_query,
+    quick_retry,
+    repeated_change,
+    allowed_call,
     // Of one trial: the operation of a cluster.
     admin_failure,
     leaving_exit,

@@ -104,6 +104,9 @@ struct site_traffic {
     /// A digest of the name of its first request or reply, without numbers. 0: it carries none.
     std::uint32_t request = 0;
     std::uint32_t connection = 0;  ///< see request_reader::last_connection()
+    std::uint8_t protocol = 0;     ///< a request_protocol
+    bool begins_request = false;
+    bool begins_reply = false;
 };
 
 /// From this time on, a fault can or cannot affect a single process of the node.

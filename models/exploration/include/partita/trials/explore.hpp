@@ -79,6 +79,10 @@ struct shape_counts {
     std::uint64_t finds = 0;  ///< trials that violated a property
 };
 
+/// The values of point_counts::sites for the calls that existing tests cause.
+inline constexpr std::string_view call_sites = "calls";
+inline constexpr std::string_view call_pair_sites = "pairs of calls";
+
 /// The fault points of one fault and one sort of site: `reset: 11 of 14 requests`.
 struct point_counts {
     std::string fault;                     ///< `power loss`

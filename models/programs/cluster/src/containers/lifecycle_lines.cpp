@@ -229,6 +229,9 @@ result<void> finish_lifecycles(layout_builder& builder) {
         if (!each.probes.empty() || each.is_task) each.awaits_connections = false;
         if (!each.program.container || each.role != host_role::server) continue;
         has_images = true;
+        each.program.is_on_host = each.is_node() && each.restart;
+        each.gets_new_addresses = each.program.is_on_host && each.address.address == 0;
+        each.address.may_move = each.gets_new_addresses;
         each.awaits_connections = each.probes.empty() && !each.is_task && !each.serves_operations;
         each.program.has_input = each.program.has_input || each.serves_operations;
     }

@@ -162,8 +162,9 @@ class volume_planner {
             if (each.mount.volume != 0) each.mount.place = mount_storage::shared;
         }
         if (reason.empty()) return;
-        builder_.layout.remarks.push_back("no power loss or disk fault reaches " + volume.label +
-                                          ", because " + reason);
+        builder_.layout.remarks.push_back("no disk fault reaches " + volume.label +
+                                          ", and any sync there covers all its files, because " +
+                                          reason);
     }
 
     /// A directory on the disk must have all directories above it there. Returns whether the volume

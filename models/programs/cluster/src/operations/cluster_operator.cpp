@@ -5,13 +5,13 @@
 #include <map>
 #include <utility>
 
-#include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
 #include "cluster_actor.hpp"
 #include "cluster_lines.hpp"
+#include "containers/host_state.hpp"
 #include "disk_errors.hpp"
 #include "workload/cluster_workload.hpp"
 
@@ -167,7 +167,7 @@ std::string cluster_operator::obstacle_to(node_change kind, const cluster_host& 
         std::ranges::none_of(cluster_.operated_servers(), is_other_member) ||
         (needs_server && std::ranges::none_of(cluster_.workload->servers, is_other_member));
     if (is_last) return name + " is the last server";
-    std::vector<network_host> hosts = state_.hosts;
+    std::vector<network_host> hosts = shared_.host->hosts;
     return kind == node_change::replace && !move_host(hosts, id) ? "no address is free" : "";
 }
 
@@ -193,7 +193,7 @@ void cluster_operator::take_out(const cluster_host& host) {
 
 void cluster_operator::bring_in(const cluster_host& host) {
     note("adds " + host.address.name + " to the cluster, with an empty disk and the address " +
-         address_text(state_.hosts, host.address.node));
+         address_text(shared_.host->hosts, host.address.node));
     machine(host).lacks_data = true;
     set_up_disk(host);
     run_hooks(host, membership_hook::pre_join);
@@ -208,12 +208,8 @@ void cluster_operator::replace(const cluster_host& host) {
     take_out(host);
     // Packets of the old machine must not seem to come from the new address.
     order_until_done(host.address.node, machine_order::empty_disk);
-    const bool has_moved = move_host(state_.hosts, host.address.node);
-    PARTITA_ASSERT(has_moved);  // see obstacle_to()
-    for (const cluster_host& each : cluster_.hosts) {
-        const auto& learn = machine(each).learn_addresses;
-        if (&each != &host && learn) learn();
-    }
+    // obstacle_to() has seen a free address. If a new container has taken it, the old one stays.
+    (void)shared_.host->move(host.address.node);
     if (!host.plan.replacement.empty()) {
         machine(host).command = host.plan.replacement;
         machine(host).is_upgraded = machine(host).is_upgraded && host.plan.upgrade_image;
@@ -310,9 +306,9 @@ void cluster_operator::run_hooks(const cluster_host& host, membership_hook hook)
     const node_id id = host.address.node;
     for (auto [entry, last] = host.plan.hooks.equal_range(hook); entry != last; ++entry) {
         const operator_command& command = entry->second;
-        const word_list words =
-            filled_in(command.words, {{node_placeholder, host.address.name},
-                                      {address_placeholder, address_text(state_.hosts, id)}});
+        const word_list words = filled_in(
+            command.words, {{node_placeholder, host.address.name},
+                            {address_placeholder, address_text(shared_.host->hosts, id)}});
         const std::string text = "`" + shell_line(words) + "` for " + host.address.name;
         note("runs " + text);
         announce({id, text + " did not succeed"});

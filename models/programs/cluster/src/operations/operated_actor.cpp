@@ -9,17 +9,25 @@
 
 #include "cluster_actor.hpp"
 #include "cluster_operator.hpp"
+#include "containers/host_state.hpp"
 #include "job_reports.hpp"
 
 namespace partita::detail {
 namespace {
 
-/// With the image and the addresses that the operator has given it.
-program current_program(program usual, const cluster_host& host, const operator_state* state) {
-    if (state == nullptr) return usual;
-    usual.hosts = state->hosts;
-    if (host.plan.upgrade_image && state->machines.at(host.address.node).is_upgraded)
-        usual.container->image = host.plan.upgrade_image;
+struct recreation_timeout {};
+PARTITA_MESSAGE(recreation_timeout)
+
+/// With the image, the names and the addresses that it has now.
+program current_program(program usual, const cluster_host& host,
+                        const supervised_resources& shared) {
+    if (!shared.host) return usual;
+    const node_id id = host.address.node;
+    usual.hosts = shared.host->hosts;
+    if (const std::string& name = shared.host->containers[id].host_name; !name.empty())
+        usual.container.value().host_name = name;
+    if (host.plan.upgrade_image && shared.operations->machines.at(id).is_upgraded)
+        usual.container.value().image = host.plan.upgrade_image;
     return usual;
 }
 
@@ -27,7 +35,7 @@ program current_program(program usual, const cluster_host& host, const operator_
 
 operated_actor::operated_actor(const cluster_layout& cluster, const program& usual, node_id id,
                                supervised_resources& shared)
-    : process_actor(current_program(usual, cluster.host_of(id), shared.operations.get())),
+    : process_actor(current_program(usual, cluster.host_of(id), shared)),
       cluster_(cluster),
       host_(cluster.host_of(id)),
       usual_(usual),
@@ -35,7 +43,42 @@ operated_actor::operated_actor(const cluster_layout& cluster, const program& usu
       state_(shared.operations ? &shared.operations->machines.at(id) : &own_state_),
       command_(usual.command) {}
 
+void operated_actor::follow_host() {
+    const node_id id = host_.address.node;
+    shared_.host->listeners[id] = [this, actor = std::weak_ptr(lifetime_)] {
+        if (!actor.expired()) update_hosts(shared_.host->hosts);
+    };
+    host_state::container_state& container = shared_.host->containers[id];
+    container.is_due_for_recreation = false;  // a power loss has interrupted the deployment
+    if (std::exchange(container.has_lost_host, false) && host_.lacks_restart_policy())
+        start_delay_ = operator_delay(cluster_, host_);
+}
+
+void operated_actor::on_host_event(host_event event) {
+    host_state::container_state& container = shared_.host->containers.at(host_.address.node);
+    if (event == host_event::reboot) container.has_lost_host = true;
+    if (event == host_event::recreation) container.is_due_for_recreation = true;
+}
+
+bool operated_actor::defers_restart(context& self) {
+    // The last packets of the old container must arrive from the old address.
+    constexpr std::chrono::milliseconds creation_time(100);
+    if (!shared_.host || !shared_.host->containers.at(self.node()).is_due_for_recreation)
+        return false;
+    self.send_after(creation_time, recreation_timeout{});
+    return true;
+}
+
+void operated_actor::recreate(context& self) {
+    if (!std::exchange(shared_.host->containers.at(self.node()).is_due_for_recreation, false))
+        return;
+    shared_.host->rename(host_);
+    renew(self, true);
+    on_new_container(self);
+}
+
 void operated_actor::accept_orders(context& self) {
+    if (shared_.host) follow_host();
     if (!shared_.operations) return;
     const std::weak_ptr actor(lifetime_);
     ++state_->boots;
@@ -44,12 +87,13 @@ void operated_actor::accept_orders(context& self) {
         if (!actor.expired()) self.send_after(duration{0}, order);
     };
     state_->is_running = [this, actor] { return !actor.expired() && is_program_running(); };
-    state_->learn_addresses = [this, actor] {
-        if (!actor.expired()) update_hosts(shared_.operations->hosts);
-    };
 }
 
 bool operated_actor::receive_order(context& self, const envelope& message) {
+    if (*message.type == message_type_of<recreation_timeout>) {
+        recreate(self);
+        return true;
+    }
     if (*message.type != message_type_of<machine_order>) return false;
     const auto order = content_of<machine_order>(message);
     carry_out(self, order);
@@ -108,7 +152,7 @@ void operated_actor::renew(context& self, bool keeps_own_volumes) {
     }
     for (const auto& [job, each] : std::exchange(jobs_, {}))
         shared_.operations->results[each.order] = {.status = 1, .description = "lost its machine"};
-    replace_machine(self, current_program(usual_, host_, shared_.operations.get()), volumes);
+    replace_machine(self, current_program(usual_, host_, shared_), volumes);
     on_new_machine(self);
 }
 

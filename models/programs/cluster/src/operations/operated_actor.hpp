@@ -14,8 +14,8 @@
 
 namespace partita::detail {
 
-/// The part of a machine's actor that carries out the orders of the operator. In a cluster without
-/// operations it does nothing.
+/// The part of a machine's actor that carries out the orders of the operator, and follows the
+/// host of the containers. In a cluster without either it does nothing.
 class operated_actor : public process_actor {
    protected:
     /// `usual` is the program of the host, with all settings. The other arguments must outlive
@@ -40,10 +40,17 @@ class operated_actor : public process_actor {
     [[nodiscard]] machine_state& state() { return *state_; }
     [[nodiscard]] bool may_restart() const override { return !state_->is_held; }
 
+    [[nodiscard]] bool defers_restart(context&) override;
+    void on_host_event(host_event) override;
+    /// How long this incarnation must wait for an operator to start it. Requires: accept_orders().
+    [[nodiscard]] duration start_delay() const { return start_delay_; }
+
     virtual void boot_once(context&) = 0;
     virtual void start(context&) = 0;
     /// The actor now has another machine, which is booted and has no jobs.
     virtual void on_new_machine(context&) = 0;
+    /// Follows that after the fault `recreate`.
+    virtual void on_new_container(context& self) { start(self); }
 
    private:
     struct ordered_job {
@@ -51,6 +58,8 @@ class operated_actor : public process_actor {
         std::deque<std::string> last_output{};
     };
 
+    void follow_host();
+    void recreate(context&);
     void carry_out(context&, const machine_order&);
     void renew(context&, bool keeps_own_volumes);
     void note_full_stop();
@@ -62,6 +71,7 @@ class operated_actor : public process_actor {
     machine_state own_state_;  // if there is no operator
     machine_state* state_;
     word_list command_;
+    duration start_delay_{0};
     std::map<job_id, ordered_job> jobs_;
     std::shared_ptr<void> lifetime_ = std::make_shared<bool>();  // for those that call from outside
 };

@@ -320,7 +320,7 @@ result<void> finish_operations(layout_builder& builder) {
     }
     for (cluster_host& each : cluster.hosts) {
         if (each.role == host_role::admin) cluster.operations->machine = each.address.node;
-        each.address.may_move = each.plan.may_be_replaced;
+        each.address.may_move = each.address.may_move || each.plan.may_be_replaced;
         // All that it could wait for has happened when it joins.
         if (each.plan.joins_late) each.after.clear();
     }

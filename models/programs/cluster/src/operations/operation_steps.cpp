@@ -180,7 +180,6 @@ std::vector<allowed_operation> allowed_operations(const cluster_layout& cluster)
 void prepare_operations(const cluster_layout& cluster, supervised_resources& shared) {
     if (!cluster.operations || shared.operations) return;
     shared.operations = std::make_shared<operator_state>();
-    shared.operations->hosts = cluster.hosts.front().program.hosts;
     for (const cluster_host& each : cluster.hosts) {
         shared.operations->machines[each.address.node].is_held = each.plan.joins_late;
         if (each.plan.joins_late) shared.absent.insert(each.address.node);

@@ -59,7 +59,6 @@ struct machine_state {
     std::uint64_t boots = 0;  ///< a power loss ends all open orders
     std::function<void(const machine_order&)> take_order{};
     std::function<bool()> is_running{};  ///< false as soon as a fault begins to end the program
-    std::function<void()> learn_addresses{};  ///< those of operator_state::hosts
 };
 
 /// What an operation is waiting for.
@@ -72,7 +71,6 @@ struct operator_wait {
 };
 
 struct operator_state {
-    std::vector<network_host> hosts;  ///< see move_host()
     std::map<node_id, machine_state> machines{};
     std::uint64_t last_order = 0;
     std::map<std::uint64_t, program_end> results{};  ///< by order, until the operator takes them

@@ -328,7 +328,7 @@ auto adaptation_for(const cluster_workload& workload) -> decltype(cluster_check:
 void add_workload_check(cluster_layout& layout, cluster_workload& workload) {
     constexpr std::int64_t process_offset = 1'000'000;
     const auto is_written = [&](const cluster_host& it) {
-        return it.address.node != workload.host.node &&
+        return it.address.node != workload.host.node && !it.runs_tests &&
                (it.role == host_role::client || it.role == host_role::final_client);
     };
     std::vector<node_id> written;

@@ -471,6 +471,9 @@ struct application {
     std::function<std::shared_ptr<void>(std::size_t jobs)> share_machines;
     /// What a search may draw for a cluster, in addition to faults. May be null.
     std::shared_ptr<const partita::cluster_offer> cluster_offer;
+    /// The nodes that are containers on one host, as the services of a Compose project are.
+    std::vector<node_id> containers;
+    bool has_tests = false;  ///< existing tests are its workload; see docs/calls.md
 
     application();
     application(const application&);

@@ -28,6 +28,9 @@ inline constexpr std::string_view delay_max_parameter = "delay-max";
 /// Any value but 0 changes the random bytes that programs get after the set-up.
 inline constexpr std::string_view late_seed_parameter = "late-seed";
 
+/// The tests that fail in their second run even without a fault. A trial without faults sets it.
+inline constexpr std::string_view single_use_parameter = "single-use";
+
 /// Whether a step or a deviation makes a disk full or lets it fail.
 [[nodiscard]] bool injects_disk_errors(const schedule&);
 
@@ -41,10 +44,12 @@ struct current_faults {
     std::set<node_id> nodes;  ///< that are down, cut off, slow or affected in any other way
     /// When a fault last began or ended. In the future while a program is still delayed.
     time_point last_change{};
-    std::set<node_id> absent{};  ///< see supervised_resources
-    bool has_any = false;        ///< a fault lasts; an operator's change of a node is none
+    std::set<node_id> absent{};   ///< see supervised_resources
+    bool has_any = false;         ///< a fault lasts; an operator's change of a node is none
+    bool has_only_errors = true;  ///< no fault lasts, apart from error replies
 };
 
+struct host_state;
 struct machine_errand;
 struct operator_state;
 
@@ -81,6 +86,8 @@ struct supervised_resources : trial_resources {
     /// Call between two steps, just before the end of the set-up. May be empty; see setup_pause.
     std::function<void()> pause_setup{};
     bool has_used_late_seed = false;  ///< a machine has read that parameter
+
+    std::shared_ptr<host_state> host{};  ///< null unless machines can be replaced
 
     // The operation of a cluster; see docs/operations.md.
     std::shared_ptr<operator_state> operations{};  ///< null unless the file has such lines

@@ -18,6 +18,8 @@ namespace partita {
 inline constexpr std::string_view no_success_kind = "no operation of a client succeeded";
 /// The kind of one whose generated workload could not have failed its check.
 inline constexpr std::string_view untested_store_kind = "store not tested";
+/// The kind of a trial whose tests keep failing after its faults.
+inline constexpr std::string_view failed_rerun_kind = "test does not pass again";
 
 enum class violation_kind : std::uint8_t {
     other,  ///< of a property that no rule treats in its own way, such as the user's

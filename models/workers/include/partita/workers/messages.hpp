@@ -86,7 +86,7 @@ PARTITA_MESSAGE(violation, property, kind, explanation, identity, failure, event
 PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
 PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, first, last, has_more)
 PARTITA_MESSAGE(output_mark, node, wording, time)
-PARTITA_MESSAGE(site_traffic, request, connection)
+PARTITA_MESSAGE(site_traffic, request, connection, protocol, begins_request, begins_reply)
 PARTITA_MESSAGE(children_mark, node, has_children, time)
 PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic, request_names, children)
 PARTITA_MESSAGE(entered_code, file, addresses)

@@ -10,6 +10,7 @@
 
 #include <partita/processes/container.hpp>
 #include <partita/processes/threads.hpp>
+#include <partita/runtime/container_port.hpp>
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/program_gap.hpp>
 #include <partita/runtime/request_reader.hpp>
@@ -87,6 +88,8 @@ struct program {
     /// Unless empty, it is the test of a suite, and can read this text from /run/partita/test.
     std::string selection{};
     bool has_work_time = false;  ///< a long time of work advances its clock; see docs/machines.md
+    bool is_on_host = false;     ///< see container_port
+    bool logs_calls = false;     ///< that it serves, in trial_resources::calls
 };
 
 /// The real file or directory that a path of the program's machine shows at first. It need not
@@ -306,6 +309,10 @@ class process_actor : public behaviour {
     virtual void on_child_killed(context&) {}
     /// Whether the end of such a fault starts the program again.
     [[nodiscard]] virtual bool may_restart() const { return true; }
+    /// Called if it does. Returns true if the actor will start the program itself.
+    [[nodiscard]] virtual bool defers_restart(context&) { return false; }
+    /// Requires program::is_on_host. Called from outside the actor's events.
+    virtual void on_host_event(host_event) {}
     /// Called before the program starts again after on_killed().
     virtual void on_restart(context&) {}
     virtual void on_job_line(context&, job_id, output_stream, std::string_view /*line*/) {}

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <optional>
+
+#include <partita/processes/process_actor.hpp>
+#include <partita/trials/supervision.hpp>
+
+#include "cluster_layout.hpp"
+
+namespace partita::detail {
+
+struct call_crash {
+    bool is_allowed = false;  ///< by a line `allow`
+    program_end end;          ///< its description names the call
+};
+
+/// For a server that has failed right after one of its calls did. No restart policy excuses that.
+[[nodiscard]] std::optional<call_crash> crash_at_call(const cluster_layout&, supervised_resources&,
+                                                      const context& server, const program_end&);
+
+}  // namespace partita::detail

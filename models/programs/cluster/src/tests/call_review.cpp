@@ -1,0 +1,211 @@
+#include "call_review.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <string_view>
+#include <tuple>
+
+namespace partita::detail {
+namespace {
+
+/// From an error to the next attempt, the reply and a handshake take three latencies of 1 ms.
+constexpr std::chrono::milliseconds pause_min(5);
+/// Libraries commonly make up to four attempts at once, for a stale connection or another server.
+constexpr std::size_t tight_attempts_min = 5;
+/// Programs choose lower bounds, and each further attempt costs real time.
+constexpr std::size_t endless_attempts_min = 120;
+constexpr std::size_t slow_attempts_min = 3;
+
+bool is_open_at(const logged_call& request, std::uint64_t position) {
+    return !request.handled || request.handled->position > position;
+}
+
+struct stored_change {
+    node_id node;
+    bool is_synced = false;
+};
+
+/// What the callee has stored while it handled the call, itself or through further calls.
+std::optional<stored_change> change_during(const call_log& log, std::size_t index) {
+    const logged_call& call = log.calls[index];
+    const std::uint64_t end = call.handled.value().position;
+    std::set<node_id> nodes{call.callee};
+    for (++index; index < log.calls.size() && log.calls[index].begin.position < end; ++index) {
+        if (nodes.contains(log.calls[index].caller)) nodes.insert(log.calls[index].callee);
+    }
+    std::set<node_id> writers;
+    for (auto it = std::ranges::upper_bound(log.changes, call.begin.position, {},
+                                            &logged_change::position);
+         it != log.changes.end() && it->position < end; ++it) {
+        if (!nodes.contains(it->node)) continue;
+        if (it->is_sync && writers.contains(it->node)) return stored_change{it->node, true};
+        if (!it->is_sync) writers.insert(it->node);
+    }
+    return writers.empty() ? std::nullopt : std::optional(stored_change{*writers.begin()});
+}
+
+/// Equal calls within one request, each of which follows the failure of the one before.
+struct attempt_chain {
+    std::size_t request = 0;
+    std::size_t first = 0;
+    std::size_t last = 0;
+    std::size_t attempts = 1;
+    std::size_t quick_attempts = 1;  ///< the last ones, without a pause between them
+    /// The most requests that were open at once. Each may have made one of the attempts.
+    std::size_t rivals = 1;
+    std::optional<stored_change> change{};  ///< by an earlier attempt that was accepted
+};
+
+class call_reviewer {
+   public:
+    call_reviewer(const call_log& log, const review_times& times) : log_(log), times_(times) {}
+
+    call_review run() && {
+        // What a service also calls outside of all requests is a poller's.
+        std::vector<std::vector<std::size_t>> requests(log_.calls.size());
+        for (std::size_t index = 0; index < log_.calls.size(); ++index) {
+            requests[index] = follow_requests(index);
+            if (requests[index].empty()) background_.insert(key_of(log_.calls[index]));
+        }
+        for (std::size_t index = 0; index < log_.calls.size(); ++index) {
+            if (!background_.contains(key_of(log_.calls[index])))
+                add_attempt(index, requests[index]);
+        }
+        for (const attempt_chain& each : chains_) judge_open_request(each);
+        review_.is_waiting =
+            std::ranges::any_of(awaited_, [this](std::size_t it) { return !judged_.contains(it); });
+        return std::move(review_);
+    }
+
+   private:
+    using call_key = std::tuple<node_id, node_id, std::string_view, std::uint64_t>;
+    static call_key key_of(const logged_call& call) {
+        return {call.caller, call.callee, call.name, call.content};
+    }
+
+    /// Returns the newest few requests that the caller has open.
+    std::vector<std::size_t> follow_requests(std::size_t index) {
+        constexpr std::ptrdiff_t rivals_max = 64;
+        const logged_call& call = log_.calls[index];
+        std::vector<std::size_t>& open = open_requests_[call.caller];
+        std::erase_if(
+            open, [&](std::size_t it) { return !is_open_at(log_.calls[it], call.begin.position); });
+        std::vector<std::size_t> newest(open.end() - std::min(rivals_max, std::ssize(open)),
+                                        open.end());
+        if (call.protocol == request_protocol::http && call.begin.position >= times_.first_position)
+            open_requests_[call.callee].push_back(index);
+        return newest;
+    }
+
+    void add_attempt(std::size_t index, const std::vector<std::size_t>& requests) {
+        const logged_call& call = log_.calls[index];
+        const auto [entry, is_new] = latest_chains_.try_emplace(key_of(call), chains_.size());
+        if (is_new || !continues(chains_[entry->second], call)) {
+            entry->second = chains_.size();
+            chains_.push_back({.request = requests.back(), .first = index, .last = index});
+        } else {
+            attempt_chain& chain = chains_[entry->second];
+            const bool is_quick =
+                call.begin.time - log_.calls[chain.last].end.value().time < pause_min &&
+                log_.calls[chain.last].fault != proxy_fault::hang;
+            chain.quick_attempts = is_quick ? chain.quick_attempts + 1 : 1;
+            chain.rivals = std::max(chain.rivals, requests.size());
+            chain.last = index;
+            ++chain.attempts;
+            judge_pace(chain);
+        }
+        judge_effect(chains_[entry->second], requests);
+    }
+
+    [[nodiscard]] bool continues(const attempt_chain& chain, const logged_call& call) const {
+        const logged_call& previous = log_.calls[chain.last];
+        return previous.has_failed && previous.end.value().position < call.begin.position &&
+               is_open_at(log_.calls[chain.request], call.begin.position);
+    }
+
+    void add_finding(call_mistake found, const attempt_chain& chain,
+                     std::optional<node_id> changed_node = {}) {
+        const logged_call& call = log_.calls[chain.last];
+        const auto [entry, is_new] = reported_.try_emplace(
+            {found, chain.request, call.callee, call.name}, review_.findings.size());
+        if (is_new) review_.findings.emplace_back();
+        review_.findings[entry->second] = {.mistake = found,
+                                           .call = chain.last,
+                                           .request = chain.request,
+                                           .attempts = chain.attempts,
+                                           .changed_node = changed_node};
+    }
+
+    void judge_pace(const attempt_chain& chain) {
+        // A client of a database repeats a query at once when it has a new connection.
+        if (log_.calls[chain.last].protocol != request_protocol::http) return;
+        const bool is_tight = chain.quick_attempts / chain.rivals >= tight_attempts_min;
+        if (is_tight || chain.attempts / chain.rivals >= endless_attempts_min) {
+            add_finding(is_tight ? call_mistake::tight_loop : call_mistake::endless_retries, chain);
+            judged_.insert(chain.request);
+        } else if (chain.quick_attempts > chain.rivals) {
+            add_finding(call_mistake::quick_retry, chain);
+        }
+    }
+
+    void judge_effect(attempt_chain& chain, const std::vector<std::size_t>& requests) {
+        const logged_call& call = log_.calls[chain.last];
+        if (!call.is_accepted || (!call.has_failed && !chain.change)) return;
+        const std::optional<stored_change> change = change_during(log_, chain.last);
+        if (!change) return;
+        const logged_call& own = log_.calls[chain.request];
+        const auto is_twin = [&](std::size_t it) {
+            return it != chain.request && log_.calls[it].name == own.name &&
+                   log_.calls[it].content == own.content;
+        };
+        if (chain.change && std::ranges::none_of(requests, is_twin)) {
+            add_finding(change->is_synced && chain.change->is_synced ? call_mistake::synced_twice
+                                                                     : call_mistake::written_twice,
+                        chain, change->node);
+        }
+        // While the callee is still at work, a change of this attempt could count for the next.
+        if (call.end && call.handled.value().position < call.end->position) chain.change = change;
+    }
+
+    void judge_open_request(const attempt_chain& chain) {
+        const logged_call& first = log_.calls[chain.first];
+        const logged_call& last = log_.calls[chain.last];
+        if (!first.fault || log_.calls[chain.request].handled || judged_.contains(chain.request))
+            return;
+        if (times_.now - first.begin.time < times_.bound) {
+            awaited_.insert(chain.request);
+            return;
+        }
+        const bool hangs = last.fault == proxy_fault::hang && !last.end;
+        const bool goes_on = chain.attempts >= slow_attempts_min && last.has_failed;
+        add_finding(hangs     ? call_mistake::no_timeout
+                    : goes_on ? call_mistake::endless_retries
+                              : call_mistake::never_answered,
+                    chain);
+        judged_.insert(chain.request);
+    }
+
+    const call_log& log_;
+    review_times times_;
+    std::map<node_id, std::vector<std::size_t>> open_requests_;  // by callee, oldest first
+    std::set<call_key> background_;
+    std::vector<attempt_chain> chains_;
+    std::map<call_key, std::size_t> latest_chains_;
+    std::map<std::tuple<call_mistake, std::size_t, node_id, std::string_view>, std::size_t>
+        reported_;                   // the indices of findings
+    std::set<std::size_t> awaited_;  // requests
+    std::set<std::size_t> judged_;   // requests about which time will tell nothing more
+    call_review review_;
+};
+
+}  // namespace
+
+call_review review_calls(const call_log& log, const review_times& times) {
+    const auto is_disturbed = [](const logged_call& it) { return it.has_failed || it.fault; };
+    if (std::ranges::none_of(log.calls, is_disturbed)) return {};
+    return call_reviewer(log, times).run();
+}
+
+}  // namespace partita::detail

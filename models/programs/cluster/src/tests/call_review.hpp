@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include <partita/processes/call_log.hpp>
+
+/// Finds the mistakes in the way that services call each other; see docs/calls.md. A *request* is
+/// a call in HTTP or gRPC, as its callee sees it. Nothing on the wire says which request has caused
+/// a call, so a call belongs to the newest request that its caller has not answered yet.
+namespace partita::detail {
+
+enum class call_mistake : std::uint8_t {
+    no_timeout,       ///< the request waits for a call that hangs
+    never_answered,   ///< it has no answer, although its call has failed long ago
+    tight_loop,       ///< many attempts without a pause
+    quick_retry,      ///< a few
+    endless_retries,  ///< the attempts have no end
+    synced_twice,     ///< two attempts were accepted, and each has synced a change
+    written_twice,    ///< the same, but not both have synced, so the file may be a log
+};
+
+struct call_finding {
+    call_mistake mistake = call_mistake::no_timeout;
+    std::size_t call = 0;     ///< an index of call_log::calls
+    std::size_t request = 0;  ///< the same
+    std::size_t attempts = 1;
+    std::optional<node_id> changed_node{};
+    bool operator==(const call_finding&) const = default;
+};
+
+struct call_review {
+    std::vector<call_finding> findings{};  ///< each mistake once for a request and a call's name
+    /// Whether a request has met a fault and is still open, so that time will tell more.
+    bool is_waiting = false;
+};
+
+struct review_times {
+    std::uint64_t first_position = 0;  ///< earlier requests are those of the set-up
+    time_point now{};
+    duration bound{0};  ///< a request that is open for this long never ends
+};
+
+[[nodiscard]] call_review review_calls(const call_log&, const review_times&);
+
+}  // namespace partita::detail

@@ -1,0 +1,226 @@
+// The run of the tests under the faults, and the verdict on its calls.
+
+#include <algorithm>
+#include <chrono>
+
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+
+#include "call_review.hpp"
+#include "disk_errors.hpp"
+#include "noted_failures.hpp"
+#include "recovery.hpp"
+#include "test_lines.hpp"
+#include "test_phases.hpp"
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// What a mistake means for the trial.
+struct call_verdict {
+    call_check check = call_check::no_timeout;
+    std::string kind;
+    std::string explanation;
+    std::optional<excuse> listed_as{};  ///< set if too many correct programs have it
+};
+
+call_verdict verdict_on(const call_finding& finding, const call_log& log,
+                        const cluster_layout& cluster, duration bound) {
+    using enum call_mistake;
+    const logged_call& call = log.calls[finding.call];
+    const std::string caller = cluster.name_of(call.caller);
+    const std::string request = "`" + log.calls[finding.request].name + "`";
+    const std::string own_call = "`" + call.name + "` to " + cluster.name_of(call.callee);
+    const std::string unanswered =
+        caller + " did not answer " + request + " within " + time_in_words(bound);
+    const std::string repeated = "within one " + request + ", " + caller + " sent " + own_call +
+                                 " " + counted(finding.attempts, "time");
+    const bool is_http = call.protocol == request_protocol::http;
+    const auto listed_if = [](bool condition, excuse id) {
+        return condition ? std::optional(id) : std::nullopt;
+    };
+    if (finding.mistake == no_timeout) {
+        // Most drivers of databases have none by default.
+        return {call_check::no_timeout, "request never ends",
+                unanswered + ", because its call " + own_call + " has no timeout",
+                listed_if(!is_http, excuse::untimed_query)};
+    }
+    if (finding.mistake == never_answered) {
+        return {call_check::no_timeout, "request never ends",
+                unanswered + " after its call " + own_call + " had failed",
+                listed_if(!is_http, excuse::untimed_query)};
+    }
+    if (finding.mistake == tight_loop || finding.mistake == quick_retry) {
+        return {call_check::retries, "retries without a pause", repeated + " without a pause",
+                listed_if(finding.mistake == quick_retry, excuse::quick_retry)};
+    }
+    if (finding.mistake == endless_retries) {
+        return {call_check::retries, "retries without an end", repeated + ", and had not given up"};
+    }
+    // Writing the same again is no second effect, and only HTTP says which calls do that.
+    return {call_check::effect_twice, "effect twice",
+            repeated + ". A reply was lost, and the data on " +
+                cluster.name_of(finding.changed_node.value()) + " changed twice",
+            listed_if(finding.mistake == written_twice || !is_http || call.is_idempotent,
+                      excuse::repeated_change)};
+}
+
+class first_run {
+   public:
+    first_run(live_trial& trial, const cluster_layout& cluster, duration bound)
+        : trial_(trial),
+          control_(*trial.control()),
+          cluster_(cluster),
+          shared_(resources_of(trial, cluster)),
+          bound_(bound),
+          running_(cluster.test_nodes()),
+          has_faults_(trial.is_disturbed() && control_.last_fault() != time_point{}),
+          calm_since_(control_.now()) {}
+
+    bool run() {
+        for (duration pause = 250ms;; pause = std::min<duration>(2 * pause, pause_max())) {
+            read_notes();
+            // The rest of the recovery sees that too.
+            if (has_failed_exit_) return true;
+            if (trial_.is_disturbed() && !judge_calls()) return false;
+            end_faults_if_due();
+            if (running_.empty() && !is_waiting_) return judge_tests();
+            if (!is_waiting_ && is_overdue()) request<stop_tests>(trial_, running_);
+            wait_in_pieces(trial_, pause);
+        }
+    }
+
+   private:
+    [[nodiscard]] duration pause_max() const { return is_waiting_ ? 8s : 1s; }
+
+    void read_notes() {
+        notes_.advance([this](const trace& log, const traced_event& event) {
+            const auto end = note_in<program_exit>(log, event);
+            if (!end) return;
+            std::erase(running_, event.node);
+            has_failed_exit_ =
+                has_failed_exit_ || (end->is_failure && control_.has_property("exits"));
+        });
+    }
+
+    /// The faults of the steps end at once, as they do with any client.
+    void end_faults_if_due() {
+        const time_point now = control_.now();
+        const std::size_t count = control_.deviations_met();
+        if (std::exchange(deviations_met_, count) != count && !std::exchange(has_faults_, true))
+            faults_end_ = later(now, std::chrono::seconds(late_fault_seconds_max));
+        if (is_waiting_) calm_since_ = now;
+        if (has_faults_ && now >= faults_end_ &&
+            !(is_waiting_ && shared_.faults().has_only_errors)) {
+            control_.allow_deviations(false);
+            trial_.take("fault resolve_all");
+            control_.allow_deviations(true);
+            has_faults_ = false;
+            calm_since_ = now;
+        }
+        if (supervisor_.has_impaired(impaired_time_max)) supervisor_.restart_impaired();
+    }
+
+    /// A test without a timeout of its own may wait for a reply that a fault has lost.
+    [[nodiscard]] bool is_overdue() const {
+        constexpr duration silence_max = 2min;
+        time_point last_sign = calm_since_;
+        for (const node_id each : running_) {
+            if (const auto data = shared_.last_data.find(each); data != shared_.last_data.end())
+                last_sign = std::max(last_sign, data->second);
+        }
+        const bool is_stuck = trial_.is_disturbed() && control_.now() - last_sign > silence_max;
+        return !has_faults_ && (is_stuck || control_.now() - calm_since_ > bound_);
+    }
+
+    /// Nothing if the tests have made no call.
+    [[nodiscard]] std::optional<std::uint64_t> first_call_position() const {
+        const std::vector<node_id> testers = cluster_.test_nodes();
+        for (const logged_call& each : shared_.calls->calls) {
+            if (std::ranges::count(testers, each.caller) != 0) return each.begin.position;
+        }
+        return std::nullopt;
+    }
+
+    bool judge_calls() {
+        const std::optional<std::uint64_t> first =
+            shared_.calls ? first_call_position() : std::nullopt;
+        if (!first || !control_.has_property(calls_property)) return true;
+        const call_log& log = *shared_.calls;
+        const call_review review = review_calls(log, {*first, control_.now(), bound_});
+        is_waiting_ = review.is_waiting;
+        for (const call_finding& each : review.findings) {
+            const logged_call call = log.calls[each.call];
+            const call_verdict verdict = verdict_on(each, log, cluster_, bound_);
+            const std::string subject = call_text(cluster_, call);
+            const std::optional<excuse> reason = is_allowed(cluster_, verdict.check, call)
+                                                     ? excuse::allowed_call
+                                                     : verdict.listed_as;
+            if (reason && shared_.excuses.grant(*reason, subject)) continue;
+            note_test_failure(
+                trial_, cluster_,
+                call_violation{verdict.kind,
+                               verdict.explanation + allow_hint(cluster_, verdict.check, call)},
+                subject);
+            return false;
+        }
+        return true;
+    }
+
+    bool judge_tests() {
+        for (const test_run& each : runs_since(trial_.trace(), 0)) {
+            if (each.end.failed_tests.empty()) continue;
+            if (!trial_.is_disturbed()) {
+                return give_up({"tests fail without a fault",
+                                "the tests must pass without a fault, but " + each.description,
+                                false});
+            }
+            if (!shared_.excuses.grant(excuse::test_failure, cluster_.name_of(each.node)))
+                return give_up({"test fails during a fault", each.description});
+        }
+        if (trial_.is_disturbed() || (shared_.calls && first_call_position())) return true;
+        return give_up({"tests reach no service",
+                        "the tests have passed, but have sent nothing to any service over TCP",
+                        false});
+    }
+
+    bool give_up(const recovery_failure& failure) {
+        note_test_failure(trial_, cluster_, failure, failure.kind);
+        return false;
+    }
+
+    live_trial& trial_;
+    trial_control& control_;
+    const cluster_layout& cluster_;
+    supervised_resources& shared_;
+    duration bound_;
+    std::vector<node_id> running_;
+    bool has_faults_;  // that may not have ended
+    time_point faults_end_{};
+    time_point calm_since_;
+    std::size_t deviations_met_ = control_.deviations_met();
+    note_cursor notes_{trial_};
+    disk_supervisor supervisor_{trial_, cluster_};
+    bool is_waiting_ = false;  // see call_review
+    bool has_failed_exit_ = false;
+};
+
+}  // namespace
+
+bool finish_first_tests(live_trial& trial, const cluster_layout& cluster, duration bound) {
+    return first_run(trial, cluster, bound).run();
+}
+
+std::vector<test_run> runs_since(const trace& log, std::size_t events) {
+    std::vector<test_run> runs;
+    for (const traced_event& each : log.events()) {
+        if (each.id.value <= events) continue;
+        if (const auto end = note_in<test_run_end>(log, each))
+            runs.push_back({each.node, *end, description_of(log, each, end->description)});
+    }
+    return runs;
+}
+
+}  // namespace partita::detail

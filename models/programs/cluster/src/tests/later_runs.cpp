@@ -1,0 +1,261 @@
+// The runs of the tests after the faults.
+//
+// A test that a fault has interrupted may have left data that fails the next run, and no service is
+// to blame for that. A service is to blame if no test was interrupted, or if a restart helps in a
+// way that cannot merely have removed such data.
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+
+#include <partita/runtime/machine_port.hpp>
+#include <partita/text/hash.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/trials/violation_kinds.hpp>
+
+#include "recovery.hpp"
+#include "test_lines.hpp"
+#include "test_phases.hpp"
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A note: the value that single_use_parameter needs.
+struct single_use_tests {
+    std::string value;
+};
+PARTITA_MESSAGE(single_use_tests, value)
+
+constexpr std::string_view no_single_use = "none";
+
+/// The name of a test may have any characters, and a parameter may not.
+std::string test_digest(node_id machine, const std::string& test) {
+    constexpr std::size_t digits = 8;
+    return to_hex(mix_bits(name_hash(machine.name() + " " + test))).substr(0, digits);
+}
+
+/// The tests that have failed in one run of all machines, apart from those of single use.
+struct rerun_failure {
+    std::vector<std::string> tests{};
+    std::vector<std::string> digests{};
+    std::string description{};
+    /// A request of the tests has had an error or no reply, or they could not send any.
+    bool has_errors = false;
+};
+
+class later_runs {
+   public:
+    later_runs(live_trial& trial, const cluster_layout& cluster, duration bound)
+        : trial_(trial),
+          control_(*trial.control()),
+          cluster_(cluster),
+          shared_(resources_of(trial, cluster)),
+          bound_(bound),
+          testers_(cluster.test_nodes()),
+          single_use_(shared_.parameters->value(single_use_parameter)),
+          was_interrupted_(std::ranges::any_of(
+              runs_since(trial.trace(), 0),
+              [](const test_run& it) { return !it.end.failed_tests.empty(); })) {}
+
+    bool run() {
+        if (!control_.has_property("recovers") || shared_.parameters->is("recovers", "off"))
+            return true;
+        const std::optional<logged_call> cause = faulted_call();
+        std::optional<rerun_failure> failure = run_once();
+        if (failure && !trial_.is_disturbed()) return note_single_use(*failure);
+        // Pools, caches and circuit breakers take their time.
+        if (failure) failure = run_after(std::min<duration>(15s, bound_));
+        if (!failure) return true;
+        const std::vector<node_id> workers = services(true);
+        if (was_interrupted_ && !failure->has_errors && workers.empty())
+            return excuse_leftovers(*failure, cause);
+        const bool had_errors = failure->has_errors;
+        failure = run_after(bound_);
+        if (!failure) return true;
+        // A run that has met errors has interrupted its tests too.
+        if (!was_interrupted_ && (failure->has_errors || !had_errors))
+            return blame(*failure, cause, "");
+        // A service that nothing calls cannot keep the data of a test.
+        const std::vector<node_id> suspects = failure->has_errors ? services(false) : workers;
+        if (suspects.empty()) return excuse_leftovers(*failure, cause);
+        if (!restart(suspects)) return false;
+        if (run_once()) return excuse_leftovers(*failure, cause);
+        const auto name_of = [this](node_id it) { return cluster_.name_of(it); };
+        return blame(*failure, cause,
+                     ". It passes after a restart of " + joined_names(suspects, name_of));
+    }
+
+   private:
+    [[nodiscard]] std::span<const logged_call> calls() const {
+        return shared_.calls ? shared_.calls->calls : std::span<const logged_call>{};
+    }
+
+    [[nodiscard]] bool is_tester(node_id id) const { return std::ranges::count(testers_, id) != 0; }
+
+    /// The first call between services that has failed during the tests.
+    [[nodiscard]] std::optional<logged_call> faulted_call() const {
+        bool have_begun = false;
+        for (const logged_call& each : calls()) {
+            have_begun = have_begun || is_tester(each.caller);
+            const bool is_between_services = have_begun && !is_tester(each.caller);
+            if (is_between_services && (each.fault || each.has_failed)) return each;
+        }
+        return std::nullopt;
+    }
+
+    /// Those that are called precede their callers, whose connections a later restart would break.
+    [[nodiscard]] std::vector<node_id> services(bool only_workers) const {
+        std::set<std::pair<node_id, node_id>> links;
+        for (const logged_call& each : calls()) links.emplace(each.caller, each.callee);
+        std::map<node_id, std::size_t> depths;
+        for (std::size_t round = 0; round < cluster_.hosts.size(); ++round) {
+            for (const auto& [caller, callee] : links)
+                depths[caller] = std::max(depths[caller], depths[callee] + 1);
+        }
+        std::vector<node_id> nodes = nodes_where(cluster_, [&](const cluster_host& it) {
+            const node_id id = it.address.node;
+            const bool is_called =
+                std::ranges::count(links, id, &std::pair<node_id, node_id>::second) != 0;
+            return it.role == host_role::server && it.is_node() && !shared_.stays_down(id) &&
+                   !(only_workers && is_called);
+        });
+        std::ranges::stable_sort(nodes, {}, [&](node_id it) { return depths[it]; });
+        return nodes;
+    }
+
+    /// One after the other. Returns false if it has noted that one has not recovered.
+    bool restart(const std::vector<node_id>& nodes) {
+        for (const node_id each : nodes) {
+            machine_port* const machine = control_.find(each)->machine();
+            if (machine == nullptr || !machine->is_running()) continue;
+            machine->control(program_action::stop, 10s);
+            machine->control(program_action::start, {});
+            if (!recover_servers(trial_, cluster_, bound_)) return false;
+        }
+        // Their callers may need as long as after a fault.
+        wait_in_pieces(trial_, std::min<duration>(15s, bound_));
+        return true;
+    }
+
+    [[nodiscard]] std::optional<rerun_failure> run_after(duration pause) {
+        wait_in_pieces(trial_, pause);
+        return run_once();
+    }
+
+    [[nodiscard]] bool is_single_use(node_id machine, const std::string& test) {
+        return single_use_.find(test_digest(machine, test)) != std::string::npos &&
+               shared_.excuses.grant(excuse::single_use, test);
+    }
+
+    /// Returns nothing if all tests have passed, or a service has exited, which decides the trial.
+    [[nodiscard]] std::optional<rerun_failure> run_once() {
+        std::vector<node_id> running = testers_;
+        std::erase_if(running,
+                      [this](node_id it) { return is_single_use(it, cluster_.name_of(it)); });
+        const std::size_t earlier_events = trial_.trace().size();
+        const std::size_t earlier_calls = calls().size();
+        request(trial_, running, repeat_client{});
+        bool has_failed_exit = false;
+        const auto is_over = [&] {
+            notes_.advance([&](const trace& log, const traced_event& event) {
+                const auto end = note_in<program_exit>(log, event);
+                has_failed_exit = has_failed_exit || (end && end->is_failure);
+                if (event.id.value > earlier_events && note_in<test_run_end>(log, event))
+                    std::erase(running, event.node);
+            });
+            return running.empty() || (has_failed_exit && control_.has_property("exits"));
+        };
+        if (!control_.run_until(is_over, bound_)) {
+            request<stop_tests>(trial_, running);
+            if (!control_.run_until(is_over, 1s)) throw bound_reached{"the tests did not end"};
+        }
+        if (!running.empty()) return std::nullopt;
+        return failure_in(runs_since(trial_.trace(), earlier_events),
+                          calls().subspan(earlier_calls));
+    }
+
+    [[nodiscard]] std::optional<rerun_failure> failure_in(const std::vector<test_run>& runs,
+                                                          std::span<const logged_call> new_calls) {
+        rerun_failure failure;
+        for (const test_run& run : runs) {
+            for (const std::string& each : run.end.failed_tests) {
+                if (is_single_use(run.node, each)) continue;
+                failure.tests.push_back(each);
+                failure.digests.push_back(test_digest(run.node, each));
+                failure.description = run.description;
+            }
+        }
+        if (failure.tests.empty()) return std::nullopt;
+        const auto is_own = [this](const logged_call& it) { return is_tester(it.caller); };
+        failure.has_errors = std::ranges::none_of(new_calls, is_own) ||
+                             std::ranges::any_of(new_calls, [&](const logged_call& it) {
+                                 return is_own(it) && it.protocol == request_protocol::http &&
+                                        (it.has_failed || !it.end);
+                             });
+        return failure;
+    }
+
+    bool note_single_use(const rerun_failure& failure) {
+        std::vector<std::string> digests = failure.digests;
+        if (single_use_ != no_single_use) digests.push_back(single_use_);
+        if (shared_.excuses.grant(excuse::single_use, failure.tests.front())) {
+            act_on(trial_, testers_.front(), [value = joined(digests, "+")](fiber_context& self) {
+                self.note(single_use_tests{value});
+            });
+        }
+        return give_up({"tests do not pass twice",
+                        "in a second run without a fault, " + failure.description, false},
+                       "");
+    }
+
+    bool excuse_leftovers(const rerun_failure& failure, const std::optional<logged_call>& cause) {
+        return shared_.excuses.grant(excuse::leftovers, failure.tests.front()) ||
+               blame(failure, cause, "");
+    }
+
+    bool blame(const rerun_failure& failure, const std::optional<logged_call>& cause,
+               const std::string& remedy) {
+        if (cause && is_allowed(cluster_, call_check::recovery, *cause) &&
+            shared_.excuses.grant(excuse::allowed_call, call_text(cluster_, *cause)))
+            return true;
+        return give_up({std::string(failed_rerun_kind),
+                        failure.tests.front() +
+                            " passes twice without a fault, but not after the faults have ended: " +
+                            failure.description + remedy +
+                            (cause ? allow_hint(cluster_, call_check::recovery, *cause) : "")},
+                       failure.tests.front());
+    }
+
+    bool give_up(const recovery_failure& failure, const std::string& identity) {
+        note_test_failure(trial_, cluster_, failure, identity);
+        return false;
+    }
+
+    live_trial& trial_;
+    trial_control& control_;
+    const cluster_layout& cluster_;
+    supervised_resources& shared_;
+    duration bound_;
+    std::vector<node_id> testers_;
+    std::string single_use_;
+    bool was_interrupted_;  // a test has failed in the first run
+    note_cursor notes_{trial_};
+};
+
+}  // namespace
+
+bool run_tests_again(live_trial& trial, const cluster_layout& cluster, duration bound) {
+    return later_runs(trial, cluster, bound).run();
+}
+
+std::optional<std::pair<std::string, std::string>> amend_single_use(const trace& log) {
+    const auto notes = log.notes<single_use_tests>();
+    if (notes.empty()) return std::nullopt;
+    return std::pair(std::string(single_use_parameter), notes.front().value.value);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,110 @@
+#include "test_lines.hpp"
+
+#include <algorithm>
+#include <span>
+
+#include <partita/text/encoding.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+
+#include "cluster_keywords.hpp"
+#include "layout_builder.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// The name of a service also stands for its replicas, such as `web-2`.
+std::vector<node_id> machines_named(const cluster_layout& cluster, const std::string& word) {
+    const std::string name = lower_case(word);
+    std::vector<node_id> nodes;
+    for (const cluster_host& each : cluster.hosts) {
+        const bool is_replica =
+            each.address.name.starts_with(name + "-") &&
+            each.address.name.find_first_not_of("0123456789", name.size() + 1) == std::string::npos;
+        if (each.address.name == name || is_replica) nodes.push_back(each.address.node);
+    }
+    return nodes;
+}
+
+}  // namespace
+
+result<void> apply_tests(layout_builder& builder, const cluster_line& line) {
+    const std::string name = line.name.empty() ? builder.unless_taken("tests") : line.name;
+    const result<word_list> command = builder.containers.main_command(name, line);
+    if (!command) return tl::unexpected(command.error());
+    if (builder.is_faulty(name))
+        return fail(error_code::bad_input, "the machine of tests cannot be `faulty`");
+    return builder.add_host(host_role::client, name, *command).map([&](cluster_host* it) {
+        it->runs_tests = builder.layout.has_setup = true;
+        it->program.has_input = false;
+        builder.add_command(line, it->address.name, *command);
+    });
+}
+
+result<void> apply_allow(layout_builder& builder, const cluster_line& line) {
+    constexpr std::size_t leading_words = 5;
+    const word_list& words = line.words;
+    if (words.size() <= leading_words || lower_case(words[1]) != "from" ||
+        lower_case(words[3]) != "to")
+        return bad_values(line);
+    const auto* const check = std::ranges::find(call_check_names, lower_case(words[0]));
+    if (check == call_check_names.end())
+        return fail_unknown("unknown check " + shown(words[0]), call_check_names);
+    cluster_layout& cluster = builder.layout;
+    if (cluster.test_nodes().empty())
+        return fail(error_code::bad_input, "this needs a line `tests`");
+    for (const std::string& each : {words[2], words[4]}) {
+        if (machines_named(cluster, each).empty()) return builder.fail_unknown_host(each);
+    }
+    for (const node_id caller : machines_named(cluster, words[2])) {
+        for (const node_id callee : machines_named(cluster, words[4])) {
+            cluster.allowed_calls.push_back(
+                {.check = static_cast<call_check>(check - call_check_names.begin()),
+                 .caller = caller,
+                 .callee = callee,
+                 .name = joined(std::span(words).subspan(leading_words), " ")});
+        }
+    }
+    return {};
+}
+
+result<void> finish_tests(layout_builder& builder) {
+    cluster_layout& cluster = builder.layout;
+    if (cluster.test_nodes().empty()) return {};
+    if (cluster.nodes_with(host_role::server).empty()) {
+        return fail(error_code::bad_input,
+                    builder.path() + ": `tests` needs a server; `partita test` runs tests alone");
+    }
+    for (cluster_host& each : cluster.hosts) {
+        each.program.logs_calls = true;
+        // Tests seldom wait for a server.
+        if (each.role == host_role::server && !each.serves_operations)
+            each.awaits_connections = true;
+        if (each.runs_tests && !each.setup.empty()) {
+            return fail(error_code::bad_input,
+                        builder.path() + ": " + each.address.name +
+                            " runs tests: expected `setup:` without its name, or a `task`");
+        }
+    }
+    return {};
+}
+
+bool is_allowed(const cluster_layout& cluster, call_check check, const logged_call& call) {
+    return std::ranges::count(cluster.allowed_calls,
+                              allowed_call{check, call.caller, call.callee, call.name}) != 0;
+}
+
+std::string call_text(const cluster_layout& cluster, const logged_call& call) {
+    return "`" + call.name + "` from " + cluster.name_of(call.caller) + " to " +
+           cluster.name_of(call.callee);
+}
+
+std::string allow_hint(const cluster_layout& cluster, call_check check, const logged_call& call) {
+    const std::string name(call_check_names.at(static_cast<std::size_t>(check)));
+    return ". If that is intended, add the line `allow: " +
+           shell_line({name, "from", cluster.name_of(call.caller), "to",
+                       cluster.name_of(call.callee), call.name}) +
+           "`";
+}
+
+}  // namespace partita::detail

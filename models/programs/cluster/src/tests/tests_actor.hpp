@@ -1,0 +1,26 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cluster_actor.hpp"
+
+/// The actor of a machine that runs existing tests. start_client and repeat_client start a run.
+namespace partita::detail {
+
+/// A request: kills the run, if there is one.
+struct stop_tests {};
+PARTITA_MESSAGE(stop_tests)
+
+/// A note. Unless the run has passed, its failure is attached.
+struct test_run_end {
+    /// Empty if it has passed. The name of the machine if its output does not name the tests.
+    std::vector<std::string> failed_tests;
+    std::string description;
+};
+PARTITA_MESSAGE(test_run_end, failed_tests, description)
+
+[[nodiscard]] std::unique_ptr<behaviour> make_tests_actor(const node&, cluster_actor_options);
+
+}  // namespace partita::detail

@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <partita/trials/explore.hpp>
+
+#include "program_points.hpp"
+
+namespace partita::detail {
+
+/// What one trial of the sweep tries.
+struct sweep_turn {
+    std::size_t call = 0;
+    std::size_t fault = 0;                    ///< a row of the table in call_sweep.cpp
+    std::optional<std::size_t> first_call{};  ///< set if it is the second of a pair
+    deviation line{};
+};
+
+/// Tries each fault at each call between services, and then at pairs of calls, as Filibuster does
+/// (Meiklejohn et al., SoCC 2021). A trial with such a fault may show new calls, which join the
+/// others. The output depends only on the sequence of calls.
+class call_sweep {
+   public:
+    /// The arguments must outlive this.
+    call_sweep(const fault_plan& plan, random_source& random) : plan_(plan), random_(random) {}
+
+    /// For a trial without faults.
+    void learn_world(const shared_trial&);
+    /// For the trial of a turn, which has held.
+    void learn_turn(const sweep_turn&, const shared_trial&);
+    /// The fault of the turn has acted, and the trial has a verdict.
+    void note_tried(const sweep_turn&);
+
+    [[nodiscard]] bool has_single() const { return next_single().has_value(); }
+    [[nodiscard]] bool has_pair() const { return !waiting_pairs_.empty(); }
+    // These return the whole schedule too. Each requires its function above.
+    [[nodiscard]] std::pair<sweep_turn, schedule> take_single();
+    [[nodiscard]] std::pair<sweep_turn, schedule> take_pair();
+    /// Whether its fault outlasts any workload, so that no trial can build on it.
+    [[nodiscard]] static bool is_lasting(const sweep_turn&);
+
+    /// Adds to the inventory, and names what the sweep leaves out.
+    void report(explore_outcome&) const;
+
+   private:
+    /// One occurrence of a call, at the service that receives it.
+    struct call_place {
+        shared_trial trial;
+        const moment* request = nullptr;
+        const moment* reply = nullptr;  ///< may be null
+    };
+    enum class state : std::uint8_t { unsuitable, waiting, taken, tried };
+    struct known_call {
+        std::string name;
+        call_place place;
+        bool is_revealed = false;     ///< only a trial with a fault has it
+        std::vector<state> states{};  ///< by fault
+    };
+    struct call_pair {
+        call_place second;  ///< in a trial with a fault at the first call
+        bool is_tried = false;
+    };
+    using pair_key = std::pair<std::size_t, std::size_t>;
+
+    [[nodiscard]] static std::vector<std::pair<std::string, call_place>> calls_in(
+        const shared_trial&);
+    /// Returns its index, or nothing if there are too many.
+    std::optional<std::size_t> add_call(const std::string& name, const call_place&);
+    [[nodiscard]] bool suits(std::size_t fault, const call_place&) const;
+    /// For the second call of a pair.
+    [[nodiscard]] std::vector<std::size_t> suitable_faults(const call_place&) const;
+    [[nodiscard]] std::optional<pair_key> next_single() const;
+    [[nodiscard]] static std::pair<sweep_turn, schedule> with_line(sweep_turn, const call_place&);
+
+    const fault_plan& plan_;
+    random_source& random_;
+    std::vector<known_call> calls_;
+    std::map<std::string, std::size_t> indices_;     // of the calls, by name
+    std::set<std::pair<node_id, node_id>> queried_;  // the links whose queries get a hang
+    std::map<pair_key, call_pair> pairs_;
+    std::vector<pair_key> waiting_pairs_;
+    bool is_full_ = false;
+};
+
+}  // namespace partita::detail
