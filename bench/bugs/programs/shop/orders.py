@@ -1,4 +1,5 @@
 """Takes orders, charges them, and queues them for shipping. Prices are cached in Redis."""
+import itertools
 import sqlite3
 import threading
 import time
@@ -12,6 +13,7 @@ from common import BUG, database
 
 app = Flask("orders")
 store = redis.Redis("redis", socket_timeout=1, socket_connect_timeout=1)
+breaker = threading.Event()  # While it is set, payments gets no requests.
 with database("orders.db") as db:
     db.executescript("""
         BEGIN;
@@ -35,13 +37,17 @@ def reserve(order: str, sku: str) -> bool:
 def charge(order: str, customer: str) -> bool:
     headers = {} if BUG == "no-key" else {"Idempotency-Key": order}
     body = {"order": order, "customer": customer, "amount": 10}
-    for _ in range(3):
+    if breaker.is_set():
+        return False
+    for _ in itertools.count() if BUG == "retry-storm" else range(3):
         try:
-            requests.post("http://payments:8000/charges", headers=headers, timeout=1,
-                          json=body).raise_for_status()
+            requests.post("http://payments:8000/charges", headers=headers, json=body,
+                          timeout=None if BUG == "endless-wait" else 1).raise_for_status()
             return True
         except requests.RequestException as error:
             app.logger.warning("charging %s failed: %s", order, type(error).__name__)
+    if BUG == "stuck-breaker":
+        breaker.set()
     return False
 
 

@@ -22,7 +22,9 @@ def ship(order: str) -> None:
             reply = requests.post(f"http://orders:8000/orders/{order}/shipped", timeout=1)
             reply.raise_for_status()
             return
-        except requests.RequestException:
+        except requests.RequestException as error:
+            if BUG == "fragile-worker" and isinstance(error, requests.HTTPError):
+                raise
             time.sleep(1)
 
 
