@@ -42,7 +42,7 @@ constexpr std::array all_excuses{
     excuse_row{excuse::silent_server, "silent-server", "{} did not answer the final read", ""},
     excuse_row{excuse::serial_commands, "serial-commands", "the commands on {} ran one at a time",
                ""},
-    excuse_row{excuse::test_failure, "test-failure", "a test on the machine {} failed during a fault", ""},
+    excuse_row{excuse::test_failure, "test-failure", "a test failed during a fault", ""},
     excuse_row{excuse::single_use, "single-use", "{} did not pass twice even without a fault", ""},
     excuse_row{excuse::leftovers, "leftovers",
                "{} kept failing, perhaps because of what an interrupted test had left", ""},

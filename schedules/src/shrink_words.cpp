@@ -28,7 +28,10 @@ std::vector<word_position> word_positions(const schedule& input) {
             index < input.steps.size() && std::holds_alternative<wait_step>(input.steps[index]);
         const std::size_t count = arguments != nullptr ? arguments->size() : is_wait ? 1 : 0;
         for (std::size_t argument = 0; argument < count; ++argument) {
-            positions.push_back({index, argument});
+            // The status of an error reply is a name, and a smaller one is no simpler.
+            const bool is_status =
+                index >= input.steps.size() && argument > 0 && (*arguments)[argument - 1] == "with";
+            if (!is_status) positions.push_back({index, argument});
         }
     }
     return positions;

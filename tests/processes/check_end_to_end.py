@@ -27,16 +27,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 http.server.ThreadingHTTPServer(("", 80), Handler).serve_forever()"""
 # Stores a charge unless it knows its key.
-BACK = """import http.server, os
-keys = set()
+BACK = """import http.server, sqlite3
+db = sqlite3.connect("charges", isolation_level=None)
+db.executescript("PRAGMA synchronous = EXTRA; CREATE TABLE IF NOT EXISTS charges(key UNIQUE)")
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
-        key = self.rfile.read(int(self.headers["Content-Length"]))
-        if not key or key not in keys:
-            keys.add(key)
-            with open("charges", "a") as file:
-                print("charge", file=file, flush=True)
-                os.fsync(file.fileno())
+        key = self.rfile.read(int(self.headers["Content-Length"])) or None
+        if db.execute("INSERT OR IGNORE INTO charges VALUES (?)", (key,)).rowcount:
             print("charged", flush=True)
         self.send_response(200)
         self.end_headers()
@@ -53,7 +50,7 @@ class ShopCase(ClusterCase):
             f"tests: {tests}", *lines)
 
     def search(self, cluster, code):
-        return self.text("explore", cluster, "--trials=40", "--no-save", code=code)
+        return self.text("explore", cluster, "--trials=80", "--no-save", code=code)
 
 
 class Checks(ShopCase):
@@ -65,16 +62,36 @@ class Checks(ShopCase):
             with self.subTest(bug):
                 self.assertIn(kind, self.search(self.shop(bug), code=1))
 
+    def test_a_shrunk_schedule_keeps_the_status(self):
+        self.assertNotRegex(self.search(self.shop("twice"), code=1), "with 4[01]")
+
     def test_a_correct_service_holds_although_its_test_fails_during_faults(self):
         text = self.search(self.shop("none"), code=0)
         self.assertIn("no-excuse=test-failure", text)
         self.assertRegex(text, r"500 after the effect\D*[1-9]\d* of [1-9]")
 
     def test_the_suggested_line_switches_a_check_off(self):
-        fault = f"--with=override {CALL} with 500"
-        text = self.text("run", self.shop("twice"), fault, code=1)
-        line = re.findall("`(allow: .*?)`", text)[0]
-        self.assertIn("allowed-call", self.text("run", self.shop("twice", line), fault))
+        for bug, fault in ("twice", f"override {CALL} with 500"), ("crash", f"reset {CALL}"):
+            text = self.text("run", self.shop(bug), f"--with={fault}", code=1)
+            cluster = self.shop(bug, re.findall("`(allow: .*?)`", text)[0])
+            self.assertIn("allowed-call", self.text("run", cluster, f"--with={fault}"))
+
+    def test_a_service_that_waits_for_another_at_its_start_is_no_poller(self):
+        cluster = self.shop("storm")
+        write("front.py", FRONT.replace("class Handler", "time.sleep(1); call()\nclass Handler"))
+        self.assertIn("retries without a pause", self.search(cluster, code=1))
+
+    def test_a_retry_with_another_body_is_listed(self):
+        cluster = self.shop("none")
+        write("front.py", FRONT.replace("time.time() // 1000", "time.time()"))
+        self.assertIn("repeated-change",
+                      self.text("run", cluster, f"--with=override {CALL} with 500"))
+
+    def test_a_fallback_behind_the_retries_is_tried(self):
+        cluster = self.shop("none", "node spare: python3 back.py")
+        fallback = "urllib.request.urlopen('http://spare/charges', b'1')"
+        write("front.py", FRONT.replace("return 502", fallback + "; return 200"))
+        self.assertIn("to spare has no timeout", self.search(cluster, code=1))
 
 
 class Premises(ShopCase):

@@ -16,7 +16,7 @@ std::optional<std::uint16_t> error_status_in(std::string_view word) {
 }
 
 constexpr own_word status_word{
-    .shown = "STATUS",
+    .shown = "CODE",
     .expected = "a status from 400 to 599",
     .example = "503",
     .fits = [](std::string_view word) { return error_status_in(word).has_value(); }};

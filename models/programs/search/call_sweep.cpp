@@ -75,7 +75,8 @@ duration last_fault_time(const measured_trial& trial) {
 /// The same call runs other code in another request, and so does its repetition within one.
 std::vector<std::pair<std::string, call_sweep::call_place>> call_sweep::calls_in(
     const shared_trial& trial) {
-    constexpr std::size_t repeats_max = 3;
+    // After a fault, most repeats are retries.
+    const std::size_t repeats_max = trial->schedule.deviations.empty() ? 50 : 3;
     std::vector<std::pair<std::string, call_place>> calls;
     std::map<node_id, std::vector<open_request>> requests;
     std::map<std::pair<node_id, std::uint32_t>, std::size_t> unanswered;  // indices of `calls`
@@ -154,8 +155,8 @@ void call_sweep::learn_turn(const sweep_turn& turn, const shared_trial& trial) {
         if (place.request->time <= begin) continue;
         const std::optional<std::size_t> index = add_call(name, place);
         // A call that needs the first fault has its own turns.
-        if (!index || faults != 1 || calls_[*index].is_revealed || *index == turn.call ||
-            suitable_faults(place).empty())
+        if (!index || faults != 1 || is_lasting(trial->schedule) || calls_[*index].is_revealed ||
+            *index == turn.call || suitable_faults(place).empty())
             continue;
         const pair_key key{turn.call, *index};
         if (pairs_.contains(key)) {
@@ -210,8 +211,11 @@ std::pair<sweep_turn, schedule> call_sweep::take_pair() {
     return with_line({key.second, faults.at(random_.below(faults.size())), key.first}, place);
 }
 
-bool call_sweep::is_lasting(const sweep_turn& turn) {
-    return sweep_faults.at(turn.fault).is_lasting;
+bool call_sweep::is_lasting(const schedule& lines) {
+    return std::ranges::any_of(sweep_faults, [&](const sweep_fault& row) {
+        return row.is_lasting && std::ranges::count(lines.deviations, words_in(row.words),
+                                                    &deviation::arguments) != 0;
+    });
 }
 
 void call_sweep::report(explore_outcome& outcome) const {
@@ -243,7 +247,7 @@ void call_sweep::report(explore_outcome& outcome) const {
     if (pairs.total != 0) rows.push_back(std::move(pairs));
     outcome.inventory.insert(outcome.inventory.begin(), rows.begin(), rows.end());
     if (calls_.empty())
-        outcome.add_shortfall("faults at calls: the tests cause none between servers");
+        outcome.add_shortfall("faults at calls: the tests cause none to a server that has faults");
     if (is_full_) outcome.add_shortfall("more than 2,000 calls, or 10,000 pairs of them");
     if (!calls_.empty())
         outcome.left_out.emplace_back("429 after a call's effect, and all faults at each pair");

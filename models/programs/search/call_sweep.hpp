@@ -44,7 +44,7 @@ class call_sweep {
     [[nodiscard]] std::pair<sweep_turn, schedule> take_single();
     [[nodiscard]] std::pair<sweep_turn, schedule> take_pair();
     /// Whether its fault outlasts any workload, so that no trial can build on it.
-    [[nodiscard]] static bool is_lasting(const sweep_turn&);
+    [[nodiscard]] static bool is_lasting(const schedule&);
 
     /// Adds to the inventory, and names what the sweep leaves out.
     void report(explore_outcome&) const;

@@ -337,7 +337,7 @@ program_draft program_generator::finish(schedule draft, std::vector<program_draf
 
 program_draft program_generator::as_draft(std::pair<sweep_turn, schedule> lines) {
     program_draft draft = finish(std::move(lines.second));
-    draft.stands_alone = call_sweep::is_lasting(lines.first);
+    draft.stands_alone = call_sweep::is_lasting(draft.schedule);
     draft.turn = std::move(lines.first);
     return draft;
 }

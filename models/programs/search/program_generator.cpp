@@ -276,7 +276,9 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
     const bool has_met_call = draft.turn && has_met(draft.turn->line, trial, report);
     if (has_met_call && report.verdict != verdict::inconclusive)
         sweep_.value().note_tried(*draft.turn);
-    if (first_world_ && !is_origin && draft.aims.empty()) return has_news;
+    // Only an error that outlasts all retries reveals the fallback behind them.
+    const bool may_reveal = has_met_call && draft.stands_alone && report.verdict == verdict::holds;
+    if (first_world_ && !is_origin && !may_reveal && draft.aims.empty()) return has_news;
     const auto measured = std::make_shared<const measured_trial>(
         draft.schedule, report, nodes_, application_.faulty_clients, application_.host_names);
     if (!first_world_) {
@@ -287,6 +289,7 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
         return true;
     }
     credit(draft, *measured, trial, report);
+    if (may_reveal) sweep_.value().learn_turn(*draft.turn, measured);
     if (!is_origin) return has_news;
     if (draft.purpose) {
         // Another workload has come closer to an assertion.

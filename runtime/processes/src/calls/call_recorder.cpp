@@ -21,6 +21,12 @@ bool is_temporary_error(std::uint16_t status) {
     return status == too_many_requests || status >= server_error_min;
 }
 
+/// In a protocol that is not read, the last message before a close may be a farewell.
+bool expects_reply(const logged_call& call) {
+    return call.fault || (call.protocol != request_protocol::unknown &&
+                          call.protocol != request_protocol::encrypted);
+}
+
 }  // namespace
 
 call_recorder::call_recorder(std::shared_ptr<call_log> log, const ends& connection)
@@ -36,7 +42,8 @@ call_recorder::~call_recorder() {
 void call_recorder::begin_call(const request_part& part, time_point now) {
     // Messages that get no reply would make each later step slower.
     if (open_.size() == requests::open_requests_max) open_.erase(open_.begin());
-    open_.push_back({part.traits.stream, log_->calls.size()});
+    newest_ = log_->calls.size();
+    open_.push_back({part.traits.stream, newest_});
     logged_call& call =
         log_->calls.emplace_back(logged_call{.caller = ends_.caller,
                                              .callee = ends_.callee,
@@ -56,7 +63,9 @@ void call_recorder::end_call(logged_call& call, time_point now, bool has_failed)
 
 void call_recorder::forget_finished() {
     std::erase_if(open_, [&](const open_call& it) {
-        return log_->calls[it.index].handled && log_->calls[it.index].end;
+        const logged_call& call = log_->calls[it.index];
+        const bool may_get_body = call.fault == proxy_fault::reject && it.index == newest_;
+        return call.handled && call.end && !may_get_body;
     });
 }
 
@@ -101,7 +110,8 @@ void call_recorder::on_program_bytes(std::string_view bytes, time_point now) {
 }
 
 void call_recorder::on_caller_end(time_point now) {
-    for (const open_call& each : open_) end_call(log_->calls[each.index], now, true);
+    for (const open_call& each : open_)
+        end_call(log_->calls[each.index], now, expects_reply(log_->calls[each.index]));
     forget_finished();
 }
 
@@ -109,7 +119,7 @@ void call_recorder::on_program_end(time_point now, bool is_hidden) {
     for (const open_call& each : open_) {
         logged_call& call = log_->calls[each.index];
         if (!call.handled) call.handled = log_->next(now);
-        if (!is_hidden) end_call(call, now, true);
+        if (!is_hidden) end_call(call, now, expects_reply(call));
     }
     forget_finished();
 }
@@ -120,6 +130,8 @@ void call_recorder::on_reset(time_point now) {
         logged_call& call = log_->calls[each];
         call.has_failed = call.has_failed || call.end.value().time == now;
     }
+    if (!lost_bytes_.empty()) on_caller_bytes(std::exchange(lost_bytes_, {}), now);
+    for (const open_call& each : open_) end_call(log_->calls[each.index], now, true);
     on_program_end(now, false);
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -36,6 +37,8 @@ class call_recorder {
     void on_caller_end(time_point now);
     /// The program has closed its direction. `is_hidden`: the caller does not learn that.
     void on_program_end(time_point now, bool is_hidden);
+    /// A reset is about to take the place of these bytes of the caller.
+    void on_lost_bytes(std::string_view bytes) { lost_bytes_ = bytes; }
     /// The connection has ended for both.
     void on_reset(time_point now);
 
@@ -53,7 +56,9 @@ class call_recorder {
     ends ends_;
     requests::connection_reader reader_;
     requests::name_counts counts_;
+    std::string lost_bytes_;
     std::vector<open_call> open_;                  // not yet both handled and ended
+    std::size_t newest_ = 0;                       // the index of the last call
     std::vector<std::size_t> last_answered_;       // by the last bytes of the program
     std::map<std::uint32_t, proxy_fault> faults_;  // by stream
 };

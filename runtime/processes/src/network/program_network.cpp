@@ -94,8 +94,14 @@ void program_network::begin(context& self) {
         const auto it = endpoints_.find(expiries_.front().second);
         if (it != endpoints_.end() && it->second.connection.expiry() <= now_) forget(it);
     }
-    for (const route& each : std::exchange(resets_, {}))
-        change(self, each, [](entry it) { it->second.connection.abort(ECONNRESET); });
+    for (const route& each : std::exchange(resets_, {})) {
+        change(self, each, [this](entry it) {
+            // A connection whose handshake has not ended reports no error.
+            const auto& served = it->second.served;
+            if (served && served->recorder) served->recorder->on_reset(now_);
+            it->second.connection.abort(ECONNRESET);
+        });
+    }
 }
 
 /// Returns 0 for a node that is not a host.
@@ -497,7 +503,12 @@ void program_network::alter_stream(stream_action action, const envelope& message
                                    std::uint64_t bytes) {
     const std::optional<routed_packet> found = inspect(message);
     if (!found) return;
-    if (action == stream_action::reset) return resets_.push_back(found->route);
+    if (action == stream_action::reset) {
+        served_connection* const served = endpoints_.at(found->route).served.get();
+        if (served != nullptr && served->recorder && message.source.node != node_)
+            served->recorder->on_lost_bytes(found->packet.data);
+        return resets_.push_back(found->route);
+    }
     const std::uint64_t size = found->packet.data.size();
     alterations_[{found->route, found->packet.sequence}] = {
         action, bytes == 0 ? size / 2 : std::min(bytes, size - 1)};

@@ -35,16 +35,20 @@ void prepare_host(const cluster_layout& cluster, supervised_resources& shared) {
 
 duration operator_delay(const cluster_layout& cluster, const cluster_host& host) {
     constexpr std::chrono::seconds start_time(10);
+    constexpr std::chrono::seconds time_to_health(60);
     // The `after` lines have no cycle, so each round settles at least one more server.
     std::map<node_id, duration> delays;
     for (std::size_t round = 0; round < cluster.hosts.size(); ++round) {
         for (const cluster_host& each : cluster.hosts) {
             duration& delay = delays[each.address.node];
-            for (const dependency& other : each.after)
-                delay = std::max<duration>(delay, delays[other.node] + start_time);
+            for (const dependency& other : each.after) {
+                const bool has_probes = !cluster.host_of(other.node).probes.empty();
+                delay = std::max<duration>(
+                    delay, delays[other.node] + (has_probes ? time_to_health : start_time));
+            }
         }
     }
-    return delays[host.address.node];
+    return start_time + delays[host.address.node];
 }
 
 }  // namespace partita::detail

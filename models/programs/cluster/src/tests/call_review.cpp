@@ -67,13 +67,13 @@ class call_reviewer {
         std::vector<std::vector<std::size_t>> requests(log_.calls.size());
         for (std::size_t index = 0; index < log_.calls.size(); ++index) {
             requests[index] = follow_requests(index);
-            if (requests[index].empty()) background_.insert(key_of(log_.calls[index]));
+            if (requests[index].empty()) note_background(log_.calls[index]);
         }
         for (std::size_t index = 0; index < log_.calls.size(); ++index) {
-            if (!background_.contains(key_of(log_.calls[index])))
+            if (!requests[index].empty() && !background_.contains(key_of(log_.calls[index])))
                 add_attempt(index, requests[index]);
         }
-        for (const attempt_chain& each : chains_) judge_open_request(each);
+        judge_open_requests();
         review_.is_waiting =
             std::ranges::any_of(awaited_, [this](std::size_t it) { return !judged_.contains(it); });
         return std::move(review_);
@@ -83,6 +83,14 @@ class call_reviewer {
     using call_key = std::tuple<node_id, node_id, std::string_view, std::uint64_t>;
     static call_key key_of(const logged_call& call) {
         return {call.caller, call.callee, call.name, call.content};
+    }
+
+    /// A service that waits for another at its start stops after one success, and is no poller.
+    void note_background(const logged_call& call) {
+        const call_key key = key_of(call);
+        if (call.begin.position >= times_.first_position || start_calls_.contains(key))
+            background_.insert(key);
+        if (call.is_accepted) start_calls_.insert(key);
     }
 
     /// Returns the newest few requests that the caller has open.
@@ -117,6 +125,23 @@ class call_reviewer {
             judge_pace(chain);
         }
         judge_effect(chains_[entry->second], requests);
+        judge_altered_effect(chains_[entry->second]);
+    }
+
+    /// A retry may have a new time or key in its body, but so may the next item of a list.
+    void judge_altered_effect(const attempt_chain& chain) {
+        const logged_call& call = log_.calls[chain.last];
+        const std::tuple key(chain.request, call.callee, std::string_view(call.name));
+        const auto lost = lost_effects_.find(key);
+        if (!call.is_accepted || (!call.has_failed && lost == lost_effects_.end())) return;
+        const std::optional<stored_change> change = change_during(log_, chain.last);
+        if (!change) return;
+        if (lost != lost_effects_.end() && lost->second != call.content) {
+            attempt_chain both = chain;
+            ++both.attempts;
+            add_finding(call_mistake::written_twice, both, change->node);
+        }
+        if (call.has_failed) lost_effects_[key] = call.content;
     }
 
     [[nodiscard]] bool continues(const attempt_chain& chain, const logged_call& call) const {
@@ -169,17 +194,32 @@ class call_reviewer {
         if (call.end && call.handled.value().position < call.end->position) chain.change = change;
     }
 
-    void judge_open_request(const attempt_chain& chain) {
-        const logged_call& first = log_.calls[chain.first];
+    /// The latest call that has met a fault says what a request is waiting for.
+    void judge_open_requests() {
+        std::map<std::size_t, std::pair<time_point, const attempt_chain*>> disturbed;  // by request
+        for (const attempt_chain& each : chains_) {
+            const logged_call& first = log_.calls[each.first];
+            const bool has_met_fault =
+                first.fault || (first.has_failed && first.protocol == request_protocol::http);
+            if (!has_met_fault || log_.calls[each.request].handled) continue;
+            const attempt_chain*& latest =
+                disturbed.try_emplace(each.request, first.begin.time, &each).first->second.second;
+            if (each.last > latest->last) latest = &each;
+        }
+        for (const auto& [request, faults] : disturbed) {
+            if (!judged_.contains(request)) judge_open_request(faults.first, *faults.second);
+        }
+    }
+
+    void judge_open_request(time_point first_fault, const attempt_chain& chain) {
         const logged_call& last = log_.calls[chain.last];
-        if (!first.fault || log_.calls[chain.request].handled || judged_.contains(chain.request))
-            return;
-        if (times_.now - first.begin.time < times_.bound) {
+        if (times_.now - first_fault < times_.bound) {
             awaited_.insert(chain.request);
             return;
         }
         const bool hangs = last.fault == proxy_fault::hang && !last.end;
-        const bool goes_on = chain.attempts >= slow_attempts_min && last.has_failed;
+        const bool goes_on = chain.attempts >= slow_attempts_min && last.has_failed &&
+                             times_.now - last.begin.time < times_.bound / 2;
         add_finding(hangs     ? call_mistake::no_timeout
                     : goes_on ? call_mistake::endless_retries
                               : call_mistake::never_answered,
@@ -191,6 +231,9 @@ class call_reviewer {
     review_times times_;
     std::map<node_id, std::vector<std::size_t>> open_requests_;  // by callee, oldest first
     std::set<call_key> background_;
+    std::set<call_key> start_calls_;  // that have succeeded outside of all requests
+    /// By request, callee and name: the content of a call whose effect its caller has not learned.
+    std::map<std::tuple<std::size_t, node_id, std::string_view>, std::uint64_t> lost_effects_;
     std::vector<attempt_chain> chains_;
     std::map<call_key, std::size_t> latest_chains_;
     std::map<std::tuple<call_mistake, std::size_t, node_id, std::string_view>, std::size_t>

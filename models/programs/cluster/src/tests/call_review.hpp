@@ -19,7 +19,7 @@ enum class call_mistake : std::uint8_t {
     quick_retry,      ///< a few
     endless_retries,  ///< the attempts have no end
     synced_twice,     ///< two attempts were accepted, and each has synced a change
-    written_twice,    ///< the same, but not both have synced, so the file may be a log
+    written_twice,    ///< the same, but not both have synced, or their contents differ
 };
 
 struct call_finding {

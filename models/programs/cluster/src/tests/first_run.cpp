@@ -61,7 +61,7 @@ call_verdict verdict_on(const call_finding& finding, const call_log& log,
     }
     // Writing the same again is no second effect, and only HTTP says which calls do that.
     return {call_check::effect_twice, "effect twice",
-            repeated + ". A reply was lost, and the data on " +
+            repeated + ". A reply was lost or became an error, and the data on " +
                 cluster.name_of(finding.changed_node.value()) + " changed twice",
             listed_if(finding.mistake == written_twice || !is_http || call.is_idempotent,
                       excuse::repeated_change)};
@@ -150,7 +150,9 @@ class first_run {
         if (!first || !control_.has_property(calls_property)) return true;
         const call_log& log = *shared_.calls;
         const call_review review = review_calls(log, {*first, control_.now(), bound_});
-        is_waiting_ = review.is_waiting;
+        // New requests may keep meeting a fault that lasts.
+        const time_point deadline = later(later(std::max(faults_end_, start_), bound_), 1min);
+        is_waiting_ = review.is_waiting && control_.now() < deadline;
         for (const call_finding& each : review.findings) {
             const logged_call call = log.calls[each.call];
             const call_verdict verdict = verdict_on(each, log, cluster_, bound_);
@@ -200,6 +202,7 @@ class first_run {
     bool has_faults_;  // that may not have ended
     time_point faults_end_{};
     time_point calm_since_;
+    time_point start_ = calm_since_;
     std::size_t deviations_met_ = control_.deviations_met();
     note_cursor notes_{trial_};
     disk_supervisor supervisor_{trial_, cluster_};

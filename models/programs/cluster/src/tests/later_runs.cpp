@@ -57,9 +57,10 @@ class later_runs {
           bound_(bound),
           testers_(cluster.test_nodes()),
           single_use_(shared_.parameters->value(single_use_parameter)),
-          was_interrupted_(std::ranges::any_of(
-              runs_since(trial.trace(), 0),
-              [](const test_run& it) { return !it.end.failed_tests.empty(); })) {}
+          was_interrupted_(has_sent_changes() &&
+                           std::ranges::any_of(
+                               runs_since(trial.trace(), 0),
+                               [](const test_run& it) { return !it.end.failed_tests.empty(); })) {}
 
     bool run() {
         if (!control_.has_property("recovers") || shared_.parameters->is("recovers", "off"))
@@ -77,13 +78,14 @@ class later_runs {
         failure = run_after(bound_);
         if (!failure) return true;
         // A run that has met errors has interrupted its tests too.
-        if (!was_interrupted_ && (failure->has_errors || !had_errors))
+        if (!has_sent_changes() || (!was_interrupted_ && (failure->has_errors || !had_errors)))
             return blame(*failure, cause, "");
         // A service that nothing calls cannot keep the data of a test.
         const std::vector<node_id> suspects = failure->has_errors ? services(false) : workers;
         if (suspects.empty()) return excuse_leftovers(*failure, cause);
         if (!restart(suspects)) return false;
         if (run_once()) return excuse_leftovers(*failure, cause);
+        if (was_cut_short_) return blame(*failure, cause, "");
         const auto name_of = [this](node_id it) { return cluster_.name_of(it); };
         return blame(*failure, cause,
                      ". It passes after a restart of " + joined_names(suspects, name_of));
@@ -96,15 +98,29 @@ class later_runs {
 
     [[nodiscard]] bool is_tester(node_id id) const { return std::ranges::count(testers_, id) != 0; }
 
-    /// The first call between services that has failed during the tests.
+    /// Tests that have only read cannot have left anything.
+    [[nodiscard]] bool has_sent_changes() const {
+        return std::ranges::any_of(calls(), [this](const logged_call& it) {
+            const bool reads = it.protocol == request_protocol::http &&
+                               (it.name.starts_with("GET ") || it.name.starts_with("HEAD "));
+            return is_tester(it.caller) && !reads;
+        });
+    }
+
+    /// The first call between services that has had a fault during the tests, or else has failed.
     [[nodiscard]] std::optional<logged_call> faulted_call() const {
         bool have_begun = false;
+        const logged_call* failed = nullptr;
         for (const logged_call& each : calls()) {
             have_begun = have_begun || is_tester(each.caller);
             const bool is_between_services = have_begun && !is_tester(each.caller);
-            if (is_between_services && (each.fault || each.has_failed)) return each;
+            if (is_between_services && each.fault) return each;
+            // The calls that wait for it fail too, and have begun earlier.
+            if (is_between_services && each.has_failed &&
+                (failed == nullptr || each.end.value().position < failed->end.value().position))
+                failed = &each;
         }
-        return std::nullopt;
+        return failed == nullptr ? std::nullopt : std::optional(*failed);
     }
 
     /// Those that are called precede their callers, whose connections a later restart would break.
@@ -173,7 +189,8 @@ class later_runs {
             request<stop_tests>(trial_, running);
             if (!control_.run_until(is_over, 1s)) throw bound_reached{"the tests did not end"};
         }
-        if (!running.empty()) return std::nullopt;
+        was_cut_short_ = !running.empty();
+        if (was_cut_short_) return std::nullopt;
         return failure_in(runs_since(trial_.trace(), earlier_events),
                           calls().subspan(earlier_calls));
     }
@@ -242,7 +259,8 @@ class later_runs {
     duration bound_;
     std::vector<node_id> testers_;
     std::string single_use_;
-    bool was_interrupted_;  // a test has failed in the first run
+    bool was_interrupted_;        // a test has failed in the first run, and may have left data
+    bool was_cut_short_ = false;  // the last run, by the exit of a service
     note_cursor notes_{trial_};
 };
 
