@@ -42,15 +42,21 @@ class fault_placer_test : public testing::Test {
 };
 
 TEST_F(fault_placer_test, each_rule_writes_one_fault_of_its_kind_at_each_moment_that_suits_it) {
+    application containers = app;
+    containers.containers = {nodes.begin(), nodes.end()};
+    moment call = moment_at("n2 at receive n1 -> n2 tcp_data #1");
+    call.begins_request = true;
+    call.protocol = request_protocol::http;
     for (const placement_rule& rule : placement_rules()) {
         std::set<fault_kind> kinds;
         std::vector<moment> places = trial.moments;
         places.push_back({.node = nodes[0], .kind = moment_kind::idle, .peer = nodes[1]});
         places.push_back({.node = nodes[0]});
         places.back().has_children = true;
+        places.push_back(call);
         for (const moment& place : places) {
             if (!suits(rule, place)) continue;
-            timed_faults faults(app, trial);
+            timed_faults faults(containers, trial);
             placed_fault fault = placer.draw(rule, place, trial, faults);
             fault.details.clear();
             faults.add(fault);

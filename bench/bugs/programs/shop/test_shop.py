@@ -2,7 +2,7 @@
 import time
 import uuid
 
-import requests
+import requests  # type: ignore[import]
 
 ORDERS = "http://orders:8000"
 PAYMENTS = "http://payments:8000"
