@@ -95,6 +95,7 @@ header_deflater::header_deflater() {
     deflater_.reset(deflater);
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): nghttp2 takes pointers that are not const
 std::string header_deflater::deflate(header_list headers) {
     const auto bytes_of = [](std::string& it) {
         return reinterpret_cast<std::uint8_t*>(it.data());

@@ -30,7 +30,7 @@ call_verdict verdict_on(const call_finding& finding, const call_log& log,
                         const cluster_layout& cluster, duration bound) {
     using enum call_mistake;
     const logged_call& call = log.calls[finding.call];
-    const std::string caller = cluster.name_of(call.caller);
+    const std::string& caller = cluster.name_of(call.caller);
     const std::string request = "`" + log.calls[finding.request].name + "`";
     const std::string own_call = "`" + call.name + "` to " + cluster.name_of(call.callee);
     const std::string unanswered =
