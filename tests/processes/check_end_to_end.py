@@ -81,6 +81,14 @@ class Checks(ShopCase):
         write("front.py", FRONT.replace("class Handler", "time.sleep(1); call()\nclass Handler"))
         self.assertIn("retries without a pause", self.search(cluster, code=1))
 
+    def test_only_tests_that_send_changes_are_excused_for_leftovers(self):
+        # After a failed call, `front` answers 404 for good. Only a POST may have caused that.
+        for method, code in ("GET", 1), ("POST", 0):
+            cluster = self.shop("stuck", tests=f"curl -fsS -m 20 -X {method} http://front/orders")
+            write("front.py", FRONT.replace("502", "404").replace("do_POST", f"do_{method}"))
+            text = self.text("run", cluster, f"--with=reject {CALL} with 503 for 5s", code=code)
+            self.assertEqual("no-excuse=leftovers" in text, code == 0)
+
     def test_a_retry_with_another_body_is_listed(self):
         cluster = self.shop("none")
         write("front.py", FRONT.replace("time.time() // 1000", "time.time()"))
